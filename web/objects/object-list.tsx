@@ -6,7 +6,7 @@ import { useMemo, useRef } from 'preact/hooks';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { keyOf } from '../../src/api/resource.ts';
 import { navigate, readQuery, setQuery } from '../api/address.ts';
-import { namespace, namespaceForNew } from '../api/namespace.ts';
+import { nameClearly, namespace, namespaceForNew } from '../api/namespace.ts';
 import { listObjects, type Objects } from '../api/objects.ts';
 import { describeError } from '../api/request.ts';
 import { findObstacle } from '../api/rights.ts';
@@ -60,6 +60,10 @@ export function ObjectList({ view, tabs }: { readonly view: View; readonly tabs:
   const sort = readQuery('sort') || (view.sort ?? '');
   const all = useMemo(() => listColumns(view), [view, namespace.value]);
   const columns = useMemo(() => chooseColumns(all, chosen), [all, chosen]);
+  const besidePanel = useMemo(
+    () => columns.filter(({ key }, index) => index < 2 || key === 'namespace'),
+    [columns],
+  );
   const objects = listObjects(view.resource, namespace.value);
   const found = selectObjects(objects.items, all, { filter, sort });
   const [first, ...others] =
@@ -112,7 +116,7 @@ export function ObjectList({ view, tabs }: { readonly view: View; readonly tabs:
         ) : (
           <ObjectTable
             {...{ view, title, sort, openKey, selection, selected }}
-            columns={open === undefined ? columns : columns.slice(0, 2)}
+            columns={open === undefined ? columns : besidePanel}
             rows={groupRows(found, all, group)}
           />
         )}
@@ -147,8 +151,8 @@ function Filter({
         ref={input}
         type="search"
         aria-label="Filter"
-        placeholder={`Filter: a word, ${value ? `${column?.key ?? ''}:${value}, ` : ''}label:app=web, is:problem`}
-        title={`Keys: ${columns.map(({ key }) => key).join(', ')}, label. A minus excludes, a star stands for the rest.`}
+        placeholder={`Filter: text, ${value ? `${column?.key ?? ''}:${value}, ` : ''}label:app=web, is:problem`}
+        title={`Keys: ${columns.map(({ key }) => key).join(', ')}, label. A leading - excludes; a trailing * matches a prefix.`}
         value={readQuery('q')}
         spellcheck={false}
         onInput={({ currentTarget }) => setQuery({ q: currentTarget.value })}
@@ -207,7 +211,7 @@ function Arrange({ view, all, objects }: ArrangeProps) {
         onPress={(button) => openMenu(button, listChoices)}
       />
       <Button
-        label="The same as a command"
+        label="Show kubectl command"
         icon={SquareChevronRight}
         isIconOnly
         look="quiet"
@@ -237,11 +241,11 @@ function showCommand({ resource }: View): void {
     ...(fields.length > 0 ? ['--field-selector', fields.join()] : []),
   ];
   showDialog(
-    <Dialog title="The same as a command">
+    <Dialog title="Equivalent command">
       <div class="stack">
         <Command text={formatCommand([...words, '-w'])} />
         {terms.length > labels.length + fields.length && (
-          <p class="hint">kubectl has no words for the rest of this filter.</p>
+          <p class="hint">The rest of this filter has no kubectl equivalent.</p>
         )}
         <div class="dialog-buttons">
           <Button label="Close" onPress={closeDialog} />
@@ -262,17 +266,17 @@ function Empty({
   const where = namespace.value === undefined ? '' : ` in namespace ${namespace.value}`;
   const none =
     items.length > 0
-      ? 'Nothing fits the filter.'
-      : `There are no ${title.charAt(0).toLowerCase()}${title.slice(1)}${where}.`;
+      ? 'No results match the filter.'
+      : `No ${title.replace(/^[A-Z](?![A-Z])/, (first) => first.toLowerCase())}${where}.`;
   return <p class="empty">{refusal ?? (isLoaded ? none : capitalize(describeError(error)))}</p>;
 }
 
 function Panel({ view, object }: { readonly view: View; readonly object: KubernetesObject }) {
   return (
-    <aside class="panel" aria-label={`Inside ${object.metadata.name}`} tabIndex={0}>
+    <aside class="panel" aria-label={`Details of ${object.metadata.name}`} tabIndex={0}>
       <div class="panel-head">
         <h2>
-          <ObjectLink to={referTo(view.resource, object)} />
+          <ObjectLink to={referTo(view.resource, object)}>{nameClearly(object.metadata)}</ObjectLink>
         </h2>
         <Badge standing={standingOf(object)} />
         <Button label="Close" icon={X} isIconOnly look="quiet" onPress={() => setQuery({ open: '' })} />

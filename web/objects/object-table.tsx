@@ -199,7 +199,10 @@ function RowCells({ view, columns, selection, object, index, isOpen, isHurried }
         )}
       </td>
       {columns.map((column) => (
-        <td key={column.key} class={column.isNumber === true ? 'number' : ''}>
+        <td
+          key={column.key}
+          class={column.isNumber === true ? 'number' : column.key === 'namespace' ? 'namespace' : ''}
+        >
           {column.draw === undefined ? column.text(object) : column.draw(object)}
         </td>
       ))}
@@ -209,7 +212,7 @@ function RowCells({ view, columns, selection, object, index, isOpen, isHurried }
             view={view}
             objects={[object]}
             isCompact
-            more={[{ label: 'Look inside', icon: PanelRight, key: 'o', run: lookInside }]}
+            more={[{ label: 'Show details', icon: PanelRight, key: 'o', run: lookInside }]}
           />
         )}
       </td>
