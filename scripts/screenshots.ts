@@ -21,13 +21,20 @@ const pictures: Readonly<Record<string, Picture>> = {
   instances: { path: 'instances' },
   panel: { path: 'instances?open=default/reports' },
   instance: { path: 'instances/default/web-1' },
+  console: {
+    path: 'instances/default/web-1',
+    async prepare(visit) {
+      await visit.find('link', 'Console').click();
+      await visit.find('textbox', 'Terminal input').press('Enter');
+    },
+  },
+  log: { path: 'instances/default/web-1/log' },
   files: { path: 'instances/default/web-1/files' },
   snapshots: { path: 'instances/default/db/snapshots' },
   history: { path: 'instances/default/db/history' },
   edit: {
     path: 'instances/default/web-1/yaml',
     async prepare(visit) {
-      await visit.page.getByText('Resources', { exact: true }).click();
       await visit.fill('Memory', '512MiB');
       await visit.page.getByLabel('Memory', { exact: true }).scrollIntoViewIfNeeded();
     },
@@ -51,7 +58,7 @@ const pictures: Readonly<Record<string, Picture>> = {
         'YAML',
         `${head} db\nspec:\n  image: busybox\n  resources: { cpus: 2, memory: 2GiB }\n---\n${head} search\nspec:\n  image: busybox\n`,
       );
-      await visit.find('button', 'Show the plan').click();
+      await visit.find('button', 'Preview').click();
       await visit.page.getByText('Instance search').waitFor();
     },
   },

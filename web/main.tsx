@@ -70,7 +70,7 @@ function Page() {
   const state = session.value;
   if (state === undefined)
     return silentSinceMs.value === undefined ? null : (
-      <p class="empty">The member does not answer. The page keeps trying.</p>
+      <p class="empty">The member is not responding. Retrying…</p>
     );
   return state.user === undefined ? <LoginPage state={state} error={loginError.value} /> : <Frame />;
 }

@@ -112,19 +112,19 @@ describe('the web page: signing in, and rights', function () {
     for (const [name, right] of Object.entries(buttons)) {
       await visit
         .find('button', name)
-        .and(visit.page.getByTitle(/You lack/))
+        .and(visit.page.getByTitle(/do not have permission/))
         .click({ force: true });
-      await visit.see(messages, `You lack the right to ${right} in namespace default.`);
+      await visit.see(messages, `You do not have permission to ${right} in namespace default.`);
     }
-    await visit.press('More for web');
+    await visit.press('More actions for web');
     const items = visit.find('menuitem');
     await items.first().waitFor();
     assert.deepEqual(await visit.page.getByRole('menuitem', { disabled: false }).allInnerTexts(), [
-      'Look inside\no',
+      'Show details\no',
     ]);
     await visit.page.keyboard.press('Escape');
     await visit.page.keyboard.press('Delete');
-    await visit.see(messages, 'You lack the right to delete instances');
+    await visit.see(messages, 'You do not have permission to delete instances');
 
     // And no view asks for what would be refused: that would be in the console.
     for (const section of await visit.find('link', undefined, visit.find('navigation', 'Sections')).all()) {
@@ -138,17 +138,18 @@ describe('the web page: signing in, and rights', function () {
       }
     }
     await visit.open('members');
-    await visit.see(visit.find('main'), 'You lack the right to list members.');
+    await visit.see(visit.find('main'), 'You do not have permission to list members.');
     await visit.open('instances/default/web');
-    for (const tab of ['Files', 'Snapshots', 'History', 'Edit']) await visit.click(visit.find('link', tab));
+    for (const tab of ['Console', 'Log', 'Files', 'Snapshots', 'History', 'Edit'])
+      await visit.click(visit.find('link', tab));
     assert.deepEqual((await cluster().get(instances, 'web')).metadata.generation, before.metadata.generation);
   });
 
   flow('gives a role and sets a quota in the words of the docs', 'rolebindings', async (visit) => {
-    await visit.press('New grant');
-    await visit.fill('To whom', 'Bob@example.org');
+    await visit.press('Grant role');
+    await visit.fill('Subject', 'Bob@example.org');
     await visit.page.getByLabel('Role', { exact: true }).selectOption('operator');
-    await visit.press('Give it');
+    await visit.press('Grant');
     await visit.see(visit.find('row'), /operator \(edit\).*Bob@example.org/);
     // It takes back only what gives that role to that login.
     await runMuster(cluster(), ['auth', 'revoke', 'Bob@example.org', 'operator', '-n', 'default']);
@@ -156,7 +157,7 @@ describe('the web page: signing in, and rights', function () {
     await visit.click(visit.find('link', 'Quotas'));
     await cluster().kubectl(['create', 'namespace', 'green']);
     await visit.press('New quota');
-    await visit.fill('In namespace', 'green');
+    await visit.find('dialog').getByLabel('Namespace').fill('green');
     await visit.fill('Memory', '4GiB');
     await visit.press('Create');
     await visit.see(visit.find('region', 'Limits'), /memory.*4Gi/);
@@ -175,7 +176,7 @@ describe('the web page: signing in, and rights', function () {
       await visit.page.goto(link.trim());
     };
     await signInAsAnn();
-    await visit.see(visit.find('main'), 'You lack the right to list instances in namespace default.');
+    await visit.see(visit.find('main'), 'You do not have permission to list instances in namespace default.');
     await cluster().kubectl([
       'config',
       'set-context',
@@ -185,25 +186,25 @@ describe('the web page: signing in, and rights', function () {
     ]);
     await signInAsAnn();
     await visit.find('button', 'Namespace blue').waitFor();
-    await visit.see(visit.find('main'), 'All is well');
+    await visit.see(visit.find('main'), 'No problems');
   });
 
   flow('makes a token that signs in, and answers who may what', 'serviceaccounts', async (visit, begin) => {
-    await visit.press('Make a token for view');
-    await visit.press('Make it');
+    await visit.press('Create token view');
+    await visit.press('Create');
     const token = await visit.find('dialog').getByText(/^ey/).innerText();
     await visit.press('Close');
     const other = await begin('account', stranger);
     await other.fill('Or paste a token', token);
     await other.press('Sign in');
-    await other.see(other.find('region', 'Your sessions'), 'this one');
+    await other.see(other.find('region', 'Your sessions'), 'Current session');
 
-    await visit.click(visit.find('link', 'Who may'));
+    await visit.click(visit.find('link', 'Permissions'));
     await visit.page.getByLabel('Namespace', { exact: true }).selectOption('default');
     await visit.fill('Verb', 'create');
     await visit.fill('Resource', 'instances/exec');
     await visit.page.keyboard.press('Enter');
-    const answer = visit.find('region', 'Who may do this?');
+    const answer = visit.find('region', 'Who can perform an action');
     await visit.see(answer, 'ServiceAccount edit');
     assert.doesNotMatch(await answer.innerText(), /ServiceAccount view/);
   });

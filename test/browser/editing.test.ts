@@ -41,7 +41,7 @@ describe('the web page: forms and YAML', function () {
     visit.click(visit.find('group', 'Form').getByText(label, { exact: true }));
   const save = async (visit: Visit): Promise<void> => {
     await visit.press('Save');
-    await visit.see(visit.find('status', 'Messages'), 'is saved');
+    await visit.see(visit.find('status', 'Messages'), 'Saved');
   };
 
   flow(
@@ -49,16 +49,17 @@ describe('the web page: forms and YAML', function () {
     editor,
     async (visit) => {
       const yaml = visit.find('textbox', 'YAML');
-      await unfold(visit, 'Resources');
-      await visit.see(visit.find('group', 'Form'), 'profile small has 256MiB');
+
+      await visit.see(visit.find('group', 'Form'), 'Inherited from profile small');
       await visit.fill('Memory', '300MiB');
+      await visit.see(visit.find('group', 'Form'), 'Overrides 256MiB from profile small');
       await visit.see(yaml, 'memory: 300MiB');
       await visit.click(yaml.getByText('first'));
       await visit.page.keyboard.press('End');
       await visit.page.keyboard.type(' of many');
       await visit.see(
         visit.find('region', 'Changes'),
-        /spec.description\s*set by kubectl.*first\s*first of many/s,
+        /spec.description\s*Managed by kubectl.*first\s*first of many/s,
       );
       assert.equal(await visit.page.getByLabel('Description', { exact: true }).inputValue(), 'first of many');
       await save(visit);
@@ -70,10 +71,10 @@ describe('the web page: forms and YAML', function () {
       await visit.click(visit.find('link', 'Overview'));
       await visit.see(
         visit.find('region', 'Limits and devices'),
-        /300MiB\s*its own, in place of 256MiB of profile small/,
+        /300MiB\s*instance \(overrides 256MiB from profile small\)/,
       );
-      await visit.press('Take back my change');
-      await visit.see(visit.find('status', 'Messages'), 'taken back');
+      await visit.press('Revert my change');
+      await visit.see(visit.find('status', 'Messages'), 'Reverted');
       assert.deepEqual(await specOfWeb(), {
         image: 'busybox',
         profiles: ['default', 'small'],
@@ -86,8 +87,8 @@ describe('the web page: forms and YAML', function () {
     await visit.fill('Description', 'mine');
     await save(visit);
     await patch({ description: 'theirs' });
-    await visit.press('Take back my change');
-    await visit.see(visit.find('status', 'Messages'), 'somebody has changed spec.description meanwhile');
+    await visit.press('Revert my change');
+    await visit.see(visit.find('status', 'Messages'), 'another client changed spec.description');
     assert.equal((await specOfWeb()).description, 'theirs');
   });
 
@@ -95,14 +96,13 @@ describe('the web page: forms and YAML', function () {
     'merges what kubectl changes while the form is open, and asks where both have',
     editor,
     async (visit) => {
-      await unfold(visit, 'Resources');
       await visit.fill('Description', 'by the form');
       await visit.fill('Memory', '400MiB');
       await patch({ resources: { cpus: 1 }, description: 'by kubectl' });
-      await visit.see(visit.find('alert'), 'changed spec.description to by kubectl meanwhile');
-      await visit.see(visit.find('group', 'Form'), 'Somebody has just set this to 1.');
+      await visit.see(visit.find('alert'), 'changed spec.description to by kubectl while you were editing');
+      await visit.see(visit.find('group', 'Form'), 'Another client just set this to 1.');
       await visit.page.reload();
-      await visit.see(visit.find('alert'), 'changed spec.description to by kubectl meanwhile');
+      await visit.see(visit.find('alert'), 'changed spec.description to by kubectl while you were editing');
       assert.equal(await visit.find('button', 'Save').getAttribute('aria-disabled'), 'true');
       await visit.press('Keep mine');
       await visit.page.reload();
@@ -117,7 +117,7 @@ describe('the web page: forms and YAML', function () {
     editor,
     async (visit) => {
       visit.expect(/status of 4(00|22)/);
-      await unfold(visit, 'Resources');
+
       await visit.fill('CPUs', '0');
       await visit.see(visit.find('alert'), /spec.resources.cpus.*greater than or equal to 1/);
       assert.equal(await visit.page.getByLabel('CPUs', { exact: true }).getAttribute('aria-invalid'), 'true');
@@ -125,7 +125,7 @@ describe('the web page: forms and YAML', function () {
       await visit.click(visit.find('textbox', 'YAML').getByText('busybox').last());
       await visit.page.keyboard.press('End');
       await visit.page.keyboard.type('\nheali');
-      await visit.see(visit.find('alert'), 'is no YAML');
+      await visit.see(visit.find('alert'), 'Invalid YAML');
       await visit.find('option', 'healing').click();
       await visit.page.keyboard.type('never');
       await visit.page.keyboard.press('Tab');
@@ -134,13 +134,13 @@ describe('the web page: forms and YAML', function () {
   );
 
   flow('says what waits for the next start, and takes that back', editor, async (visit) => {
-    await unfold(visit, 'Cloud init');
+    await unfold(visit, 'Cloud-init');
     await visit.fill('User data', '#cloud-config\n');
     await save(visit);
     await visit.click(visit.find('link', 'Overview'));
-    await visit.see(visit.find('region', 'Why'), /start/);
-    await visit.press('Take back my change');
-    await visit.find('region', 'Why').waitFor({ state: 'detached' });
+    await visit.see(visit.find('region', 'Status reason'), /start/);
+    await visit.press('Revert my change');
+    await visit.find('region', 'Status reason').waitFor({ state: 'detached' });
   });
 
   flow(
@@ -148,14 +148,11 @@ describe('the web page: forms and YAML', function () {
     'profiles/default/small/yaml',
     async (visit) => {
       await visit.fill('Description', 'little');
-      await visit.see(visit.find('region', 'Changes'), 'This concerns 1 instance: web');
+      await visit.see(visit.find('region', 'Changes'), 'Affects 1 instance: web');
       await save(visit);
       await visit.open('instances/default/web/history');
-      await visit.see(
-        visit.find('region', 'What happened'),
-        /small\s*spec.description\s*admin, on this page/,
-      );
-      await visit.see(visit.find('region', 'What happened'), /Started\s*web/);
+      await visit.see(visit.find('region', 'Activity'), /small\s*spec.description\s*admin \(web UI\)/);
+      await visit.see(visit.find('region', 'Activity'), /Started\s*web/);
       await visit.click(visit.find('link', 'Events'));
       await visit.fill('Filter', 'reason:started');
       await visit.see(visit.row('web'), 'started on this member');
@@ -177,14 +174,14 @@ describe('the web page: forms and YAML', function () {
       await visit.page.keyboard.insertText(text);
     };
     await paste([...documents, profile('wrong', '{ resources: { cpus: 0 } }')].join('---\n'));
-    await visit.press('Show the plan');
+    await visit.press('Preview');
     await visit.see(
       visit.find('region', 'Plan'),
-      /Change.*spec.description.*tiny.*Create Namespace shop.*Create Profile big.*Refused Profile wrong/s,
+      /Change.*spec.description.*tiny.*Create Namespace shop.*Create Profile big.*Rejected Profile wrong/s,
     );
     assert.equal(await visit.find('button', 'Apply').getAttribute('aria-disabled'), 'true');
     await paste(documents.join('---\n'));
-    await visit.press('Show the plan');
+    await visit.press('Preview');
     await visit.see(visit.find('region', 'Plan'), 'Profile big');
     assert.notEqual((await cluster().get(profiles, 'small')).spec.description, 'tiny');
     await visit.press('Apply');
@@ -247,15 +244,48 @@ describe('the web page: forms and YAML', function () {
       if (/secrets\?(?!watch)/.test(answer.url())) answers.push(answer.text());
     });
     await visit.open('secrets/default/login/yaml');
-    await visit.find('button', 'Show the values').waitFor();
+    await visit.find('button', 'Show values').waitFor();
     assert.match((await Promise.all(answers)).join(), /"login"/);
     assert.doesNotMatch((await Promise.all(answers)).join(), new RegExp(value));
-    await visit.press('Show the values');
+    await visit.press('Show values');
     await visit.see(visit.find('textbox', 'YAML'), value);
   });
 
+  flow('creates an instance with a disk size, and writes no default', 'new/instances', async (visit) => {
+    const field = (label: string) => visit.page.getByLabel(label, { exact: true });
+    const seeSelected = (label: string, text: RegExp) =>
+      field(label).locator('option:checked').filter({ hasText: text }).waitFor({ state: 'attached' });
+    await seeSelected('Image', /^busybox · container/);
+    await seeSelected('Type', /^container \(default\)$/);
+    await seeSelected('Storage pool', /^local \(inherited\)$/);
+    await seeSelected('Network', /^musterbr0 \(inherited\)$/);
+    await visit.see(visit.find('region', 'Resources'), 'Inherited from profile default');
+    assert.equal(await field('Memory').getAttribute('placeholder'), 'Unlimited');
+    await field('Image').selectOption('No image (empty VM)');
+    await visit.see(visit.find('textbox', 'YAML'), 'type: virtual-machine');
+    assert.equal(await field('Memory').getAttribute('placeholder'), '1GiB');
+    await field('Image').selectOption('Remote image…');
+    await field('Remote image').waitFor();
+    await field('Image').selectOption('busybox');
+    await visit.fill('Name', 'sized');
+    await visit.fill('CPUs', '1');
+    await visit.fill('CPUs', '');
+    await visit.fill('Root disk size', '1GiB');
+    await field('Start after creation').selectOption('No');
+    await visit.press('Create');
+    await visit.find('heading', 'sized').waitFor();
+    const devices = { root: { type: 'disk', disk: { path: '/', pool: 'local', size: '1GiB' } } };
+    assert.deepEqual((await cluster().get(instances, 'sized')).spec, {
+      image: 'busybox',
+      running: false,
+      devices,
+    });
+    await cluster().kubectl(['delete', 'instance', 'sized']);
+  });
+
   flow('changes a setting of the cluster', 'settings', async (visit) => {
-    await visit.fill('Images cache expiry days', '3');
+    assert.equal(await visit.page.getByLabel('Cache expiry (days)').getAttribute('placeholder'), '10');
+    await visit.fill('Cache expiry (days)', '3');
     await save(visit);
     assert.equal((await cluster().get(clusters, 'cluster')).spec?.imagesCacheExpiryDays, 3);
   });
@@ -270,8 +300,8 @@ describe('the web page: forms and YAML', function () {
       .getByLabel('Files')
       .setInputFiles({ name: 'any.tar.xz', mimeType: 'application/x-xz', buffer });
     await visit.press('Upload');
-    await visit.see(visit.find('region', 'On each member'), /n1\s*Ready/);
-    await visit.press('New instance of');
+    await visit.see(visit.find('region', 'Status by member'), /n1\s*Ready/);
+    await visit.press('Create instance');
     await visit.press('Create');
     await visit.find('heading', 'uploaded-1').waitFor();
     await waitUntilReady(cluster(), ['uploaded-1']);
@@ -287,7 +317,7 @@ describe('the web page: forms and YAML', function () {
       await visit.fill('Pool', 'local');
       await visit.press('Create');
       await visit.press('Attach');
-      await visit.fill('To instance', 'web');
+      await visit.find('dialog').getByLabel('Instance').fill('web');
       await visit.press('Attach');
       await eventually('mount', 60_000, async () =>
         assert.match(await cluster().kubectl(['exec', 'web', '--', 'cat', '/proc/mounts']), /\/mnt\/data/),
@@ -295,10 +325,7 @@ describe('the web page: forms and YAML', function () {
       await runMuster(cluster(), ['volume', 'snapshot', 'local', 'data', 'early']);
       await visit.open('volumes/default/data/snapshots');
       await eventually('no restore', 30_000, async () =>
-        assert.match(
-          (await visit.find('button', /^Restore /).getAttribute('title')) ?? '',
-          /web runs with the volume/,
-        ),
+        assert.match((await visit.find('button', /^Restore /).getAttribute('title')) ?? '', /in use by web/),
       );
       await runMuster(cluster(), ['volume', 'delete', 'local', 'data/early']);
       await visit.open('storage?ns=muster-system');
@@ -314,8 +341,8 @@ describe('the web page: forms and YAML', function () {
     'instances/default/web/snapshots',
     async (visit) => {
       await cluster().kubectl(['exec', 'web', '--', 'sh', '-c', 'echo exported >/root/note']);
-      await visit.press('Take a snapshot');
-      await visit.press('Take it');
+      await visit.press('Create snapshot');
+      await visit.press('Create');
       await visit.see(visit.row('snap0'), 'Ready');
       await visit.choose('web', 'Export');
       const download = visit.page.waitForEvent('download');
@@ -333,7 +360,7 @@ describe('the web page: forms and YAML', function () {
         buffer: (await readFile(file)).subarray(0, 9_000),
       });
       await visit.press('Import');
-      await visit.see(visit.find('alert'), /cut\.tar is cut off/i);
+      await visit.see(visit.find('alert'), /cut\.tar is truncated/i);
       await chooser.setInputFiles(file);
       await visit.fill('Name', 'back');
       await visit.press('Import');
@@ -346,14 +373,14 @@ describe('the web page: forms and YAML', function () {
 
   flow('makes a volume of an ISO image', 'volumes', async (visit) => {
     const buffer = Buffer.alloc(40_000);
-    await visit.press('Upload an ISO');
+    await visit.press('Upload ISO');
     await visit.fill('Name', 'installer');
     await visit.fill('Pool', 'local');
     await visit.page
       .getByLabel('File', { exact: true })
       .setInputFiles({ name: 'a.iso', mimeType: '', buffer });
     await visit.press('Upload');
-    await visit.see(visit.find('alert'), 'is no ISO image');
+    await visit.see(visit.find('alert'), 'is not an ISO image');
     buffer.write('CD001', 0x8001);
     await visit.page
       .getByLabel('File', { exact: true })
@@ -366,10 +393,10 @@ describe('the web page: forms and YAML', function () {
     await visit.press('New network');
     await visit.fill('Name', 'second');
     await visit.press('Create');
-    await visit.see(visit.find('region', 'On each member'), /n1\s*Created/);
+    await visit.see(visit.find('region', 'Status by member'), /n1\s*Created/);
     assert.equal((await cluster().get(networks, 'second')).spec.type, 'bridge');
     await visit.palette('musterbr0');
-    await visit.click(visit.find('link', 'Who has which address'));
+    await visit.click(visit.find('link', 'Show addresses'));
     await visit.see(
       visit.row('web'),
       (await cluster().get(instances, 'web')).status?.addresses?.[0]?.address ?? 'none',

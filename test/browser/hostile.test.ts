@@ -47,10 +47,10 @@ describe('the web page: hostile texts', function () {
       ]);
       await visit.open('instances/default/web/files?path=/root');
       await visit.click(visit.find('link', shownText));
-      await visit.see(visit.find('region', 'Files'), 'It is empty.');
+      await visit.see(visit.find('region', 'Files'), 'This directory is empty.');
       await visit.choose('web', 'Log');
       await visit.see(visit.find('region', 'Dock'), 'gnp.exe');
-      await visit.page.getByRole('button', { name: 'Close the log' }).click();
+      await visit.page.getByRole('button', { name: 'Close log' }).click();
       await assertHarmless(visit);
       await assert.rejects(visit.page.evaluate(`document.body.innerHTML = '<b>x</b>'`), /TrustedHTML/);
       visit.expect(/TrustedHTML/);
@@ -69,7 +69,7 @@ describe('the web page: hostile texts', function () {
       body: '{"involvedObject": {"name": "half\\ud800"}}',
     }).then(({ status }) => status)`);
     assert.equal(status, 200);
-    await visit.see(visit.find('main'), /half|has failed/);
+    await visit.see(visit.find('main'), /half|failed to render/);
     await assertHarmless(visit);
     await go(visit, linkToPage('events'));
   });
@@ -78,8 +78,7 @@ describe('the web page: hostile texts', function () {
     const script = String.raw`for final in b I L M S T Z; do printf 'x\033[2147483647%s' $final; done; echo; echo survived`;
     await cluster().kubectl(['exec', 'web', '--', 'sh', '-c', `(${script}) >/dev/console`]);
     await visit.open('instances/default/web/log');
-    await visit.see(visit.find('region', 'Dock'), 'survived');
-    await visit.page.getByRole('button', { name: 'Close the log' }).click();
+    await visit.see(visit.find('region', 'Log'), 'survived');
   });
 
   flow("does not take a tenant's namesake for the one that is meant", 'instances', async (visit) => {
@@ -87,10 +86,10 @@ describe('the web page: hostile texts', function () {
     await cluster().apply({ ...buildInstance('web'), metadata: { name: 'web', namespace: 'aaa' } });
     await visit.see(visit.find('status', 'Count'), '2');
     await visit.palette('delete web');
-    await visit.see(visit.find('dialog'), 'Several have this name');
+    await visit.see(visit.find('dialog'), 'Several objects have this name');
     await visit.click(visit.find('option', /in aaa/));
     await visit.find('heading', 'Delete aaa/web?').waitFor();
-    await visit.fill('Type “aaa/web” to go on', 'aaa/web');
+    await visit.fill('Type “aaa/web” to confirm', 'aaa/web');
     await visit.press('Delete');
     await visit.see(visit.find('status', 'Count'), '1');
   });

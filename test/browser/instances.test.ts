@@ -73,9 +73,9 @@ describe('the web page: instances', function () {
       await visit.see(visit.row('waiting'), /image "lost" is not ready.*no such file/);
       assert.equal(visit.clickCount, 0);
       await visit.click(visit.row('waiting').getByText('Pending'));
-      await visit.see(visit.find('region', 'Why'), /Image lost .*lost\.tar\.xz/);
+      await visit.see(visit.find('region', 'Status reason'), /Image lost .*lost\.tar\.xz/);
       await visit.palette('problems');
-      await visit.see(visit.find('region', 'Causes first'), /Image lost.*Instance waiting/);
+      await visit.see(visit.find('region', 'Current problems'), /Image lost.*Instance waiting/);
       await cluster().kubectl(['delete', 'instance/waiting', 'image/lost']);
     },
   );
@@ -107,13 +107,13 @@ describe('the web page: instances', function () {
     await keyboard.press('Enter');
     await untilRestarted('db', before);
 
-    await visit.find('button', 'More for db').focus();
+    await visit.find('button', 'More actions for db').focus();
     await keyboard.press('Enter');
     await visit.find('menu').waitFor();
     await keyboard.press('End');
     assert.match(String(await focused()), /^Delete/);
     await keyboard.press('Escape');
-    assert.equal(await focused(), 'More for db');
+    assert.equal(await focused(), 'More actions for db');
 
     await keyboard.press('n');
     await visit.find('textbox', 'YAML').waitFor();
@@ -134,7 +134,7 @@ describe('the web page: instances', function () {
     await visit.see(visit.find('dialog'), 'muster stop busybox-1 typed -n default');
     await visit.press('Stop');
     await visit.press('Undo');
-    await visit.see(visit.find('status', 'Messages'), 'taken back');
+    await visit.see(visit.find('status', 'Messages'), 'Reverted');
     await eventually('both stops taken back', 30_000, async () => {
       for (const name of names) assert.equal((await cluster().get(instances, name)).spec.running, undefined);
     });
@@ -170,7 +170,7 @@ describe('the web page: instances', function () {
     await setProfiles(['missing']);
     await visit.see(visit.row('db'), /missing/);
     await visit.find('button', 'Restart db').click({ force: true });
-    await visit.see(visit.find('status', 'Messages'), 'may not start again');
+    await visit.see(visit.find('status', 'Messages'), 'might not start again');
     await setProfiles(null);
     await waitUntilReady(cluster(), ['db']);
   });
@@ -183,13 +183,14 @@ describe('the web page: instances', function () {
     await visit.press('Columns');
     await visit.click(visit.find('menuitemcheckbox', 'Image'));
     await visit.page.keyboard.press('Escape');
-    await visit.press('The same as a command');
+    await visit.press('Show kubectl command');
     await visit.see(visit.find('dialog'), 'kubectl get instances -A -l app=shop -w');
     await visit.press('Close');
-    await visit.choose('db', 'Look inside');
+    await visit.choose('db', 'Show details');
 
     const other = await begin(`instances${new URL(visit.page.url()).search}`);
-    await other.see(other.find('complementary', 'Inside db'), 'busybox');
+    await other.see(other.find('complementary', 'Details of db'), 'busybox');
+    await other.find('cell', 'default', other.row('db')).waitFor();
     await other.press('Close');
     await other.see(other.row('db'), 'busybox');
     await other.find('rowheader', /^n\d 1$/).waitFor();
@@ -208,7 +209,7 @@ describe('the web page: instances', function () {
       await visit.see(visit.find('region', 'Dock'), 'set-42');
       await visit.find('textbox', 'Terminal input').focus();
       await type(visit, 'echo still-$kept; stty size | tr " " x; exec sleep 8888', /still-42\s*1\dx1\d\d/);
-      await visit.press('Close the shell of web');
+      await visit.press('Close shell of web');
       await eventually('end of the shell', 20_000, async () =>
         assert.doesNotMatch(await sh('web', 'ps'), /8888/),
       );
@@ -230,10 +231,10 @@ describe('the web page: instances', function () {
       await visit.see(visit.find('dialog'), 'Paste 2 lines?');
       await visit.press('Paste');
       await visit.see(visit.find('region', 'Dock'), 'done-3');
-      await visit.press('Close the shell of db');
+      await visit.press('Close shell of db');
       await visit.choose('db', 'Log');
       await visit.see(visit.find('region', 'Dock'), 'pasted-2');
-      await visit.press('Close the log of db');
+      await visit.press('Close log of db');
       await visit.choose('db', 'Console');
       await eventually('output of the console', 30_000, async () => {
         await sh('db', 'echo from-inside >/dev/console');
@@ -241,6 +242,40 @@ describe('the web page: instances', function () {
       });
     },
   );
+
+  flow(
+    'has Console and Log tabs, and attaches to no console by a link alone',
+    'instances/default/db',
+    async (visit, begin) => {
+      await visit.click(visit.find('link', 'Console'));
+      await eventually('output of the console', 30_000, async () => {
+        await sh('db', 'echo in-the-tab >/dev/console');
+        assert.match(await visit.find('region', 'Console').innerText(), /in-the-tab/);
+      });
+      await visit.page.keyboard.press('F6');
+      assert.equal(await visit.page.evaluate('document.activeElement.textContent'), 'Console');
+      await visit.click(visit.find('link', 'Log'));
+      await visit.see(visit.find('region', 'Log'), 'in-the-tab');
+      const linked = await begin('instances/default/db/console');
+      await linked.press('Connect to console');
+      await linked.find('region', 'Console').waitFor();
+    },
+  );
+
+  flow('lists a move that cannot succeed under Problems', 'problems', async (visit) => {
+    const pin = (member: string) =>
+      cluster().kubectl([
+        'patch',
+        'instance/web',
+        '--type=merge',
+        '-p',
+        JSON.stringify({ spec: { placement: { member } } }),
+      ]);
+    await pin('n9');
+    await visit.see(visit.row('web'), /Running.*n9/);
+    await pin('n2');
+    await visit.row('web').waitFor({ state: 'detached' });
+  });
 
   flow('browses, uploads, downloads and deletes files', 'instances/default/web/files', async (visit) => {
     await visit.click(visit.find('link', 'root'));
@@ -274,8 +309,8 @@ describe('the web page: instances', function () {
     'instances/default/db/snapshots',
     async (visit) => {
       await sh('db', 'echo before >/root/state');
-      await visit.press('Take a snapshot');
-      await visit.press('Take it');
+      await visit.press('Create snapshot');
+      await visit.press('Create');
       await visit.see(visit.row('snap0'), 'Ready');
       await sh('db', 'echo after >/root/state');
       await visit.press('Restore db.snap0');
@@ -285,7 +320,7 @@ describe('the web page: instances', function () {
         assert.equal(await sh('db', 'cat /root/state'), 'before'),
       );
       await visit.press('Schedule');
-      await visit.fill('When', '@weekly');
+      await visit.fill('Schedule', '@weekly');
       await visit.press('Save');
       await visit.find('button', 'Schedule: @weekly').waitFor();
       assert.equal((await cluster().list(snapshots)).length, 1);
@@ -302,28 +337,29 @@ describe('the web page: instances', function () {
     await waitUntilReady(cluster(), ['db-copy']);
     const to = (await cluster().get(instances, 'db-copy')).status?.member === 'n1' ? 'n2' : 'n1';
     await visit.choose('db-copy', 'Move');
-    await visit.fill('To member', 'n9');
+    await visit.fill('Target member', 'n9');
     await visit.press('Move');
-    await visit.see(visit.find('alert'), 'There is no member n9; there are n1, n2');
-    await visit.fill('To member', to);
+    await visit.see(visit.find('alert'), 'Member n9 not found; available: n1, n2');
+    await visit.fill('Target member', to);
     await visit.press('Move');
-    await visit.see(visit.find('region', `Why on ${to}`), 'It was moved there');
+    await visit.see(visit.find('region', `Placement on ${to}`), 'Moved here');
     await waitUntilReady(cluster(), ['db-copy']);
     assert.equal(await sh('db-copy', 'cat /root/state'), 'before');
     await visit.choose('db-copy', 'Publish as image');
     await visit.press('Publish');
-    await visit.see(visit.find('region', 'On each member'), /n1\s*Ready.*n2\s*Ready/s);
+    await visit.see(visit.find('region', 'Status by member'), /n1\s*Ready.*n2\s*Ready/s);
   });
 
   flow('explains a placement, and shows what is used', 'instances/default/db', async (visit) => {
-    await visit.see(visit.find('region', /^Why on n\d$/), /n\d\s*chosen/);
-    await visit.see(visit.find('region', 'Use in the last hour'), /Memory\s*[\d.]+ [KM]iB/);
+    await visit.see(visit.find('region', /^Placement on n\d$/), /n\d\s*Selected/);
+    await visit.see(visit.find('region', 'Usage'), /Memory\s*[\d.]+ [KM]iB/);
+    await visit.see(visit.find('figure', /^CPU/), /(\d\.\d\d CPUs){3}0\d\d:\d\d\d\d:\d\d/);
     await cluster().apply(buildInstance('huge', { resources: { memory: '900GiB' } }));
     await visit.palette('huge');
-    await visit.see(visit.find('region', 'Why on no member'), /n1, n2\s*unsuitable.*memory/);
-    await visit.find('link', /^\d+ to look at$/).waitFor();
+    await visit.see(visit.find('region', 'Not scheduled'), /n1, n2\s*Ineligible.*memory/);
+    await visit.find('link', /^\d+ problems?$/).waitFor();
     await cluster().kubectl(['delete', 'instance', 'huge']);
-    await visit.see(visit.find('main'), 'There is no instance of this name.');
+    await visit.see(visit.find('main'), 'Instance not found.');
   });
 
   const phone = {
@@ -345,6 +381,7 @@ describe('the web page: instances', function () {
       await visit.press('Stop');
       await visit.see(visit.row('web'), 'Stopped');
       await assertFits();
+      await visit.find('cell', 'default', visit.row('web')).waitFor();
       await visit.press('Start web');
       await visit.see(visit.row('web'), 'Running');
       await visit.press('Shell web');

@@ -50,15 +50,17 @@ describe('the web page: members, and their failures', function () {
 
   flow('draws the map by failure domain, and says what a failure would cost', '', async (visit) => {
     await untilAllVote();
-    await visit.see(visit.find('main'), 'All is well: 3 of 3 members online, 3 of 3 instances running.');
+    await visit.see(visit.find('main'), 'No problems · 3/3 members online · 3/3 instances running');
     await visit.see(
       visit.find('group', 'Failure domain cellar'),
-      /n3\s*Online\s*(voter|leader).*1 instance/s,
+      /n3\s*Online\s*database (voter|leader).*1 instance/s,
     );
+    await visit.see(visit.find('list', 'Legend'), /Running.*Stopped.*Error/);
+    await visit.see(visit.find('group', 'Failure domain cellar'), /CPU\s*\d+\.\d\d of \d+ CPUs?\s*Memory/);
     await visit.find('link', 'n3', visit.find('region', 'Map')).hover();
     await visit.see(
       visit.find('region', 'Map'),
-      'If n3 fails: the quorum holds, 0 instances start elsewhere, 1 stays down.',
+      'If n3 fails: quorum is kept, 0 instances fail over, 1 stays down.',
     );
   });
 
@@ -68,12 +70,12 @@ describe('the web page: members, and their failures', function () {
     await visit.press('Evacuate n2');
     await visit.see(
       visit.find('region', 'Plan to evacuate n2'),
-      new RegExp(`default/${name}\\s*moves to n[13]`),
+      new RegExp(`default/${name}\\s*Moves to n[13]`),
     );
     assert.equal((await cluster().get(members, 'n2')).spec.evacuated, undefined);
     await visit.press('Evacuate n2');
     assert.equal(visit.clickCount, 3);
-    await visit.see(visit.find('region', 'Plan to restore n2'), new RegExp(`default/${name}\\s*moves to n2`));
+    await visit.see(visit.find('region', 'Plan to restore n2'), new RegExp(`default/${name}\\s*Moves to n2`));
     assert.equal(await on('n2'), 'none');
     await visit.press('Restore n2');
     await visit.find('region', 'Plan to evacuate n2').waitFor();
@@ -83,15 +85,15 @@ describe('the web page: members, and their failures', function () {
   });
 
   flow('gives the command that adds a member, and removes one after its plan', 'members', async (visit) => {
-    await visit.press('Add a member');
-    await visit.fill('Name of the new member', 'n4');
-    await visit.fill('Its address', cluster().lab.member(4).address);
-    await visit.press('Make a token');
+    await visit.press('Add member');
+    await visit.fill('Name', 'n4');
+    await visit.fill('Address', cluster().lab.member(4).address);
+    await visit.press('Create join token');
     const command = await visit.find('dialog').getByText('muster join --address').innerText();
     assert.equal(decodeJoinToken(command.split(' ').at(-1) ?? '').serverName, 'n4');
     await visit.press('Close');
     await visit.choose('n3', 'Remove');
-    await visit.see(visit.find('region', 'Plan to remove n3'), /Remove n3 by force.*is lost/s);
+    await visit.see(visit.find('region', 'Plan to remove n3'), /Force remove n3.*Lost/s);
     await visit.palette('remove n4');
     await visit.press('Remove n4');
     await visit.fill(/^Type/, 'n4');
@@ -118,7 +120,7 @@ describe('the web page: members, and their failures', function () {
 
       await cluster().kill(numbered('n1'));
       await visit.see(connection, /Live · n[23]/);
-      await visit.see(visit.find('status', 'Messages'), /n1 does not answer.*goes on with n[23]/);
+      await visit.see(visit.find('status', 'Messages'), /n1 is unreachable.*Switched to n[23]/);
       await visit.see(visit.row(stranded), /Unknown.*n1/);
       await visit.page.keyboard.type('echo still-$kept\n');
       await visit.see(visit.find('region', 'Dock'), 'still-42');
@@ -128,11 +130,11 @@ describe('the web page: members, and their failures', function () {
       await visit.press('Stop');
       await visit.see(visit.find('row').filter({ hasText: 'n2' }), 'Stopped');
       await visit.open(`instances/default/${stranded}/history`);
-      await visit.find('img', /a failure of a member among them/).waitFor();
+      await visit.find('img', /including a member failure/).waitFor();
 
       // Without "muster ui" a page can talk only to the member that served it.
-      await direct.see(direct.find('status', 'Connection'), /Not live since \d\d:\d\d:\d\d/);
-      await direct.see(direct.find('alert'), /n1 does not answer.*Go on at n2/);
+      await direct.see(direct.find('status', 'Connection'), /Disconnected since \d\d:\d\d:\d\d/);
+      await direct.see(direct.find('alert'), /n1 is not responding.*Switch to n2/);
       await direct.see(direct.row('a'), 'Running');
       await direct.check();
       await cluster().lab.start(numbered('n1'));
@@ -155,7 +157,7 @@ describe('the web page: members, and their failures', function () {
       await visit.see(visit.find('status', 'Connection'), 'Read-only · n1');
       await visit.see(visit.row(name), 'Running');
       await visit.find('button', `Stop ${name}`).click({ force: true });
-      await visit.see(visit.find('status', 'Messages'), 'Nothing can be changed without a quorum.');
+      await visit.see(visit.find('status', 'Messages'), 'The cluster is read-only because it has no quorum.');
       await visit.click(visit.find('link', name));
       await visit.see(visit.find('region', 'Limits and devices'), 'profile default');
       for (const member of ['n2', 'n3']) await cluster().lab.start(numbered(member));

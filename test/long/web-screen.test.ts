@@ -26,7 +26,7 @@ describe('the web page: a virtual machine', function () {
     await visit.choose('vm', 'Screen');
     await visit.press('Type text');
     await visit.fill('Text', 'Hello, World_1!\n');
-    await visit.press('Type it');
+    await visit.press('Send');
     await eventually('typed line', 60_000, async () =>
       assert.equal(await machine.sh('cat /tmp/typed'), 'Hello, World_1!'),
     );
@@ -37,6 +37,6 @@ describe('the web page: a virtual machine', function () {
     await eventually('a picture', 60_000, async () =>
       assert(Number(await visit.page.evaluate(countColours)) > 1),
     );
-    await visit.press('Close the screen of vm');
+    await visit.press('Close screen of vm');
   });
 });

@@ -22,9 +22,7 @@ export function needsOf(object: KubernetesObject): readonly Reference[] {
 export function standingAt(reference: Reference): Standing {
   const { object, isMissing } = findObject(reference);
   if (object !== undefined) return standingOf(object);
-  return isMissing
-    ? { tone: 'bad', word: 'Missing', reason: 'there is none of this name' }
-    : { tone: 'idle', word: '' };
+  return isMissing ? { tone: 'bad', word: 'Missing', reason: 'not found' } : { tone: 'idle', word: '' };
 }
 
 export interface Cause {

@@ -42,8 +42,8 @@ export async function send(path: string, options: RequestOptions = {}): Promise<
     // Else Chromium lets a request wait for an earlier one of the same address.
     cache: 'no-store',
   }).catch((cause: unknown) => {
-    const doubt = method === 'GET' ? '' : ' What was asked may have been done all the same.';
-    throw new Error(`The member does not answer.${doubt}`, { cause });
+    const doubt = method === 'GET' ? '' : ' The request may still have been applied.';
+    throw new Error(`The member is not responding.${doubt}`, { cause });
   });
   if (response.ok) return response;
   throw readRefusal(response.status, await response.text());
@@ -64,7 +64,7 @@ export function upload(path: string, content: Blob, onProgress: (share: number) 
       onProgress(total === 0 ? 1 : loaded / total);
     };
     sending.onloadend = () => {
-      if (sending.status === 0) reject(new Error('The upload broke off.'));
+      if (sending.status === 0) reject(new Error('The upload was interrupted.'));
       else if (sending.status < 300) resolve();
       else reject(readRefusal(sending.status, sending.responseText));
       silence.end();
@@ -141,5 +141,8 @@ function readRefusal(code: number, text: string): ApiError {
   } catch {
     // A proxy in between answers in its own way.
   }
-  return apiError(reasonsByCode.get(code) ?? 'ServiceUnavailable', `The answer was ${code}.`);
+  return apiError(
+    reasonsByCode.get(code) ?? 'ServiceUnavailable',
+    `The request failed with HTTP status ${code}.`,
+  );
 }

@@ -27,9 +27,9 @@ export function may(right: Right): boolean | undefined {
 /** Why a button that needs this right would fail now. */
 export function findObstacle(right: Right): string | undefined {
   if (may(right) === false) return describeLack(right);
-  if (silentSinceMs.value !== undefined) return 'The member does not answer.';
+  if (silentSinceMs.value !== undefined) return 'The member is not responding.';
   const isWrite = right.subresource === undefined && !['get', 'list'].includes(right.verb);
   return isWrite && session.value?.hasQuorum === false
-    ? 'Nothing can be changed without a quorum.'
+    ? 'The cluster is read-only because it has no quorum.'
     : undefined;
 }

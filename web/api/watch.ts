@@ -61,19 +61,19 @@ function receiveTexts(path: string, signal: AbortSignal): Promise<ReadableStream
         const end = (error?: Error): void => {
           socket.onmessage = socket.onclose = null;
           signal.removeEventListener('abort', giveUp);
-          reject(new Error('The member does not answer.'));
+          reject(new Error('The member is not responding.'));
           if (error === undefined) stream.close();
           else stream.error(error);
         };
         // A peer that is gone never answers the closing.
         const giveUp = (): void => {
-          end(new Error('The member has fallen silent.'));
+          end(new Error('The connection to the member timed out.'));
           socket.close();
         };
         signal.addEventListener('abort', giveUp);
         socket.onopen = () => resolve(texts);
         socket.onmessage = ({ data }: MessageEvent<string>) => stream.enqueue(`${data}\n`);
-        socket.onclose = ({ wasClean }) => end(wasClean ? undefined : new Error('The connection broke off.'));
+        socket.onclose = ({ wasClean }) => end(wasClean ? undefined : new Error('The connection was lost.'));
       },
     });
   });

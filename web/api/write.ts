@@ -89,15 +89,9 @@ export async function writeChanges<T extends KubernetesObject>(
     const current = await readObject(resource, object.metadata);
     const overtaken = findOvertaken(current, changes).map(({ path }) => formatPath(path));
     if (current.metadata.uid !== object.metadata.uid)
-      throw apiError(
-        'Conflict',
-        `Nothing was changed: ${object.metadata.name} is another one of that name by now.`,
-      );
+      throw apiError('Conflict', `Not saved: ${object.metadata.name} was deleted and recreated.`);
     if (overtaken.length > 0)
-      throw apiError(
-        'Conflict',
-        `Nothing was changed: somebody has changed ${overtaken.join(', ')} meanwhile.`,
-      );
+      throw apiError('Conflict', `Not saved: another client changed ${overtaken.join(', ')}.`);
     const patch = withValue(
       toMergePatch(changes),
       ['metadata', 'resourceVersion'],
@@ -128,7 +122,7 @@ export async function waitFor<T extends KubernetesObject, R>(
     const answer = current && judge(current);
     if (answer !== undefined) return answer;
   }
-  throw new Error(`${resource.kind} ${metadata.name} has not got that far within ${deadlineMs / 1_000} s.`);
+  throw new Error(`Timed out after ${deadlineMs / 1_000} s waiting for ${resource.kind} ${metadata.name}.`);
 }
 
 /** For as long as a disk may take. Fails with its reason where the cluster has given up. */

@@ -27,5 +27,5 @@ export function allows(rules: readonly Rule[], { verb, resource, subresource, na
 export function describeLack({ verb, resource, subresource, namespace }: Right): string {
   const what = subresource === undefined ? resource.plural : `${resource.plural}/${subresource}`;
   const where = resource.namespaced && namespace !== undefined ? ` in namespace ${namespace}` : '';
-  return `You lack the right to ${verb} ${what}${where}.`;
+  return `You do not have permission to ${verb} ${what}${where}.`;
 }

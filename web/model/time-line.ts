@@ -49,12 +49,12 @@ function listOwnMoments({ reference: of, object }: Lane): readonly Moment[] {
   const writes = listOwners(object).map((owner): Moment => {
     const { time = '', manager = '' } = owner;
     const isPage = manager.startsWith(pageManagerPrefix);
-    const by = isPage ? `${manager.slice(pageManagerPrefix.length)}, on this page` : manager;
+    const by = isPage ? `${manager.slice(pageManagerPrefix.length)} (web UI)` : manager;
     return {
       atMs: Date.parse(time),
       of,
       tone: 'idle',
-      title: 'Written',
+      title: 'Updated',
       text: listOwnedFields(owner).join(', '),
       by,
     };

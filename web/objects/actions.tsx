@@ -82,7 +82,7 @@ export function Actions({ view, objects, isCompact = false, more = [] }: Actions
         ),
       )}
       <Button
-        label={`More for ${nameAll(objects)}`}
+        label={`More actions for ${nameAll(objects)}`}
         icon={Ellipsis}
         isIconOnly
         opensMenu
@@ -166,12 +166,10 @@ function Consequences({ resource, objects, loses }: ConsequencesProps) {
   return (
     <>
       {objects.length > 1 && <p>{some(objects.map(({ metadata }) => nameClearly(metadata)))}</p>}
-      <p>
-        {loses === undefined ? 'This cannot be undone.' : `This destroys ${loses}, and cannot be undone.`}
-      </p>
+      <p>{loses === undefined ? 'This cannot be undone.' : `This permanently deletes ${loses}.`}</p>
       {[...Map.groupBy(users, (one) => one.resource.kind)].map(([kind, own]) => (
         <Notice key={kind} tone="warn">
-          It concerns {count(own.length, spellWithin(kind))}:{' '}
+          Affects {count(own.length, spellWithin(kind))}:{' '}
           {some(
             own.map((one) => (one.namespace === objects[0].metadata.namespace ? one.name : formatKey(one))),
           )}
@@ -179,7 +177,9 @@ function Consequences({ resource, objects, loses }: ConsequencesProps) {
         </Notice>
       ))}
       {repository !== undefined && (
-        <Notice tone="warn">While it is in the Git repository {repository}, it is made anew.</Notice>
+        <Notice tone="warn">
+          The next sync recreates it unless you also remove it from Git repository {repository}.
+        </Notice>
       )}
     </>
   );

@@ -39,12 +39,12 @@ export function History({
   const moments = buildTimeLine(lanes, told.items);
   return (
     <div class="cards">
-      <Card title="Time line" isWide>
+      <Card title="Timeline" isWide>
         <Lanes lanes={lanes} moments={moments} />
       </Card>
-      <Card title="What happened" isWide>
+      <Card title="Activity" isWide>
         <SmallTable
-          heads={['When', 'What', 'Of', 'Details', 'By']}
+          heads={['Time', 'Event', 'Object', 'Details', 'Source']}
           rows={moments.map(({ atMs, of, tone, title: word, text, by }) => [
             <Ago at={atMs} />,
             <Badge standing={{ tone, word }} />,
@@ -71,7 +71,7 @@ function Lanes({ lanes, moments }: { readonly lanes: readonly Lane[]; readonly m
     .toReversed();
   const placeOf = ({ atMs }: Moment) => ({ left: `${(100 * (atMs - startMs)) / (endMs - startMs)}%` });
   const outages = shown.filter(({ isOutage }) => isOutage);
-  const label = `${shown.length} moments since ${formatTime(startMs)}${outages.length > 0 ? ', a failure of a member among them' : ''}`;
+  const label = `${shown.length} events since ${formatTime(startMs)}${outages.length > 0 ? ', including a member failure' : ''}`;
   return (
     <div class="lanes" role="img" aria-label={label}>
       {lanes.map(({ reference }) => (

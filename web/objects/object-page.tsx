@@ -5,7 +5,7 @@ import { findObject } from '../api/objects.ts';
 import type { Reference } from '../model/kinds.ts';
 import { linkTo, linkToList } from '../model/links.ts';
 import { standingOf } from '../model/standing.ts';
-import { spellWithin } from '../model/words.ts';
+import { spellOut } from '../model/words.ts';
 import { Button } from '../widgets/button.tsx';
 import { useKeys } from '../widgets/keys.ts';
 import { lazy, Loading } from '../widgets/lazy.tsx';
@@ -36,7 +36,7 @@ export function ObjectPage({ view, reference, tab }: ObjectPageProps) {
     </p>
   );
   if (object === undefined) {
-    const missing = isMissing ? `There is no ${spellWithin(resource.kind)} of this name.` : refusal;
+    const missing = isMissing ? `${spellOut(resource.kind)} not found.` : refusal;
     return (
       <div class="page">
         {crumbs}
@@ -51,9 +51,7 @@ export function ObjectPage({ view, reference, tab }: ObjectPageProps) {
     <div class="page">
       {crumbs}
       <PageHead title={name} note={<Badge standing={standingOf(object)} />}>
-        {undo !== undefined && (
-          <Button label="Take back my change" icon={Undo2} look="quiet" onPress={undo} />
-        )}
+        {undo !== undefined && <Button label="Revert my change" icon={Undo2} look="quiet" onPress={undo} />}
         <Actions view={view} objects={[object]} />
       </PageHead>
       <Tabs
@@ -65,9 +63,7 @@ export function ObjectPage({ view, reference, tab }: ObjectPageProps) {
         )}
       />
       <div key={`${object.metadata.uid ?? ''} ${tab}`}>
-        {tabs.find(({ path }) => path === tab)?.draw(object) ?? (
-          <p class="empty">There is no such view of it.</p>
-        )}
+        {tabs.find(({ path }) => path === tab)?.draw(object) ?? <p class="empty">Tab not found.</p>}
       </div>
     </div>
   );

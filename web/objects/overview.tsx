@@ -26,7 +26,7 @@ export function Overview({ view, object }: OverviewProps) {
       {conditions.length > 0 && (
         <Card title="Conditions" isWide>
           <SmallTable
-            heads={['Condition', 'Holds', 'Because', 'Since']}
+            heads={['Condition', 'Status', 'Message', 'Since']}
             rows={conditions.map(({ type, status, reason, message, lastTransitionTime }) => [
               type,
               status,
@@ -51,7 +51,7 @@ function Why({ object }: { readonly object: KubernetesObject }) {
     return text.endsWith(told) ? text.slice(0, -told.length) : text;
   };
   return (
-    <section class="wide" aria-label="Why">
+    <section class="wide" aria-label="Status reason">
       <Notice tone={tone}>
         <ol class="chain">
           <li>{capitalize(before(reason, 0))}</li>
@@ -147,9 +147,9 @@ function Relations({ view, object }: OverviewProps) {
       </div>
     );
   return (
-    <Card title="What belongs together">
+    <Card title="Related">
       <div class="relations">
-        {side('Needs', needs)}
+        {side('Depends on', needs)}
         {side('Used by', users)}
       </div>
     </Card>

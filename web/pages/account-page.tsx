@@ -10,16 +10,16 @@ import { usesKeys } from '../widgets/keys.ts';
 import { Ago, Card, Facts, PageHead, SmallTable } from '../widgets/parts.tsx';
 
 const keys = [
-  ['Ctrl K', 'find anything, and do something to it'],
-  ['/', 'filter the list'],
-  ['j k', 'the next row, the one before'],
-  ['x', 'select the row'],
-  ['o', 'look inside'],
-  ['n', 'a new one'],
-  ['t l', 'shell, log'],
-  ['s r m', 'start or stop, restart, move'],
-  ['e Delete', 'edit, delete'],
-  ['F6', 'leave a shell or a screen'],
+  ['Ctrl K', 'Search or run a command'],
+  ['/', 'Filter the list'],
+  ['j k', 'Next row, previous row'],
+  ['x', 'Select the row'],
+  ['o', 'Show details'],
+  ['n', 'Create'],
+  ['t l', 'Shell, log'],
+  ['s r m', 'Start or stop, restart, move'],
+  ['e Delete', 'Edit, delete'],
+  ['F6', 'Leave a terminal or screen'],
 ] as const;
 
 export function AccountPage() {
@@ -27,24 +27,24 @@ export function AccountPage() {
   const toggle = (
     <label class="inline">
       <input type="checkbox" checked={usesKeys.value} onChange={() => (usesKeys.value = !usesKeys.value)} />{' '}
-      Keys of one letter
+      Single-key shortcuts
     </label>
   );
   return (
     <div class="page">
       <PageHead title="Account" />
       <div class="cards">
-        <Card title="You">
+        <Card title="User">
           <Facts
             facts={[
               ['Name', user?.name],
               ['Groups', user?.groups.join(', ')],
-              ['Signed in', isForwarded && 'through muster ui, for as long as that runs'],
+              ['Signed in', isForwarded && 'Through muster ui, until it exits'],
             ]}
           />
         </Card>
-        <Card title="Keys" more={toggle}>
-          <SmallTable heads={['Key', 'Does']} rows={keys.map(([key, does]) => [<kbd>{key}</kbd>, does])} />
+        <Card title="Keyboard shortcuts" more={toggle}>
+          <SmallTable heads={['Key', 'Action']} rows={keys.map(([key, does]) => [<kbd>{key}</kbd>, does])} />
         </Card>
         <OwnSessions />
       </div>
@@ -62,18 +62,18 @@ function OwnSessions() {
   return (
     <Card title="Your sessions" isWide>
       <SmallTable
-        heads={['Begun', 'From', 'Browser', 'Expires', 'End']}
+        heads={['Started', 'Address', 'Browser', 'Expires', 'Actions']}
         rows={items
           .filter(({ metadata }) => !ended.value.includes(metadata.name))
           .map(({ metadata: { name, creationTimestamp }, spec }) => [
             <Ago at={creationTimestamp} />,
             spec.address,
-            spec.isCode === true ? 'a link that nobody has opened' : spec.userAgent,
+            spec.isCode === true ? 'Unused sign-in link' : spec.userAgent,
             <Ago at={spec.expiresAt} />,
             name === session.value?.session ? (
-              'this one'
+              'Current session'
             ) : (
-              <Button label="End it" onPress={() => end(name)} />
+              <Button label="Revoke" onPress={() => end(name)} />
             ),
           ])}
       />

@@ -21,7 +21,7 @@ export function Pulse() {
   useEffect(() => {
     if (told.current !== member)
       tell({
-        text: `${told.current} does not answer, or has lost the others. The page goes on with ${member}.`,
+        text: `${told.current} is unreachable or has lost quorum. Switched to ${member}.`,
         stays: true,
       });
     told.current = member;
@@ -32,7 +32,7 @@ export function Pulse() {
       <Dot tone={!isLive ? 'bad' : hasQuorum ? 'good' : 'warn'} />
       {isLive
         ? `${hasQuorum ? 'Live' : 'Read-only'} · ${member}`
-        : `Not live since ${formatTime(notLiveSinceMs.value)}`}
+        : `Disconnected since ${formatTime(notLiveSinceMs.value)}`}
     </span>
   );
 }
@@ -48,14 +48,14 @@ export function Banner() {
       : known.filter(({ metadata, status }) => metadata.name !== member && status?.state === 'Online');
     return (
       <p class="notice bad banner" role="alert">
-        {isForwarded ? 'No member answers, or “muster ui” has ended.' : `${member} does not answer.`} This is
-        what was last heard; the page keeps trying.
+        {isForwarded ? 'No member is responding, or “muster ui” has exited.' : `${member} is not responding.`}{' '}
+        Showing the last known state while reconnecting.
         {others.slice(0, 4).map((other) => (
           <a
             key={other.metadata.name}
             href={`https://${clientAddressOf(other)}${location.pathname}${location.search}`}
           >
-            Go on at {other.metadata.name}
+            Switch to {other.metadata.name}
           </a>
         ))}
       </p>
@@ -67,17 +67,17 @@ export function Banner() {
       .map(({ metadata }) => metadata.name);
     return (
       <p class="notice warn banner" role="alert">
-        The cluster has no quorum: instances run on, and nothing can be changed. {member} has to reach most of
-        the voters
-        {voters.length > 0 && ` (${voters.join(', ')})`}. If they are lost for good, see
-        docs/how-to/disaster-recovery.md.
+        The cluster has no quorum: instances keep running, but changes are blocked until {member} reaches a
+        majority of the voters
+        {voters.length > 0 && ` (${voters.join(', ')})`}. A leader election takes a few seconds. If the voters
+        are permanently lost, follow the disaster recovery guide.
       </p>
     );
   }
   if (version === loadedVersion) return null;
   return (
     <p class="notice busy banner" role="status">
-      {member} runs Muster {version} now. <Button label="Reload the page" onPress={() => location.reload()} />
+      {member} now runs Muster {version}. <Button label="Reload" onPress={() => location.reload()} />
     </p>
   );
 }

@@ -58,7 +58,7 @@ function Guarded() {
   if (error === undefined) return <RoutedPage />;
   return (
     <div class="page">
-      <PageHead title="This view has failed" />
+      <PageHead title="Page failed to render" />
       <p class="notice bad">{describeError(error)}</p>
     </div>
   );

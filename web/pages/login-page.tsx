@@ -37,15 +37,14 @@ export function LoginPage({
       )}
       {!state.hasQuorum && (
         <p class="notice warn">
-          The cluster has no quorum, and until it has, nobody can sign in here. “muster ui” works all the
-          same.
+          Sign-in is unavailable because the cluster has no quorum. “muster ui” still works.
         </p>
       )}
-      <p>Where you have a kubeconfig, this opens the page signed in:</p>
+      <p>To sign in with your kubeconfig, run:</p>
       <Command text="muster ui" />
       {state.isForwarded !== true && (
         <>
-          <p>On a host without a browser, this prints a link that is good once:</p>
+          <p>On a host without a browser, print a single-use sign-in link:</p>
           <Command text="muster ui --link" />
           {state.hasOidc && (
             <a

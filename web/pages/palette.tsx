@@ -80,7 +80,7 @@ function findHits(input: string): readonly Hit[] {
   const others = [
     { label: 'Problems', href: linkToPage('problems') },
     { label: 'Apply YAML', href: linkToPage('apply') },
-    { label: 'Account and keys', href: linkToPage('account') },
+    { label: 'Account and shortcuts', href: linkToPage('account') },
   ];
   const pages: readonly Hit[] = [
     ...sections.map(({ title, icon, places: [first] }) => ({
@@ -139,11 +139,11 @@ export function Palette() {
     event.preventDefault();
   };
   return (
-    <Dialog title="Find or do anything" look="palette">
+    <Dialog title="Search or run a command" look="palette">
       <input
         type="text"
         role="combobox"
-        aria-label="Find or do anything"
+        aria-label="Search or run a command"
         aria-expanded={hits.length > 0}
         aria-controls="hits"
         aria-activedescendant={index < 0 ? undefined : `hit-${index}`}
@@ -153,7 +153,7 @@ export function Palette() {
         onInput={({ currentTarget }) => ((text.value = currentTarget.value), (chosen.value = undefined))}
         onKeyDown={onKeyDown}
       />
-      <ul id="hits" role="listbox" aria-label="Found" hidden={hits.length === 0}>
+      <ul id="hits" role="listbox" aria-label="Results" hidden={hits.length === 0}>
         {hits.map((hit, at) => (
           <li
             id={`hit-${at}`}
@@ -168,8 +168,8 @@ export function Palette() {
           </li>
         ))}
       </ul>
-      {hits.length > 0 && index < 0 && <p class="empty">Several have this name: choose one.</p>}
-      {hits.length === 0 && <p class="empty">Nothing fits.</p>}
+      {hits.length > 0 && index < 0 && <p class="empty">Several objects have this name. Select one.</p>}
+      {hits.length === 0 && <p class="empty">No results.</p>}
     </Dialog>
   );
 }

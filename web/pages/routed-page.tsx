@@ -73,11 +73,7 @@ function NamedPage({ name, tabs }: { readonly name: string; readonly tabs: Compo
     case 'balance':
       return within(
         'Balance',
-        <Plan
-          title="What rebalancing would move now"
-          spec={{ action: 'Rebalance' }}
-          command="muster cluster balance"
-        />,
+        <Plan title="Rebalancing plan" spec={{ action: 'Rebalance' }} command="muster cluster balance" />,
       );
     case 'kinds':
       return within('All kinds', <Kinds />);
@@ -86,10 +82,10 @@ function NamedPage({ name, tabs }: { readonly name: string; readonly tabs: Compo
     case 'settings':
       return within('Settings', <Settings />);
     case 'who-may':
-      return within('Who may', <WhoMay />);
+      return within('Permissions', <WhoMay />);
     default:
       if (name.includes('kinds/') && listServed() === undefined) return <Loading />;
-      return within('Not found', <p class="empty">There is no such page.</p>);
+      return within('Not found', <p class="empty">This page does not exist.</p>);
   }
 }
 

@@ -18,7 +18,7 @@ import { openMenu, type MenuItem } from '../widgets/menu.tsx';
 import { Pulse } from './connection.tsx';
 import { Palette } from './palette.tsx';
 
-const schemes = { 'light dark': 'As the system', light: 'Light', dark: 'Dark' };
+const schemes = { 'light dark': 'System theme', light: 'Light', dark: 'Dark' };
 const scheme = signal(localStorage.getItem('scheme') ?? 'light dark');
 effect(() => {
   document.documentElement.style.colorScheme = scheme.value;
@@ -29,7 +29,7 @@ const problemCount = computed(() => problems.value.length);
 
 function listAccountItems(): readonly MenuItem[] {
   return [
-    { label: 'Account and keys', icon: CircleUser, run: () => navigate(linkToPage('account')) },
+    { label: 'Account and shortcuts', icon: CircleUser, run: () => navigate(linkToPage('account')) },
     ...Object.entries(schemes).map(([value, label]) => ({
       label,
       isChecked: scheme.value === value,
@@ -56,7 +56,7 @@ export function TopBar() {
       <NamespaceChoice />
       <button class="finder" aria-keyshortcuts="Control+K" onClick={() => showDialog(<Palette />)}>
         <Icon of={Search} />
-        <span>Find or do anything</span>
+        <span>Search or run a command</span>
         <kbd class="wide-only" aria-hidden="true">
           Ctrl K
         </kbd>
@@ -65,7 +65,7 @@ export function TopBar() {
       {problemCount.value > 0 && (
         <a class="button quiet problem-count" href={linkToPage('problems')}>
           <Icon of={TriangleAlert} /> {problemCount.value.toLocaleString('en')}{' '}
-          <span class="unseen">to look at</span>
+          <span class="unseen">{problemCount.value === 1 ? 'problem' : 'problems'}</span>
         </a>
       )}
       <a
@@ -93,17 +93,17 @@ function NamespaceChoice() {
   if (listObjects(namespaces).refusal !== undefined) {
     const askForIt = (): void =>
       ask({
-        title: 'Choose a namespace',
+        title: 'Select a namespace',
         prompts: [
           {
             name: 'ns',
             label: 'Namespace',
             initial: chosen,
             isOptional: seesAllNamespaces.peek(),
-            hint: 'You may not list namespaces, so type the name of yours.',
+            hint: 'You do not have permission to list namespaces. Enter the name of yours.',
           },
         ],
-        confirm: 'Show it',
+        confirm: 'Select',
         run: ({ values }) => setQuery(values),
       });
     return (

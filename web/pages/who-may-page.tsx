@@ -23,12 +23,12 @@ const things = ['instances/exec', 'instances/files', ...knownResources.map(({ pl
 export function WhoMay() {
   return (
     <div class="cards">
-      <Question title="What may they do?" fields={[['user', 'Login', listNames(identities)]]}>
+      <Question title="Permissions of a user" fields={[['user', 'User', listNames(identities)]]}>
         {(found) =>
           found.map(({ binding, role, namespace: within, rules = [] }) => (
             <div class="stack">
               <h3>
-                {role.name} {within === undefined ? 'everywhere' : `in ${within}`}, by {binding}
+                {role.name} {within === undefined ? 'cluster-wide' : `in ${within}`}, via {binding}
               </h3>
               <RuleTable rules={rules} />
             </div>
@@ -36,7 +36,7 @@ export function WhoMay() {
         }
       </Question>
       <Question
-        title="Who may do this?"
+        title="Who can perform an action"
         fields={[
           ['verb', 'Verb', verbs],
           ['resource', 'Resource', things],
@@ -44,13 +44,13 @@ export function WhoMay() {
       >
         {(found) => (
           <SmallTable
-            heads={['Who', 'Where', 'By role']}
-            rows={found.map(({ subject, logins = [], namespace: within = 'everywhere', role }) => [
+            heads={['Subject', 'Scope', 'Role']}
+            rows={found.map(({ subject, logins = [], namespace: within = 'cluster-wide', role }) => [
               `${subject.kind} ${subject.name}${logins.length > 0 ? ` (${logins.join(', ')})` : ''}`,
               within,
               role.name,
             ])}
-            empty="Nobody."
+            empty="No subject has this permission."
           />
         )}
       </Question>
@@ -99,7 +99,7 @@ function Question({ title, fields, children }: QuestionProps) {
             </datalist>
           </>
         ))}
-        <Button label="Ask" whyNot={whyNot} />
+        <Button label="Check" whyNot={whyNot} />
       </form>
       {error !== undefined ? (
         <Notice tone="bad">{capitalize(describeError(error))}</Notice>

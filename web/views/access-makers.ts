@@ -17,13 +17,13 @@ const apiGroup = 'rbac.authorization.k8s.io';
 
 const promptForNamespace = (): Prompt<'namespace'> => ({
   name: 'namespace',
-  label: 'In namespace',
+  label: 'Namespace',
   initial: namespaceForNew(),
   suggest: () => listNames(builtIn.namespaces),
 });
 
 const wholeForm = (resource: AnyResource): Maker => ({
-  label: 'With all fields',
+  label: 'Advanced',
   icon: SlidersHorizontal,
   run: () => navigate(linkToNew(resource)),
 });
@@ -33,26 +33,26 @@ function askForGrant(resource: typeof builtIn.roleBindings): void {
   const { namespaced } = resource;
   const roles = namespaced ? rolesOfNamespace : rolesOfCluster;
   ask<'kind' | 'name' | 'namespace' | 'role'>({
-    title: namespaced ? 'Give a role in a namespace' : 'Give a role in the whole cluster',
+    title: namespaced ? 'Grant a role in a namespace' : 'Grant a cluster-wide role',
     prompts: [
       {
         name: 'name',
-        label: 'To whom',
-        suggest: ({ kind }) => (kind === 'login' ? listNames(identities) : []),
+        label: 'Subject',
+        suggest: ({ kind }) => (kind === 'user' ? listNames(identities) : []),
       },
-      { name: 'kind', label: 'That is a', initial: 'login', choices: ['login', 'group'] },
+      { name: 'kind', label: 'Subject type', initial: 'user', choices: ['user', 'group'] },
       {
         name: 'role',
         label: 'Role',
         initial: 'viewer',
         choices: [...roles.keys()],
         hint: namespaced
-          ? 'A viewer reads. An operator makes, changes and enters everything. A manager also gives roles.'
-          : 'A viewer reads. An operator runs instances and evacuates members. A manager also makes namespaces, pools and networks. An admin may do everything.',
+          ? 'Viewers have read-only access. Operators can also create, edit and open shells. Managers can also grant roles.'
+          : 'Viewers have read-only access. Operators can run instances and evacuate members. Managers can also create namespaces, pools and networks. Admins have full access.',
       },
       ...(namespaced ? [promptForNamespace()] : []),
     ],
-    confirm: 'Give it',
+    confirm: 'Grant',
     command: ({ kind, name, role, namespace }) => [
       ...['muster', 'auth', 'grant', (kind === 'group' ? 'group:' : '') + (name || 'NAME'), role],
       ...(namespaced ? ['-n', namespace] : ['--cluster-wide']),
@@ -69,25 +69,27 @@ function askForGrant(resource: typeof builtIn.roleBindings): void {
         roleRef: { apiGroup, kind: 'ClusterRole', name: roles.get(role) ?? role },
         subjects: [{ kind: kind === 'group' ? 'Group' : 'User', name }],
       });
-      tell({ text: `${name} is ${role} of ${namespaced ? `namespace ${namespace}` : 'the cluster'}.` });
+      tell({
+        text: `Granted ${role} to ${name} in ${namespaced ? `namespace ${namespace}` : 'the cluster'}.`,
+      });
     },
   });
 }
 
 export function listGrantMakers(resource: typeof builtIn.roleBindings): readonly Maker[] {
-  return [{ label: 'New grant', icon: Plus, run: () => askForGrant(resource) }, wholeForm(resource)];
+  return [{ label: 'Grant role', icon: Plus, run: () => askForGrant(resource) }, wholeForm(resource)];
 }
 
 function askForQuota(): void {
   ask<'cpu' | 'instances' | 'memory' | 'name' | 'namespace'>({
-    title: 'Limit a namespace',
-    text: 'The most that all its instances together may have. What stays empty has no limit. With a limit of CPUs or memory, each new instance has to say its own.',
+    title: 'New quota',
+    text: 'Limits the total for all instances in a namespace. Empty fields are unlimited. With a CPU or memory quota, each new instance must set that limit.',
     prompts: [
       promptForNamespace(),
       { name: 'instances', label: 'Instances', isOptional: true },
       { name: 'cpu', label: 'CPUs', isOptional: true },
       { name: 'memory', label: 'Memory', hint: 'Such as 64Gi.', isOptional: true },
-      { name: 'name', label: 'Name of the quota', initial: 'limits' },
+      { name: 'name', label: 'Quota name', initial: 'limits' },
     ],
     confirm: 'Create',
     async run({ values: { name, namespace, instances, cpu, memory } }) {
@@ -98,7 +100,7 @@ function askForQuota(): void {
         memory: memory.replace(/(?<=[MGT]i?)B$/, ''),
       };
       const given = Object.entries(limits).filter(([, limit]) => limit !== '');
-      if (given.length === 0) throw new Error('this would limit nothing: fill in instances, CPUs or memory');
+      if (given.length === 0) throw new Error('set at least one limit: instances, CPUs or memory');
       const quota = { metadata: { name, namespace }, spec: { hard: Object.fromEntries(given) } };
       navigate(linkTo(referTo(builtIn.resourceQuotas, await create(builtIn.resourceQuotas, quota))));
     },

@@ -17,13 +17,13 @@ import { listGrantMakers, quotaMakers } from './access-makers.ts';
 
 function askForToken({ metadata }: KubernetesObject): void {
   ask({
-    title: `A token for ${metadata.name}`,
-    text: 'Whoever has it has the rights of this account, until it expires or the account is deleted.',
-    prompts: [{ name: 'hours', label: 'Good for how many hours', initial: '24' }],
-    confirm: 'Make it',
+    title: `Create a token for ${metadata.name}`,
+    text: 'The token grants the permissions of this service account until it expires or the account is deleted.',
+    prompts: [{ name: 'hours', label: 'Lifetime (hours)', initial: '24' }],
+    confirm: 'Create',
     async run({ values: { hours } }) {
       if (!/^[1-9]\d{0,5}$/.test(hours))
-        throw new Error(`“${hours}” is no number of hours: write one such as 24`);
+        throw new Error(`“${hours}” is not a valid number of hours; enter a whole number such as 24`);
       const body = {
         apiVersion: 'authentication.k8s.io/v1',
         kind: 'TokenRequest',
@@ -33,7 +33,7 @@ function askForToken({ metadata }: KubernetesObject): void {
       const { status } = await request<{ status: { token: string } }>(path, { method: 'POST', body });
       return (
         <>
-          <p>It is shown only now.</p>
+          <p>Copy the token now. It is not shown again.</p>
           <Command text={status.token} />
         </>
       );
@@ -49,7 +49,7 @@ const listBindingColumns = (words: ReadonlyMap<string, string>): readonly Column
       return word === undefined || name.endsWith(word) ? name : `${word} (${name})`;
     },
   },
-  { key: 'to', title: 'Given to', text: ({ subjects = [] }) => subjects.map(({ name }) => name).join(', ') },
+  { key: 'to', title: 'Subjects', text: ({ subjects = [] }) => subjects.map(({ name }) => name).join(', ') },
 ];
 
 export function RuleTable({
@@ -62,7 +62,7 @@ export function RuleTable({
     [...resources, ...nonResourceURLs].join(', ') +
       (resourceNames.length > 0 ? `: only ${resourceNames.join(', ')}` : ''),
   ]);
-  return <SmallTable heads={['May', 'What']} rows={rows} empty="Nothing." />;
+  return <SmallTable heads={['Verbs', 'Resources']} rows={rows} empty="No rules." />;
 }
 
 function roleView(resource: typeof builtIn.roles): View<builtIn.Role> {
@@ -95,7 +95,7 @@ function listLimits(quota: KubernetesObject): readonly (readonly string[])[] {
 export const accessViews: readonly View[] = [
   {
     resource: identities,
-    title: 'Logins',
+    title: 'Identities',
     columns: [fieldColumn('Groups', 'spec.groups'), descriptionColumn],
   },
   {
@@ -103,8 +103,8 @@ export const accessViews: readonly View[] = [
     makers: [],
     columns: [
       fieldColumn('User', 'spec.user'),
-      fieldColumn('By', 'spec.by', { width: 8 }),
-      fieldColumn('From', 'spec.address', { width: 9 }),
+      fieldColumn('Method', 'spec.by', { key: 'by', width: 8 }),
+      fieldColumn('Address', 'spec.address', { key: 'from', width: 9 }),
       timeColumn('Expires', 'spec.expiresAt'),
     ],
   },
@@ -113,7 +113,7 @@ export const accessViews: readonly View[] = [
     columns: [],
     actions: [
       {
-        label: 'Make a token for',
+        label: 'Create token',
         icon: KeyRound,
         isProminent: true,
         right: { verb: 'create', subresource: 'token' },
@@ -123,13 +123,13 @@ export const accessViews: readonly View[] = [
   },
   {
     resource: builtIn.clusterRoleBindings,
-    title: 'Cluster grants',
+    title: 'Cluster role bindings',
     columns: listBindingColumns(rolesOfCluster),
     makers: listGrantMakers(builtIn.clusterRoleBindings),
   },
   {
     resource: builtIn.roleBindings,
-    title: 'Grants',
+    title: 'Role bindings',
     columns: listBindingColumns(rolesOfNamespace),
     makers: listGrantMakers(builtIn.roleBindings),
   },
@@ -137,7 +137,7 @@ export const accessViews: readonly View[] = [
   roleView(builtIn.roles),
   {
     resource: builtIn.namespaces,
-    loses: 'everything in it, with all disks',
+    loses: 'everything in the namespace, including all disks',
     columns: [fieldColumn('Phase', 'status.phase')],
   },
   {
@@ -156,7 +156,7 @@ export const accessViews: readonly View[] = [
     ],
     drawCards: (quota) => (
       <Card title="Limits">
-        <SmallTable heads={['Of', 'Used', 'Limit']} rows={listLimits(quota)} />
+        <SmallTable heads={['Resource', 'Used', 'Limit']} rows={listLimits(quota)} />
       </Card>
     ),
   },

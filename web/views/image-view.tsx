@@ -25,13 +25,13 @@ import { PartsCard, partsColumn } from './member-parts.tsx';
 
 const typePrompt = {
   name: 'type',
-  label: 'For',
+  label: 'Type',
   initial: 'container',
   choices: ['container', 'virtual-machine'],
 } as const;
 
 /** First the remotes; a remote is asked what it has only once somebody has typed its name. */
-function suggestRemoteImages({ image }: { readonly image: string }): readonly string[] {
+export function suggestRemoteImages({ image }: { readonly image: string }): readonly string[] {
   const remotes = listNames(imageRemotes);
   const { remote = '' } = parseRemoteWord(image) ?? {};
   if (!remotes.includes(remote)) return remotes.map((name) => `${name}:`);
@@ -44,21 +44,21 @@ function suggestRemoteImages({ image }: { readonly image: string }): readonly st
 
 function askToFetch(): void {
   ask({
-    title: 'Fetch an image',
+    title: 'Download image',
     prompts: [
       {
         name: 'image',
         label: 'Image',
-        hint: 'Such as images:debian/13, or the address of a file.',
+        hint: 'Such as images:debian/13, or the URL of an image file.',
         suggest: suggestRemoteImages,
       },
       typePrompt,
     ],
-    confirm: 'Fetch',
+    confirm: 'Download',
     async run({ values: { image, type } }) {
       const word = parseRemoteWord(image);
       if (word === undefined)
-        throw new Error(`“${image}” names no remote: write one such as images:${image}`);
+        throw new Error(`“${image}” has no remote; use REMOTE:ALIAS, such as images:${image}`);
       const vm = type === 'virtual-machine';
       const isAddress = /^https?:\/\//.test(image);
       const name = nameRemoteImage(
@@ -92,7 +92,7 @@ function askToUpload(): void {
     ],
     confirm: 'Upload',
     async run({ values: { name, type }, files, showProgress }) {
-      if (files.length > 2) throw new Error('an image is one file, or two');
+      if (files.length > 2) throw new Error('select one or two files');
       // Of two, the metadata are the small one.
       const parts = files.toSorted((a, b) => a.size - b.size);
       const { sendImage } = await import('./disks/send-image.ts');
@@ -114,12 +114,12 @@ function askToUpload(): void {
 export const imageView: View<Image> = {
   resource: images,
   makers: [
-    { label: 'Fetch an image', icon: CloudDownload, run: askToFetch },
+    { label: 'Download image', icon: CloudDownload, run: askToFetch },
     { label: 'Upload', icon: Upload, run: askToUpload },
   ],
   columns: [
     stateColumn,
-    { key: 'type', title: 'For', width: 8.5, text: imageType },
+    { key: 'type', title: 'Type', width: 8.5, text: imageType },
     {
       key: 'size',
       title: 'Size',
@@ -133,7 +133,7 @@ export const imageView: View<Image> = {
   ],
   actions: [
     {
-      label: 'New instance of',
+      label: 'Create instance',
       icon: Plus,
       isProminent: true,
       right: { verb: 'create', resource: instances },
@@ -141,14 +141,14 @@ export const imageView: View<Image> = {
         navigate(linkToNew(instances, { image: metadata.name, ns: metadata.namespace })),
     },
     {
-      label: 'Look for a newer one',
+      label: 'Check for update',
       icon: RefreshCw,
       right: { verb: 'patch' },
       isForMany: true,
       applies: ({ spec }) => spec.source.remote !== undefined,
       async run(all) {
         await forEach(all, (image) => mergePatch(images, image, { spec: { refresh: crypto.randomUUID() } }));
-        tell({ text: `Looking for a newer version of ${nameAll(all)}.` });
+        tell({ text: `Checking ${nameAll(all)} for updates.` });
       },
     },
   ],
@@ -159,11 +159,11 @@ export const imageView: View<Image> = {
         <Facts
           facts={[
             ['Source', nameSource(image)],
-            ['For', imageType(image)],
+            ['Type', imageType(image)],
             ['Architecture', image.status?.architecture],
             ['Size', formatSize(image.status?.sizeBytes)],
             ['Digest', image.status?.digest && <code>{image.status.digest}</code>],
-            ['Checked', image.status?.checkedAt && <Ago at={image.status.checkedAt} />],
+            ['Last update check', image.status?.checkedAt && <Ago at={image.status.checkedAt} />],
             ...Object.entries(image.status?.properties ?? {}),
           ]}
         />

@@ -26,7 +26,7 @@ function requesting(
     right: { verb: 'patch' },
     async run(all) {
       await forEach(all, (object) => mergePatch(resource, object, patchFor(new Date().toISOString())));
-      tell({ text: `Asked ${nameAll(all)} to ${look.label.toLowerCase()}.` });
+      tell({ text: `${look.label} requested for ${nameAll(all)}.` });
     },
   };
 }
@@ -41,16 +41,16 @@ const linkView: View<ClusterLink> = {
     fieldColumn('Addresses', 'status.addresses'),
   ],
   drawCards: ({ status }) => (
-    <Card title="Its members" isWide>
+    <Card title="Remote members" isWide>
       <SmallTable
-        heads={['Member', 'Address', 'State', 'Note']}
+        heads={['Member', 'Address', 'State', 'Message']}
         rows={(status?.members ?? []).map(({ name, address, state: word, message }) => [
           name,
           address,
           <Badge standing={{ word, tone: word === 'Active' ? 'good' : 'bad' }} />,
           message,
         ])}
-        empty="None is known yet."
+        empty="No members discovered yet."
       />
     </Card>
   ),
@@ -84,7 +84,7 @@ export const linkViews: readonly View[] = [
       stateColumn,
       linkColumn('To', 'spec.cluster', kinds.clusterLinks),
       fieldColumn('Schedule', 'spec.schedule', { width: 8 }),
-      timeColumn('Copied', 'status.copiedAt'),
+      timeColumn('Last copy', 'status.copiedAt', { key: 'copied' }),
     ],
     actions: [
       requesting(kinds.replicators, { label: 'Run', icon: Play }, (request) => ({
@@ -96,7 +96,7 @@ export const linkViews: readonly View[] = [
     resource: kinds.transfers,
     columns: [
       stateColumn,
-      fieldColumn('Of', 'spec.of.name'),
+      fieldColumn('Source', 'spec.of.name', { key: 'of' }),
       fieldColumn('Mode', 'spec.mode', { width: 7 }),
       fieldColumn('Phase', 'status.phase', { width: 8 }),
     ],

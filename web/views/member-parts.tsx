@@ -31,7 +31,7 @@ const mostShown = 5;
 /** Those that are not well come first, and so are never the ones that do not fit. */
 export const partsColumn: Column<WithParts> = {
   key: 'member',
-  title: 'On members',
+  title: 'Members',
   text: ({ status }) => status?.members?.map(({ name }) => name).join(', '),
   draw({ status }) {
     const parts = (status?.members ?? []).toSorted(
@@ -58,16 +58,16 @@ interface PartsCardProps<P extends Part> {
 
 export function PartsCard<P extends Part>({ object, more }: PartsCardProps<P>) {
   return (
-    <Card title="On each member" isWide>
+    <Card title="Status by member" isWide>
       <SmallTable
-        heads={['Member', 'State', ...(more === undefined ? [] : [more.title]), 'Note']}
+        heads={['Member', 'State', ...(more === undefined ? [] : [more.title]), 'Message']}
         rows={(object.status?.members ?? []).map((part) => [
           <ObjectLink to={refer(members, part.name)} />,
           <Badge standing={{ tone: toneOf(part), word: part.state }} />,
           ...(more === undefined ? [] : [more.draw?.(part)]),
           noteOf(part),
         ])}
-        empty="It is on no member yet."
+        empty="Not on any member yet."
       />
     </Card>
   );

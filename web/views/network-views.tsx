@@ -32,12 +32,10 @@ const networkView: View<Network> = {
             ['IPv4', network.status?.ipv4Address],
             ['IPv6', network.status?.ipv6Address],
             ['ACLs', network.spec.acls?.join(', ')],
-            ['Only for', network.spec.namespaces?.join(', ')],
+            ['Allowed namespaces', network.spec.namespaces?.join(', ')],
             [
               'Leases',
-              <a href={linkToPage('addresses', { q: `network:${network.metadata.name}` })}>
-                Who has which address
-              </a>,
+              <a href={linkToPage('addresses', { q: `network:${network.metadata.name}` })}>Show addresses</a>,
             ],
           ]}
         />
@@ -52,7 +50,7 @@ const forwardView: View<NetworkForward> = {
   columns: [
     stateColumn,
     linkColumn('Network', 'spec.network', kinds.networks),
-    fieldColumn('Listens at', 'spec.listenAddress', { width: 10 }),
+    fieldColumn('Listen address', 'spec.listenAddress', { width: 10 }),
     {
       key: 'port',
       title: 'Ports',

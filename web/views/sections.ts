@@ -47,10 +47,10 @@ const number = (title: string, path: string) => fieldColumn(title, path, { width
 
 const instanceSetView: View = {
   resource: kinds.instanceSets,
-  loses: 'its instances with their disks',
+  loses: 'the instances of the set and their disks',
   columns: [
     stateColumn,
-    number('Wanted', 'spec.replicas'),
+    number('Desired', 'spec.replicas'),
     number('Up to date', 'status.updatedReplicas'),
     number('Ready', 'status.readyReplicas'),
   ],
@@ -69,7 +69,7 @@ const budgetView: View = {
   columns: [
     stateColumn,
     number('Available', 'status.available'),
-    number('May go', 'status.disruptionsAllowed'),
+    { ...number('Allowed disruptions', 'status.disruptionsAllowed'), width: 10 },
   ],
 };
 const profileView: View = {
@@ -90,7 +90,7 @@ const cephView: View = {
   resource: kinds.cephClusters,
   columns: [
     stateColumn,
-    fieldColumn('Copies', 'status.report.copies'),
+    fieldColumn('Replicas', 'status.report.copies'),
     fieldColumn('Data', 'status.report.data'),
   ],
 };
@@ -116,9 +116,9 @@ const backupView: View = {
   title: 'Backups',
   columns: [
     stateColumn,
-    fieldColumn('To', 'spec.to'),
+    fieldColumn('Destination', 'spec.to'),
     fieldColumn('Schedule', 'spec.schedule', { width: 8 }),
-    fieldColumn('Newest complete', 'status.lastComplete.id'),
+    fieldColumn('Last complete backup', 'status.lastComplete.id'),
   ],
 };
 
@@ -147,7 +147,11 @@ export const sections: readonly Section[] = [
     icon: Network,
     places: networkViews.map(list).toSpliced(1, 0, page('Addresses', 'addresses')),
   },
-  { title: 'Access', icon: Users, places: accessViews.map(list).toSpliced(1, 0, page('Who may', 'who-may')) },
+  {
+    title: 'Access',
+    icon: Users,
+    places: accessViews.map(list).toSpliced(1, 0, page('Permissions', 'who-may')),
+  },
   { title: 'Events', icon: Activity, places: [list(eventView)] },
   {
     title: 'Settings',

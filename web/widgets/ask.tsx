@@ -42,7 +42,7 @@ export interface Question<Name extends string> {
 
 /** Where data is lost. */
 export function typeToGoOn(mustBe: string): Prompt<'name'> {
-  return { name: 'name', label: `Type “${mustBe}” to go on`, mustBe };
+  return { name: 'name', label: `Type “${mustBe}” to confirm`, mustBe };
 }
 
 export function ask<Name extends string = never>(question: Question<Name>): void {
@@ -70,7 +70,7 @@ function Asking<Name extends string>({ question }: { readonly question: Question
     }
   };
   const unmet = prompts.find(({ name, mustBe }) => mustBe !== undefined && values.value[name] !== mustBe);
-  const whyNot = progress === undefined ? unmet && `Type ${unmet.mustBe ?? ''} first.` : 'It is under way.';
+  const whyNot = progress === undefined ? unmet && `Type ${unmet.mustBe ?? ''} first.` : 'In progress.';
   return (
     <Dialog title={title}>
       <form

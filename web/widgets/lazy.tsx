@@ -27,11 +27,7 @@ export function lazy<Props extends object>(load: () => Promise<ComponentType<Pro
     if (!isLoading) void begin();
     if (state.value === undefined) return <Loading />;
     if (state.value !== 'failed') return h(state.value, props);
-    return (
-      <p class="notice bad">
-        This part of the page could not be loaded. Reload the page when a member answers.
-      </p>
-    );
+    return <p class="notice bad">Failed to load this part of the page. Reload when a member is reachable.</p>;
   };
 }
 

@@ -69,7 +69,7 @@ export async function go(visit: Visit, link: string): Promise<void> {
 export async function assertHarmless({ page }: Visit): Promise<void> {
   const found = await page.evaluate(String.raw`({
       opened: globalThis.opened ?? ({}).polluted ?? null,
-      failed: document.querySelector('h1').textContent.includes('has failed'),
+      failed: document.querySelector('h1').textContent.includes('failed to render'),
       elements: document.body.querySelectorAll('img:not(.cm-widgetBuffer), script, iframe').length,
       links: [...document.links].map((link) => link.getAttribute('href')).filter((href) => !/^\/(ui|apis)\//.test(href)),
       raw: /[\x1b\u202e]/.test([...document.querySelectorAll('main *:not(textarea)')].map((one) => one.children.length ? '' : one.textContent).join()),

@@ -100,7 +100,7 @@ export class Visit {
   }
 
   async choose(name: string, item: string): Promise<void> {
-    await this.press(`More for ${name}`);
+    await this.press(`More actions for ${name}`);
     await this.click(this.find('menuitem', item));
   }
 
@@ -111,7 +111,7 @@ export class Visit {
   async palette(text: string): Promise<void> {
     await this.page.keyboard.press('Control+k');
     await this.page.keyboard.type(text);
-    const best = this.find('option', undefined, this.find('listbox', 'Found')).first();
+    const best = this.find('option', undefined, this.find('listbox', 'Results')).first();
     await best.and(this.page.getByRole('option', { disabled: false })).waitFor();
     await this.check();
     await this.page.keyboard.press('Enter');

@@ -12,7 +12,7 @@ import { ask, type Answers } from '../../widgets/ask.tsx';
 import { listSnapshotsOf, whyNotKnown } from '../storage/snapshot-view.tsx';
 import type { Order } from './import-disks.ts';
 
-const stayOpen = 'Keep this page open until it is done.';
+const stayOpen = 'Keep this page open until the transfer finishes.';
 // The browser has taken it over long before.
 const keptMs = 600_000;
 
@@ -25,7 +25,7 @@ export const exportAction: Action<Instance | StorageVolume> = {
     const known = listSnapshotsOf(source);
     ask({
       title: `Export ${source.metadata.name}`,
-      text: `One file with its settings, its disk and its snapshots. The browser holds it until it is whole, so for many gigabytes take “muster export”. ${stayOpen}`,
+      text: `Exports the configuration, disk and snapshots as one file. The browser buffers the whole file, so for large disks use “muster export”. ${stayOpen}`,
       confirm: 'Export',
       async run({ showProgress }) {
         const { buildExport } = await import('./export-file.ts');
@@ -38,7 +38,7 @@ export const exportAction: Action<Instance | StorageVolume> = {
 };
 
 function toOrder({ files: [file, another], values: { name }, showProgress }: Answers<'name'>): Order {
-  if (file === undefined || another !== undefined) throw new Error('choose one file');
+  if (file === undefined || another !== undefined) throw new Error('select exactly one file');
   return { file, name, namespace: namespaceForNew(), showProgress };
 }
 
@@ -50,8 +50,8 @@ export const importMaker: Maker = {
       title: 'Import an instance or a volume',
       text: stayOpen,
       prompts: [
-        { name: 'file', label: 'File', type: 'file', hint: 'What this page or “muster export” has written.' },
-        { name: 'name', label: 'Name', hint: 'Empty: the one that it had.', isOptional: true },
+        { name: 'file', label: 'File', type: 'file', hint: 'An archive from Export or “muster export”.' },
+        { name: 'name', label: 'Name', hint: 'Leave empty to keep the original name.', isOptional: true },
       ],
       confirm: 'Import',
       run: async (answers) =>
@@ -60,12 +60,12 @@ export const importMaker: Maker = {
 };
 
 export const isoMaker: Maker = {
-  label: 'Upload an ISO',
+  label: 'Upload ISO',
   icon: Disc,
   run: () =>
     ask({
       title: 'Upload an ISO image',
-      text: `It becomes a volume that virtual machines can boot from. ${stayOpen}`,
+      text: `Creates a volume that VMs can boot from. ${stayOpen}`,
       prompts: [
         { name: 'name', label: 'Name' },
         { name: 'pool', label: 'Pool', suggest: () => listNames(storagePools) },

@@ -55,7 +55,7 @@ export async function buildExport(
       metadataBytes: Number(headers.get(metadataBytesHeader)),
     };
   };
-  showProgress('Taking a snapshot…');
+  showProgress('Creating a snapshot…');
   const now = await readObject(
     snapshots,
     refer(snapshots, await takePassingSnapshot(source, 'export'), namespace),
@@ -96,7 +96,7 @@ const mostEntries = 10_000;
 export async function openExport(file: File): Promise<OpenExport> {
   const entries = new Map<string, Blob>();
   for (let at = 0, count = 0; count < mostEntries; count += 1) {
-    if (at + tarBlockBytes > file.size) throw new Error(`${file.name} is cut off`);
+    if (at + tarBlockBytes > file.size) throw new Error(`${file.name} is truncated`);
     const entry = readTarHeader(new Uint8Array(await file.slice(at, at + tarBlockBytes).arrayBuffer()));
     if (entry === undefined) break;
     at += tarBlockBytes;
@@ -106,7 +106,7 @@ export async function openExport(file: File): Promise<OpenExport> {
   const read = (entry: string): Blob => {
     const found = entries.get(entry);
     if (found === undefined)
-      throw new Error(`${file.name} is no whole export of an instance or a volume: it lacks ${entry}`);
+      throw new Error(`${file.name} is not a complete instance or volume export: ${entry} is missing`);
     return found;
   };
   return { ...parseIndex(await read(indexEntry).text()), read };

@@ -73,7 +73,7 @@ async function makeVolume(order: Order, name: string, content: Content, spec: St
 export async function importIso(order: Order, pool: string): Promise<Reference> {
   const { file, name, namespace } = order;
   if (!isIso(new Uint8Array(await file.slice(0, isoHeadBytes).arrayBuffer())))
-    throw new Error(`${file.name} is no ISO image`);
+    throw new Error(`${file.name} is not an ISO image`);
   const { before, after } = wrapIso(file.size);
   await makeVolume(
     order,
@@ -131,9 +131,12 @@ export async function importExport(order: Order): Promise<Reference> {
         );
       },
     ).catch((cause: unknown) => {
-      throw new Error(`${of.name} is here, without its snapshots from ${name} on: ${describeError(cause)}`, {
-        cause,
-      });
+      throw new Error(
+        `${of.name} was imported, but snapshot ${name} and later ones were not: ${describeError(cause)}`,
+        {
+          cause,
+        },
+      );
     });
   }
   return refer(instance === undefined ? storageVolumes : instances, metadata.name, metadata.namespace);

@@ -26,7 +26,7 @@ const pieceBytes = 4 * 2 ** 20;
 export async function digestOf(blob: Blob, showProgress: ShowProgress): Promise<string> {
   const hash = sha256.create();
   for (let at = 0; at < blob.size; at += pieceBytes) {
-    showProgress(`Reading: ${Math.floor((100 * at) / blob.size)} %`);
+    showProgress(`Computing checksum: ${Math.floor((100 * at) / blob.size)} %`);
     hash.update(new Uint8Array(await blob.slice(at, at + pieceBytes).arrayBuffer()));
   }
   return `sha256:${bytesToHex(hash.digest())}`;
@@ -49,7 +49,7 @@ export async function sendImage(
     const address = withQuery(`${resourcePath(images, metadata)}/content`, {
       metadataBytes: metadataBytes?.toString(),
     });
-    await upload(address, blob, (share) => showProgress(`Sending: ${Math.floor(100 * share)} %`));
+    await upload(address, blob, (share) => showProgress(`Uploading: ${Math.floor(100 * share)} %`));
     return image;
   } catch (error) {
     // Nobody else would bring what is missing.

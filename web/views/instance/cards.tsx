@@ -59,36 +59,32 @@ function Placement({ instance: { status = {} } }: { readonly instance: Instance 
     .map(({ reason, suitable, members: names, count }) => [
       names.join(', ') + (count > names.length ? ` and ${count - names.length} more` : ''),
       <Badge
-        standing={suitable ? { tone: 'idle', word: 'suitable' } : { tone: 'warn', word: 'unsuitable' }}
+        standing={suitable ? { tone: 'idle', word: 'Eligible' } : { tone: 'warn', word: 'Ineligible' }}
       />,
       reason,
     ]);
   const winner = [
     chosen,
-    <Badge standing={{ tone: 'good', word: 'chosen' }} />,
-    'meets every requirement, and no other ranks higher',
+    <Badge standing={{ tone: 'good', word: 'Selected' }} />,
+    'meets all requirements and has the highest score',
   ];
   return (
-    <Card title={member === undefined ? 'Why on no member' : `Why on ${member}`}>
+    <Card title={member === undefined ? 'Not scheduled' : `Placement on ${member}`}>
       {healed !== undefined && healed.epoch === epoch ? (
         <p>
-          {healed.from} failed: it was {describeHealed(healed)}.
+          {healed.from} failed, and the instance was {describeHealed(healed)}.
         </p>
       ) : (
         lastMove?.result === 'Moved' && (
           <p>
-            It was moved there <Ago at={lastMove.endedAt} /> ({lastMove.reason.toLowerCase()}).
+            Moved here <Ago at={lastMove.endedAt} /> ({lastMove.reason.toLowerCase()}).
           </p>
         )
       )}
       <SmallTable
-        heads={['Member', 'Verdict', 'Reason']}
+        heads={['Member', 'Result', 'Reason']}
         rows={chosen === undefined ? rows : [winner, ...rows]}
-        empty={
-          member === undefined
-            ? 'Nobody has looked at it yet.'
-            : 'No choice was made, as when a member is named.'
-        }
+        empty={member === undefined ? 'Waiting for the scheduler.' : 'No scheduling decision is recorded.'}
       />
     </Card>
   );
@@ -99,7 +95,7 @@ const layeredParts = ['resources', 'boot', 'security', 'readiness', 'migration',
 /** Each limit and device that holds, where it comes from, and what it takes the place of. */
 function Settings({ instance }: { readonly instance: Instance }) {
   const layers = [
-    { from: 'its own', spec: instance.spec },
+    { from: 'instance', spec: instance.spec },
     ...instanceProfiles(instance.spec)
       .toReversed()
       .map((name) => ({ from: `profile ${name}`, spec: profilesBeside(instance)(name)?.spec })),
@@ -120,17 +116,17 @@ function Settings({ instance }: { readonly instance: Instance }) {
         .map(({ from, spec }) => ({ from, value: valueAt(spec, path) }))
         .filter(({ value }) => value !== undefined);
       return [
-        <code>{name}</code>,
+        <code>{name.split(/(?<=\.)/).map((part) => [part, <wbr />])}</code>,
         describeSetting(holding?.value),
         <span class="muted">
           {holding?.from}
-          {hidden !== undefined && `, in place of ${describeSetting(hidden.value)} of ${hidden.from}`}
+          {hidden !== undefined && ` (overrides ${describeSetting(hidden.value)} from ${hidden.from})`}
         </span>,
       ];
     });
   return (
     <Card title="Limits and devices" isWide>
-      <SmallTable heads={['Setting', 'Value', 'From']} rows={rows} empty="It has no limits and no devices." />
+      <SmallTable heads={['Setting', 'Value', 'Source']} rows={rows} empty="No limits or devices." />
     </Card>
   );
 }

@@ -22,7 +22,7 @@ import { takePassingSnapshot } from '../storage/take-snapshot.ts';
 function requireKnown(resource: AnyResource, name: string): void {
   if (findObject(refer(resource, name)).isMissing)
     throw new Error(
-      `there is no ${spellWithin(resource.kind)} ${name}; there are ${listNames(resource).join(', ')}`,
+      `${spellWithin(resource.kind)} ${name} not found; available: ${listNames(resource).join(', ')}`,
     );
 }
 
@@ -38,8 +38,8 @@ export function askForCopy(instance: Instance, snapshot: () => Promise<string>):
   const { name: source, namespace = '' } = instance.metadata;
   ask({
     title: `Copy ${source}`,
-    text: 'The copy has the same settings and the same disk, and is not started.',
-    prompts: [{ name: 'name', label: 'Name of the copy', initial: `${source}-copy` }],
+    text: 'Copies the configuration and the root disk. The copy is not started.',
+    prompts: [{ name: 'name', label: 'New instance name', initial: `${source}-copy` }],
     confirm: 'Copy',
     async run({ values: { name }, showProgress }) {
       const copy = {
@@ -49,7 +49,7 @@ export function askForCopy(instance: Instance, snapshot: () => Promise<string>):
       // One that was adopted has no image, and is not accepted without an origin.
       const trial = { ...copy.spec, from: { kind: 'Snapshot', name: 'any' } } as const;
       await create(instances, { ...copy, spec: trial }, { isDryRun: true });
-      showProgress('Taking a snapshot…');
+      showProgress('Creating a snapshot…');
       const from = { kind: 'Snapshot', name: await snapshot() } as const;
       navigate(
         linkTo(referTo(instances, await create(instances, { ...copy, spec: { ...copy.spec, from } }))),
@@ -61,10 +61,10 @@ export function askForCopy(instance: Instance, snapshot: () => Promise<string>):
 export function askForImage({ metadata, spec: { type } }: Instance, snapshot: () => Promise<string>): void {
   ask({
     title: `Publish ${metadata.name} as an image`,
-    prompts: [{ name: 'name', label: 'Name of the image', initial: metadata.name }],
+    prompts: [{ name: 'name', label: 'Image name', initial: metadata.name }],
     confirm: 'Publish',
     async run({ values: { name }, showProgress }) {
-      showProgress('Taking a snapshot…');
+      showProgress('Creating a snapshot…');
       const spec = { source: { snapshot: await snapshot() }, type };
       const image = await create(images, { metadata: { name, namespace: metadata.namespace ?? '' }, spec });
       navigate(linkTo(referTo(images, image)));
@@ -83,13 +83,13 @@ export const copyActions: readonly Action<Instance>[] = [
       const [first] = all;
       ask<'member' | 'pool'>({
         title: `Move ${nameAll(all)}`,
-        text: 'The disk is copied while it runs. A container stops for the rest; a machine moves live if its settings say so.',
+        text: 'The disk is copied while the instance runs. The instance then stops for the final sync, unless it is a VM with live migration enabled.',
         prompts: [
-          { name: 'member', label: 'To member', suggest: () => listNames(members) },
+          { name: 'member', label: 'Target member', suggest: () => listNames(members) },
           {
             name: 'pool',
-            label: 'To pool',
-            hint: 'Empty: the same as now.',
+            label: 'Target pool',
+            hint: 'Leave empty to keep the current pool.',
             isOptional: true,
             suggest: () => listNames(storagePools),
           },
@@ -117,12 +117,12 @@ export const copyActions: readonly Action<Instance>[] = [
     },
   },
   {
-    label: 'Cancel the move',
+    label: 'Cancel move',
     icon: Undo2,
     right: { verb: 'patch' },
     applies: ({ status }) => status?.move?.reason === 'Requested' && !isHandedOver(status.move),
     run: (all) =>
-      changeAll(instances, all, `${nameAll(all)} stays.`, ({ status }) => ({
+      changeAll(instances, all, `Cancelling the move of ${nameAll(all)}.`, ({ status }) => ({
         spec: { placement: { member: status?.member } },
       })),
   },

@@ -140,9 +140,9 @@ export function Files({ instance }: { readonly instance: Instance }) {
         </a>
       ) : (
         <SmallTable
-          heads={['Name', 'Size', 'Mode', 'Changed', 'Delete']}
+          heads={['Name', 'Size', 'Mode', 'Modified', 'Delete']}
           rows={entries.map(drawEntry)}
-          empty="It is empty."
+          empty="This directory is empty."
           mostRows={1_000}
         />
       )}
@@ -154,7 +154,7 @@ function askToDelete({ name, type }: Entry, path: string, address: string, onDon
   const isFolder = type === 'directory';
   ask({
     title: `Delete ${path}?`,
-    text: isFolder ? 'This destroys all that is in it, and cannot be undone.' : 'This cannot be undone.',
+    text: isFolder ? 'This permanently deletes the directory and its contents.' : 'This cannot be undone.',
     prompts: isFolder ? [typeToGoOn(name)] : [],
     confirm: 'Delete',
     isDanger: true,
@@ -168,13 +168,13 @@ function askToUpload(
   onDone: () => void,
 ): void {
   ask({
-    title: `Upload into ${folder}`,
+    title: `Upload to ${folder}`,
     prompts: [
       {
         name: 'files',
         label: 'Files',
         type: 'file',
-        hint: 'Files of the same names are replaced, and keep mode and owner.',
+        hint: 'Existing files are overwritten, and keep their mode and owner.',
       },
     ],
     confirm: 'Upload',

@@ -15,13 +15,13 @@ import { tell } from '../../widgets/toasts.tsx';
 const usual = { right: { verb: 'patch' }, isForMany: true };
 
 export function whyNotRunning({ status }: Instance): string | undefined {
-  if (status?.state === 'Unknown') return `Its member ${status.member ?? ''} does not answer.`;
-  return status?.state === 'Running' ? undefined : 'It does not run.';
+  if (status?.state === 'Unknown') return `Member ${status.member ?? ''} is not responding.`;
+  return status?.state === 'Running' ? undefined : 'The instance is not running.';
 }
 
 function whyNoRestart(instance: Instance): string | undefined {
   const problem = findUnresolved(instance);
-  return whyNotRunning(instance) ?? (problem && `It may not start again: ${problem}`);
+  return whyNotRunning(instance) ?? (problem && `The instance might not start again: ${problem}`);
 }
 
 function isWantedAwake({ spec }: Instance): boolean {
@@ -45,7 +45,7 @@ async function wantAgain(instance: Instance): Promise<void> {
   try {
     await mergePatch(instances, instance, buildRunPatch(instance, true));
   } catch (cause) {
-    throw new Error(`${instance.metadata.name} may stay stopped: start it.`, { cause });
+    throw new Error(`${instance.metadata.name} may still be stopped. Start it manually.`, { cause });
   }
 }
 
@@ -57,7 +57,7 @@ export const powerActions: readonly Action<Instance>[] = [
     key: 's',
     isProminent: true,
     applies: (instance) => !isWantedAwake(instance),
-    whyNot: ({ spec }) => spec.hold && `It is held: ${spec.hold}`,
+    whyNot: ({ spec }) => spec.hold && `The instance is on hold: ${spec.hold}`,
     run: (all) => changeAll(instances, all, `Starting ${nameAll(all)}.`, (one) => buildRunPatch(one, true)),
   },
   {
@@ -95,22 +95,22 @@ export const powerActions: readonly Action<Instance>[] = [
   },
   {
     ...usual,
-    label: 'Pause',
+    label: 'Freeze',
     icon: Pause,
     applies: isWantedAwake,
     whyNot: whyNotRunning,
-    run: (all) => changeAll(instances, all, `Pausing ${nameAll(all)}.`, () => ({ spec: { frozen: true } })),
+    run: (all) => changeAll(instances, all, `Freezing ${nameAll(all)}.`, () => ({ spec: { frozen: true } })),
   },
   {
     ...usual,
-    label: 'Force off',
+    label: 'Force stop',
     icon: OctagonX,
     applies: ({ status }) => status?.pid !== undefined,
     run: (all) =>
       ask({
-        title: `Force ${nameAll(all)} off?`,
-        text: 'Like pulling the plug: what is not written to the disk yet is lost.',
-        confirm: 'Force off',
+        title: `Force stop ${nameAll(all)}?`,
+        text: 'Stops without a clean shutdown. Data not yet written to disk is lost.',
+        confirm: 'Force stop',
         isDanger: true,
         ...commandFor(all, 'muster', 'stop', '--force'),
         run: () =>

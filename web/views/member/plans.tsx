@@ -25,27 +25,27 @@ import { planFor } from './review.ts';
 type Entries = NonNullable<MaintenanceReviewStatus['instances']>;
 
 const deeds: Readonly<Record<Entries[number]['action'], string>> = {
-  Delete: 'is lost',
-  Down: 'stays down',
-  Heal: 'starts anew',
-  Kill: 'is forced off',
-  Move: 'moves',
-  Save: 'stops, and keeps its memory',
-  Start: 'starts',
-  Stay: 'stays',
-  Stop: 'stops',
+  Delete: 'Lost',
+  Down: 'Stays down',
+  Heal: 'Restarts',
+  Kill: 'Force-stops',
+  Move: 'Moves',
+  Save: 'Stops statefully',
+  Start: 'Starts',
+  Stay: 'Stays',
+  Stop: 'Stops',
 };
 
 function PlanTable({ entries }: { readonly entries: Entries }) {
   return (
     <SmallTable
-      heads={['Instance', 'What happens', 'Note']}
+      heads={['Instance', 'Action', 'Details']}
       rows={entries.map(({ name, action, to, message }) => [
         <ObjectLink to={{ resource: instances, ...parseKey(name) }}>{name}</ObjectLink>,
         deeds[action] + (to === undefined ? '' : ` ${action === 'Move' ? 'to' : 'on'} ${to}`),
         message,
       ])}
-      empty="No instance is concerned."
+      empty="No instances are affected."
       mostRows={1_000}
     />
   );
@@ -79,10 +79,10 @@ export function Plan({ title, spec, command, drawButton, children }: PlanProps) 
 }
 
 const modes = {
-  auto: 'as each instance says',
-  migrate: 'move all',
-  stop: 'stop all',
-  'force-stop': 'force all off',
+  auto: 'Per-instance setting',
+  migrate: 'Move all',
+  stop: 'Stop all',
+  'force-stop': 'Force stop all',
 } as const;
 const noOptions = { mode: null, ignoreQuorum: null, ignoreBudgets: null, skipReturn: null };
 
@@ -101,11 +101,11 @@ export function Maintenance({ member }: { readonly member: Member }) {
   const write = (evacuated: true | null, options: object) => () =>
     mergePatch(members, member, { spec: { evacuated, evacuation: { ...noOptions, ...options } } });
   if (isUnderWay(member)) {
-    const stop = <Button label="Stop here" whyNot={whyNot} onPress={write(null, { skipReturn: true })} />;
+    const stop = <Button label="Abort" whyNot={whyNot} onPress={write(null, { skipReturn: true })} />;
     return (
       <Card title={`${spec.evacuated === true ? 'Evacuating' : 'Restoring'} ${name}`} more={stop}>
         <p role="status">
-          {count(status.evacuation?.remaining ?? 0, 'instance')} to go. This goes on when you leave the page.
+          {count(status.evacuation?.remaining ?? 0, 'instance')} remaining. You can leave this page.
         </p>
         <PlanTable entries={status.evacuation?.instances ?? []} />
       </Card>
@@ -121,7 +121,7 @@ export function Maintenance({ member }: { readonly member: Member }) {
           <Button label={`Restore ${name}`} look="primary" whyNot={whyNot} onPress={write(null, {})} />
         )}
       >
-        <Notice tone="good">{name} is evacuated. Its host can be switched off.</Notice>
+        <Notice tone="good">{name} is evacuated. You can power off its host.</Notice>
       </Plan>
     );
   const chosen = mode.value === 'auto' ? {} : { mode: mode.value };
@@ -140,7 +140,8 @@ export function Maintenance({ member }: { readonly member: Member }) {
       )}
     >
       <label class="inline">
-        Instances
+        {' '}
+        Evacuation mode
         <select
           value={mode.value}
           onInput={
@@ -163,8 +164,8 @@ export function Removal({ member }: { readonly member: Member }) {
       title: `Remove ${name}?`,
       text:
         obstacles.length > 0
-          ? `By force, which loses what only it has: ${obstacles.join('; ')}.`
-          : 'Its host makes itself clean, and can join again with a new token.',
+          ? `Forced removal loses all data stored only on this member: ${obstacles.join('; ')}.`
+          : 'The host cleans up its cluster state, and can rejoin with a new token.',
       prompts: [typeToGoOn(name)],
       confirm: 'Remove',
       isDanger: true,
@@ -184,7 +185,7 @@ export function Removal({ member }: { readonly member: Member }) {
       command={`muster cluster remove ${name}`}
       drawButton={({ obstacles = [], quorumProblem }) => (
         <Button
-          label={obstacles.length > 0 ? `Remove ${name} by force` : `Remove ${name}`}
+          label={obstacles.length > 0 ? `Force remove ${name}` : `Remove ${name}`}
           look="danger"
           whyNot={findObstacle({ verb: 'delete', resource: members, name }) ?? quorumProblem}
           onPress={() => confirm(obstacles)}

@@ -34,7 +34,7 @@ async function review(spec: MaintenanceReviewSpec): Promise<MaintenanceReviewSta
 export function planFor(spec: MaintenanceReviewSpec): Answer<MaintenanceReviewStatus> {
   const right = { verb: 'create', resource: maintenanceReviews };
   const obstacle = findObstacle(right);
-  if (obstacle !== undefined) return { error: new Error(`No plan can be made. ${obstacle}`) };
+  if (obstacle !== undefined) return { error: new Error(`Cannot compute the plan. ${obstacle}`) };
   if (may(right) === undefined) return {};
   const key = JSON.stringify(spec);
   const keep = async (

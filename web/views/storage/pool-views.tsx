@@ -32,7 +32,7 @@ function drawFill(name: string, { usedBytes = 0, totalBytes = 0 }: Fill) {
   if (totalBytes === 0) return null;
   return (
     <Meter
-      label={`Used of ${name}`}
+      label={`Usage of ${name}`}
       share={usedBytes / totalBytes}
       text={`${formatSize(usedBytes)} of ${formatSize(totalBytes)}`}
     />
@@ -68,7 +68,7 @@ export const poolView: View<StoragePool> = {
           facts={[
             ['Driver', pool.spec.driver],
             ['Size', pool.spec.size],
-            ['Size of a volume', pool.spec.volumeSize],
+            ['Default volume size', pool.spec.volumeSize],
           ]}
         />
       </Card>
@@ -80,18 +80,18 @@ function askToAttach({
   metadata: { name: volume, namespace },
   spec: { contentType = 'filesystem' },
 }: StorageVolume): void {
-  const pathPrompt = { name: 'path', label: 'Where it appears inside', initial: `/mnt/${volume}` } as const;
+  const pathPrompt = { name: 'path', label: 'Mount path', initial: `/mnt/${volume}` } as const;
   ask({
     title: `Attach ${volume}`,
     prompts: [
-      { name: 'instance', label: 'To instance', suggest: () => listNames(instances, namespace) },
+      { name: 'instance', label: 'Instance', suggest: () => listNames(instances, namespace) },
       ...(contentType === 'filesystem' ? [pathPrompt] : []),
     ],
     confirm: 'Attach',
     async run({ values }) {
       const instance = await readObject(instances, refer(instances, values.instance, namespace));
       if (Object.hasOwn(instance.spec.devices ?? {}, volume))
-        throw new Error(`${values.instance} has a device called ${volume} already`);
+        throw new Error(`${values.instance} already has a device named ${volume}`);
       const devices = { [volume]: { type: 'disk', disk: { volume, path: values.path } } };
       await changeAll(instances, [instance], `Attaching ${volume} to ${values.instance}.`, () => ({
         spec: { devices },
@@ -104,7 +104,7 @@ export const volumeView: View<StorageVolume> = {
   resource: storageVolumes,
   title: 'Volumes',
   moreMakers: [importMaker, isoMaker],
-  loses: 'all that is on it, and its snapshots',
+  loses: 'all data on the volume and its snapshots',
   columns: [
     stateColumn,
     linkColumn('Pool', 'spec.pool', storagePools),

@@ -46,7 +46,7 @@ export function listSnapshotsOf({
 
 export function whyNotKnown({ metadata }: KubernetesObject): string | undefined {
   const { isLoaded, refusal } = listObjects(snapshots, metadata.namespace);
-  return isLoaded ? refusal : 'Its snapshots are not known yet.';
+  return isLoaded ? refusal : 'Snapshots are still loading.';
 }
 
 function resourceOf(source: KubernetesObject): AnyResource {
@@ -54,21 +54,21 @@ function resourceOf(source: KubernetesObject): AnyResource {
 }
 
 export const snapshotAction: Action<KubernetesObject> = {
-  label: 'Take a snapshot',
+  label: 'Create snapshot',
   icon: Camera,
   right: { verb: 'create', resource: snapshots },
   whyNot: whyNotKnown,
   run: ([source]) =>
     ask({
-      title: `Take a snapshot of ${source.metadata.name}`,
+      title: `Create a snapshot of ${source.metadata.name}`,
       prompts: [
         { name: 'name', label: 'Name', initial: chooseName(listSnapshotsOf(source)) },
-        { name: 'days', label: 'Days to keep it', hint: 'Empty: until it is deleted.', isOptional: true },
+        { name: 'days', label: 'Expire after (days)', hint: 'Leave empty for no expiry.', isOptional: true },
       ],
-      confirm: 'Take it',
+      confirm: 'Create',
       async run({ values: { name, days } }) {
         if (!/^([1-9]\d{0,4})?$/.test(days))
-          throw new Error(`“${days}” is no number of days: write one such as 7`);
+          throw new Error(`“${days}” is not a valid number of days; enter a whole number such as 7`);
         await takeSnapshot(source, name, days === '' ? undefined : Number(days));
         navigate(linkTo(referTo(resourceOf(source), source), 'snapshots'));
       },
@@ -76,7 +76,7 @@ export const snapshotAction: Action<KubernetesObject> = {
 };
 
 function whyNotTaken({ status }: Snapshot): string | undefined {
-  return isTrue(status, 'Ready') ? undefined : 'It is not taken yet.';
+  return isTrue(status, 'Ready') ? undefined : 'The snapshot is not ready yet.';
 }
 
 /** A wish to restore a volume would wait for the next stop, which may be months away. */
@@ -84,7 +84,7 @@ function whyInUse({ metadata: { namespace }, spec: { of } }: Snapshot): string |
   if (of.kind === 'Instance') return undefined;
   const { isLoaded, items } = listObjects(instances, namespace);
   if (!isLoaded || !listObjects(profiles, namespace).isLoaded)
-    return 'It is not known yet who uses the volume.';
+    return 'Still checking whether the volume is in use.';
   const user = items.find(
     (one) =>
       wantsRunning(one.spec) &&
@@ -92,7 +92,7 @@ function whyInUse({ metadata: { namespace }, spec: { of } }: Snapshot): string |
         ({ disk }) => disk?.volume === of.name,
       ),
   );
-  return user && `${user.metadata.name} runs with the volume. Stop that instance first.`;
+  return user && `The volume is in use by ${user.metadata.name}. Stop that instance first.`;
 }
 
 function askToRestore(snapshot: Snapshot): void {
@@ -101,7 +101,7 @@ function askToRestore(snapshot: Snapshot): void {
   const shown = nameClearly({ ...snapshot.metadata, name });
   ask({
     title: `Restore ${shown} to ${shortNameOf(snapshot)}?`,
-    text: `All that was written to it since is lost.${kind === 'Instance' ? ' If it runs, it is stopped for this, and started again.' : ''}`,
+    text: `All data written since the snapshot is lost.${kind === 'Instance' ? ' A running instance is restarted.' : ''}`,
     prompts: [typeToGoOn(shown)],
     confirm: 'Restore',
     isDanger: true,
@@ -132,11 +132,11 @@ function making(label: string, resource: AnyResource, askFor: typeof askForCopy)
 
 export const snapshotView: View<Snapshot> = {
   resource: snapshots,
-  loses: 'what only this snapshot has',
+  loses: 'the snapshot data',
   makers: [],
   columns: [
     stateColumn,
-    fieldColumn('Of', 'spec.of.name', { width: 10 }),
+    fieldColumn('Source', 'spec.of.name', { key: 'of', width: 10 }),
     timeColumn('Taken', 'status.takenAt'),
     timeColumn('Expires', 'spec.expiresAt'),
   ],
@@ -149,7 +149,7 @@ export const snapshotView: View<Snapshot> = {
       whyNot: (snapshot) => whyNotTaken(snapshot) ?? whyInUse(snapshot),
       run: ([snapshot]) => askToRestore(snapshot),
     },
-    making('New instance from it', instances, askForCopy),
+    making('Create instance', instances, askForCopy),
     making('Publish as image', images, askForImage),
   ],
 };
@@ -157,27 +157,27 @@ export const snapshotView: View<Snapshot> = {
 function askForSchedule(source: KubernetesObject): void {
   const initialOf = (key: string): string => formatValue(valueAt(source, ['spec', 'snapshots', key]));
   ask({
-    title: `Snapshots of ${source.metadata.name} by themselves`,
+    title: `Snapshot schedule for ${source.metadata.name}`,
     prompts: [
       {
         name: 'schedule',
-        label: 'When',
-        hint: 'Such as @daily, or five fields as in cron. Empty: never.',
+        label: 'Schedule',
+        hint: 'A cron expression in UTC, or an alias such as @daily. Leave empty to disable.',
         initial: initialOf('schedule'),
         isOptional: true,
         suggest: () => ['@hourly', '@daily', '@weekly'],
       },
       {
         name: 'expiry',
-        label: 'Kept for',
-        hint: 'Such as 7d or 4w. Empty: until they are deleted.',
+        label: 'Expire after',
+        hint: 'Such as 7d or 4w. Leave empty for no expiry.',
         initial: initialOf('expiry'),
         isOptional: true,
       },
     ],
     confirm: 'Save',
     run: ({ values: { schedule, expiry } }) =>
-      changeAll(resourceOf(source), [source], 'The schedule is saved.', () => ({
+      changeAll(resourceOf(source), [source], 'Saved the schedule.', () => ({
         spec: { snapshots: { schedule: schedule || null, expiry: (schedule && expiry) || null } },
       })),
   });
@@ -216,7 +216,7 @@ function Snapshots({ source }: { readonly source: KubernetesObject }) {
             <Ago at={one.spec.expiresAt} />,
             <Actions view={snapshotView} objects={[one]} isCompact />,
           ])}
-        empty="It has none."
+        empty="No snapshots."
       />
     </Card>
   );
