@@ -6,12 +6,12 @@ import { imageRemotes, images, networks, storagePools } from '../../src/api/gene
 import { machineDefaults } from '../../src/api/instance/machines.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { listNames, listObjects } from '../api/objects.ts';
+import { suggestRemoteImages } from '../api/remote-images.ts';
 import { withValue } from '../model/changes.ts';
 import { instanceLayout } from '../model/form-layouts.ts';
 import { findPrimaryDevice, withDeviceField, type PrimaryDevice } from '../model/primary-devices.ts';
 import { withSetting } from '../model/schema.ts';
 import { formatSize, formatValue } from '../model/words.ts';
-import { suggestRemoteImages } from '../views/image-view.tsx';
 import { Card, Facts } from '../widgets/parts.tsx';
 import { listProfilesOf } from './form-help.ts';
 import { FieldAt, Sections, SettingField, type FormProps } from './object-form.tsx';

@@ -2,15 +2,12 @@ import { CloudDownload, Plus, RefreshCw, Upload } from 'lucide';
 
 import { imageType } from '../../src/api/defaults.ts';
 import type { Image } from '../../src/api/generated/image.ts';
-import { imageRemotes, images, instances } from '../../src/api/generated/resources.ts';
+import { images, instances } from '../../src/api/generated/resources.ts';
 import { nameSource } from '../../src/api/image/image-source.ts';
-import type { RemoteImageList } from '../../src/api/image/remote-images.ts';
 import { nameRemoteImage, parseRemoteWord, typeFor } from '../../src/api/image/remote-word.ts';
-import { resourcePath } from '../../src/api/resource.ts';
 import { navigate } from '../api/address.ts';
-import { asked } from '../api/asked.ts';
 import { namespaceForNew } from '../api/namespace.ts';
-import { listNames } from '../api/objects.ts';
+import { suggestRemoteImages } from '../api/remote-images.ts';
 import { create, mergePatch } from '../api/write.ts';
 import { referTo } from '../model/kinds.ts';
 import { linkTo, linkToNew } from '../model/links.ts';
@@ -29,18 +26,6 @@ const typePrompt = {
   initial: 'container',
   choices: ['container', 'virtual-machine'],
 } as const;
-
-/** First the remotes; a remote is asked what it has only once somebody has typed its name. */
-export function suggestRemoteImages({ image }: { readonly image: string }): readonly string[] {
-  const remotes = listNames(imageRemotes);
-  const { remote = '' } = parseRemoteWord(image) ?? {};
-  if (!remotes.includes(remote)) return remotes.map((name) => `${name}:`);
-  const { items = [] } =
-    asked<RemoteImageList>(`${resourcePath(imageRemotes, { name: remote })}/images`, 300_000).value ?? {};
-  return [...new Set(items.flatMap(({ aliases }) => aliases.map((alias) => `${remote}:${alias}`)))].filter(
-    (word) => word.startsWith(image),
-  );
-}
 
 function askToFetch(): void {
   ask({
