@@ -21,23 +21,23 @@ spec:
       additionalPrinterColumns:
         - name: To
           type: string
-          description: Where the backups go.
+          description: The backup destination.
           jsonPath: .spec.to
         - name: Schedule
           type: string
-          description: When it runs by itself.
+          description: The cron schedule.
           jsonPath: .spec.schedule
         - name: Last-Run
           type: string
-          description: How the last run has ended.
+          description: The result of the last run.
           jsonPath: .status.lastRun.state
         - name: Last-Complete
           type: date
-          description: How old the newest complete backup is.
+          description: Age of the newest complete backup.
           jsonPath: .status.lastComplete.startedAt
         - name: Message
           type: string
-          description: How it stands.
+          description: The current status.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -45,8 +45,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            Has the cluster write backups of itself: the store, the disks of instances, volumes and images. They hold every Secret
-            and the key of the authority, so it takes the right to get /muster/v1/backup. Its backups stay when it is deleted.
+            Backs up the cluster on a schedule: the store, instance disks, volumes and images. Backups contain every Secret and
+            the CA key, so writing a schedule requires permission to get /muster/v1/backup. Deleting a schedule keeps its backups.
           type: object
           required: [spec]
           properties:
@@ -57,36 +57,36 @@ spec:
               description: Always BackupSchedule.
               type: string
             metadata:
-              description: Its name begins those of its backups.
+              description: The name is the prefix of the backups' names.
               type: object
               properties:
                 name:
-                  description: Small letters, digits and dashes, beginning with a letter; at most 63.
+                  description: Lower-case letters, digits and dashes, beginning with a letter; at most 63.
                   type: string
                   maxLength: 63
                   pattern: ^[a-z]([a-z0-9-]*[a-z0-9])?$
             spec:
-              description: Where to, when, and how many.
+              description: The destination, schedule and retention.
               type: object
               required: [to]
               x-kubernetes-validations:
                 - rule: "!self.to.startsWith('/') || has(self.member)"
                   fieldPath: .member
-                  message: say on which member the directory is
+                  message: a directory needs spec.member
                 - rule: self.to.startsWith('/') != has(self.credentialsSecretName)
                   fieldPath: .credentialsSecretName
-                  message: S3 needs credentials, and a directory takes none
+                  message: S3 needs credentials, and a directory must have none
               properties:
                 to:
                   description: >-
-                    A directory that exists on spec.member, such as /mnt/backups, or a bucket of S3 that exists, as
-                    https://HOST/BUCKET or https://HOST/BUCKET/FOLDER.
+                    An existing directory on spec.member, such as /mnt/backups, or an existing S3 bucket, as https://HOST/BUCKET
+                    or https://HOST/BUCKET/PREFIX.
                   type: string
                   maxLength: 1024
                   pattern: ^(/.*|https?://[^/@?#]+/[^/?#][^?#]*)$
                 member:
                   description: >-
-                    The Member that collects the disks and writes them. A directory needs one. Default: whichever leads.
+                    The Member that collects the disks and writes the backup. Required for a directory. Default: the leader.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -104,34 +104,34 @@ spec:
                   maxLength: 253
                 keySecretName:
                   description: >-
-                    A Secret in muster-system whose key "key" is an identity of age, AGE-SECRET-KEY-1..., to which everything is
-                    encrypted. Keep a copy outside of the cluster: there is no restore without it. Default: no encryption.
+                    A Secret in muster-system whose key "key" is an age identity, AGE-SECRET-KEY-1..., with which backups are
+                    encrypted. Keep a copy outside the cluster: backups cannot be restored without it. Default: no encryption.
                   type: string
                   minLength: 1
                   maxLength: 253
                 schedule:
                   description: >-
-                    When it runs, in UTC: five fields as cron has them, or @hourly, @daily, @weekly, @monthly; several separated
-                    by ", ". Default only by hand.
+                    The schedule in UTC: five cron fields, or @hourly, @daily, @weekly, @monthly; separate several with ", ".
+                    Default: only on request.
                   type: string
                   maxLength: 256
                 keep:
                   description: >-
-                    How many complete backups stay. Partial ones are counted apart, and never take the place of a complete one.
-                    Default 7.
+                    The number of complete backups to keep. Partial backups are counted separately, and never replace a complete
+                    one. Default 7.
                   type: integer
                   format: int32
                   minimum: 1
                 suspend:
-                  description: Whether the schedule rests. A run by hand still happens. Default false.
+                  description: Suspends the schedule. Backups can still be requested with spec.run. Default false.
                   type: boolean
                 run:
-                  description: Any text, such as the time. Whenever it changes, a backup is made at once.
+                  description: Any string, such as the time. Each change starts a backup immediately.
                   type: string
                   minLength: 1
                   maxLength: 64
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
             status:
@@ -141,8 +141,8 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
@@ -152,40 +152,40 @@ spec:
                   format: date-time
                 overdueAt:
                   description: >-
-                    From when on the newest complete backup is too old: the second run that is due after it. Absent without a
+                    When the newest complete backup becomes overdue: at the second scheduled run after it. Absent without a
                     schedule.
                   type: string
                   format: date-time
                 request:
-                  description: The spec.run that was last taken up.
+                  description: The last spec.run that was handled.
                   type: string
                 running:
-                  description: The backup that is being written.
+                  description: The backup in progress.
                   type: object
                   required: [id, startedAt]
                   properties:
                     id:
-                      description: The name of its folder.
+                      description: The name of the backup's directory.
                       type: string
                     startedAt:
                       description: When it began.
                       type: string
                       format: date-time
                     message:
-                      description: How far it is.
+                      description: The progress.
                       type: string
                 lastRun:
-                  description: The last run that has ended.
+                  description: The last finished run.
                   type: object
                   required: [id, state, startedAt, endedAt, message]
                   properties:
                     id:
-                      description: The name of its folder.
+                      description: The name of the backup's directory.
                       type: string
                     state:
                       description: >-
-                        Complete: everything is written, read back and checked. Partial: so is the store, but something else is
-                        missing. Failed: it has left no backup. Interrupted: nor has it, because its member stopped.
+                        Complete: everything was written, read back and verified. Partial: the store was, but something else is
+                        missing. Failed: no backup was written. Interrupted: no backup was written, because the member stopped.
                       type: string
                       enum: [Complete, Partial, Failed, Interrupted]
                     startedAt:
@@ -197,13 +197,13 @@ spec:
                       type: string
                       format: date-time
                     message:
-                      description: What it holds, or what went wrong.
+                      description: What the backup contains, or what went wrong.
                       type: string
                     missing:
-                      description: The first 20 things that it lacks, each with the reason. The backup itself names all.
+                      description: The first 20 missing items, each with the reason. The backup itself lists all of them.
                       type: array
                       items:
-                        description: One of them.
+                        description: One entry.
                         type: string
                 lastComplete:
                   description: The newest complete backup.
@@ -211,48 +211,48 @@ spec:
                   required: [id, startedAt, verifiedAt, sizeBytes]
                   properties:
                     id:
-                      description: The name of its folder.
+                      description: The name of the backup's directory.
                       type: string
                     startedAt:
-                      description: When it began, which is the moment of its store.
+                      description: When it began, which is the point in time of its store.
                       type: string
                       format: date-time
                     verifiedAt:
                       description: >-
-                        When all of it had been read back with the right checksums, and its store loaded into a new database.
+                        When it was verified: all files were read back with the right checksums, and the store was loaded into a
+                        new database.
                       type: string
                       format: date-time
                     sizeBytes:
-                      description: How large its files are, before any encryption.
+                      description: Total size of its files, before encryption.
                       type: integer
                       format: int64
                 conditions:
-                  description: >-
-                    Ready: its last run, if any, has made a complete backup.
+                  description: Ready is True if the last run, if any, produced a complete backup.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -260,7 +260,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

@@ -25,15 +25,15 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Healthy
           type: string
-          description: Whether nothing is wrong with it.
+          description: Whether it has no warnings.
           jsonPath: .status.conditions[?(@.type=="Healthy")].status
         - name: Copies
           type: integer
-          description: How many copies it keeps.
+          description: The number of copies of all data.
           jsonPath: .status.report.copies
         - name: Message
           type: string
-          description: What is wrong with it.
+          description: Any problems.
           jsonPath: .status.conditions[?(@.type=="Healthy")].message
         - name: Age
           type: date
@@ -41,10 +41,10 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A Ceph that the members run themselves: monitors, managers and metadata servers on up to three of them, and an OSD
-            on each CephDisk. A StoragePool uses it with ceph.managed or cephfs.managed. It is taken down only when no pool
-            uses it and all its CephDisks are deleted too. With the annotation muster.dev/force-removal set to "true", pools do
-            not keep it.
+            A Ceph cluster that the members run: monitors, managers and metadata servers on up to three members, and an OSD on
+            each CephDisk. A StoragePool uses it with ceph.managed or cephfs.managed. It is removed only when no pool uses it and
+            all its CephDisks are deleted. With the annotation muster.dev/force-removal set to "true", pools do not block its
+            removal.
           type: object
           required: [spec]
           x-kubernetes-validations:
@@ -61,52 +61,51 @@ spec:
               description: The name is always "ceph". The uid is Ceph's fsid.
               type: object
             spec:
-              description: The Ceph that you want.
+              description: The desired Ceph configuration.
               type: object
               x-kubernetes-validations:
                 - rule: has(self.publicNetwork) == has(oldSelf.publicNetwork) && (!has(self.publicNetwork) || self.publicNetwork == oldSelf.publicNetwork)
                   fieldPath: .publicNetwork
-                  message: cannot be changed; the monitors would lose each other
+                  message: cannot be changed; the monitors could no longer reach each other
                 - rule: has(self.clusterNetwork) == has(oldSelf.clusterNetwork) && (!has(self.clusterNetwork) || self.clusterNetwork == oldSelf.clusterNetwork)
                   fieldPath: .clusterNetwork
-                  message: cannot be changed; the OSDs would lose each other
+                  message: cannot be changed; the OSDs could no longer reach each other
               properties:
                 copies:
                   description: >-
-                    How many copies of all data it keeps once there are so many disks, each on another member once there are so
-                    many members with disks. It keeps fewer than it did only when this is lowered. Default: 3.
+                    The number of copies of all data, once there are that many disks. Copies are on different members once that
+                    many members have disks. The actual number decreases only when this is lowered. Default: 3.
                   type: integer
                   minimum: 1
                   maximum: 10
                 fileSystem:
-                  description: >-
-                    Whether it has a CephFS, named "muster". One that was made stays. Default false.
+                  description: Whether to create a CephFS named "muster". An existing one is never removed. Default false.
                   type: boolean
                 publicNetwork:
                   description: >-
-                    The subnet in which Ceph's daemons are reached, such as 10.1.0.0/24. Default: at the address of each Member.
-                    Cannot be changed.
+                    The subnet on which Ceph's daemons listen, such as 10.1.0.0/24. Default: the address of each Member. Cannot be
+                    changed.
                   type: string
                   format: cidr
                   maxLength: 64
                 clusterNetwork:
                   description: >-
-                    The subnet in which OSDs copy data among themselves. Default: the public one. Cannot be changed.
+                    The subnet for replication between OSDs. Default: the public one. Cannot be changed.
                   type: string
                   format: cidr
                   maxLength: 64
                 config:
                   description: >-
-                    Options of Ceph for all its daemons, such as osd_memory_target. A change starts them anew, one after the
-                    other, and goes no further than to the first that fails.
+                    Ceph options for all daemons, such as osd_memory_target. A change restarts the daemons one at a time, and
+                    stops at the first that fails.
                   type: object
                   maxProperties: 100
                   x-kubernetes-validations:
                     - rule: self.all(key, key.matches('^[a-z][a-z0-9_]{0,99}$'))
-                      message: an option is written in small letters, digits and underscores, as in osd_memory_target
+                      message: an option consists of lower-case letters, digits and underscores, as in osd_memory_target
                     - rule: >-
                         self.all(key, !key.matches('^(fsid|mon_host|key|keyring|keyfile|run_dir|admin_socket|log_file|crush_location|(public|cluster)_(addr|addrv|network)|(mon|mgr|mds|osd)_data|auth_.*_required|osd_pool_default_(size|crush_rule))$'))
-                      message: Muster itself says where Ceph is, who may use it, and how many copies it keeps
+                      message: Muster manages the options for Ceph's addresses, authentication and number of copies
                   additionalProperties:
                     description: The value of the option.
                     type: string
@@ -119,19 +118,20 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 founded:
-                  description: Whether its monitors have ever answered. From then on it is never made anew.
+                  description: Whether the monitors have ever answered. From then on, Ceph is never bootstrapped again.
                   type: boolean
                 ending:
-                  description: Set once it and all its disks are deleted, and no pool uses it. Members then erase what they have of it.
+                  description: >-
+                    Set once the CephCluster and all its disks are deleted, and no pool uses it. Members then erase its data.
                   type: boolean
                 monitors:
-                  description: Who is to run a monitor, a manager and a metadata server.
+                  description: The members that should run a monitor, a manager and a metadata server.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
@@ -149,69 +149,70 @@ spec:
                         description: The IP address of the monitor.
                         type: string
                       outSince:
-                        description: Since when the monitor is not in the quorum.
+                        description: Since when the monitor has been out of the quorum.
                         type: string
                         format: date-time
                 keeper:
-                  description: The member that looks at Ceph as a whole, and gives it orders.
+                  description: The member that monitors and administers Ceph as a whole.
                   type: string
                 restart:
-                  description: The daemon, such as osd.2, whose turn it is to start anew with other packages or options.
+                  description: The daemon, such as osd.2, that restarts next to pick up new packages or options.
                   type: string
                 report:
-                  description: What the keeper has last seen.
+                  description: The keeper's latest observation.
                   type: object
                   required: [by]
                   properties:
                     by:
-                      description: The member that has looked.
+                      description: The member that made the observation.
                       type: string
                     problem:
-                      description: Why it has had no answer. The rest is then what was seen before.
+                      description: Why Ceph did not respond. The other fields are then from the previous observation.
                       type: string
                     refusal:
-                      description: An order that Ceph has not carried out.
+                      description: A command that Ceph refused.
                       type: string
                     monitors:
-                      description: The monitors that Ceph counts on.
+                      description: The monitors in Ceph's monitor map.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: The name of one.
+                        description: The name of a monitor.
                         type: string
                     quorum:
-                      description: Those of them that take part.
+                      description: The monitors that are in the quorum.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: The name of one.
+                        description: The name of a monitor.
                         type: string
                     copies:
-                      description: How many copies pools keep.
+                      description: The number of copies that pools keep.
                       type: integer
                     failureDomain:
-                      description: What no two copies share.
+                      description: >-
+                        The failure domain: no two copies share one.
                       type: string
                       enum: [Member, Disk]
                     data:
                       description: >-
-                        Clean: all copies are in their places. Moving: some are missing or on their way. Inactive: some data
-                        cannot be used.
+                        Clean: all copies are in place. Moving: some are missing or being moved. Inactive: some data is
+                        unavailable.
                       type: string
                       enum: [Clean, Moving, Inactive]
                     misplaced:
-                      description: How many copies of objects are missing or on their way.
+                      description: The number of object copies that are missing or being moved.
                       type: integer
                       format: int64
                     fileSystem:
-                      description: Whether the CephFS is served.
+                      description: Whether the CephFS is available.
                       type: boolean
                     warnings:
-                      description: What "ceph health" says.
+                      description: The output of "ceph health".
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: One of its checks.
+                        description: One health check.
                         type: string
                     osds:
                       description: All OSDs that Ceph knows.
@@ -229,37 +230,37 @@ spec:
                             description: Its uuid, which is the uid of its CephDisk.
                             type: string
                           state:
-                            description: New is one that has never been up.
+                            description: The state of the OSD. New means that it has never been up.
                             type: string
                             enum: [New, Up, Down]
                 conditions:
                   description: >-
-                    Ready is True while it serves all data; Healthy while neither Ceph nor a member warns of anything;
-                    Redundant while it would go on without any one member; InUse while a pool or a disk needs it.
+                    Ready is True while all data is available; Healthy while neither Ceph nor a member reports a warning;
+                    Redundant while it would survive the loss of any one member; InUse while a pool or a disk needs it.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -267,7 +268,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

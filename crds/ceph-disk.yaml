@@ -21,7 +21,7 @@ spec:
       additionalPrinterColumns:
         - name: Member
           type: string
-          description: Whose disk it is.
+          description: The member that has the disk.
           jsonPath: .spec.member
         - name: Path
           type: string
@@ -29,7 +29,7 @@ spec:
           jsonPath: .spec.path
         - name: OSD
           type: integer
-          description: Its number in Ceph.
+          description: The OSD number.
           jsonPath: .status.osd
         - name: Ready
           type: string
@@ -37,7 +37,7 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Message
           type: string
-          description: What it waits for, or what is wrong.
+          description: What it is waiting for, or what is wrong.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -45,9 +45,9 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A disk of a member that holds data of the CephCluster. It has to be empty, and is formatted once. When the object is
-            deleted, its data goes to other disks first, and then the disk is made empty. With the annotation
-            muster.dev/force-removal set to "true" it does not wait for that, and data that only it has is lost.
+            A member's disk that stores data of the CephCluster. It must be empty, and is formatted once. When the object is
+            deleted, its data first moves to other disks, and then the disk is wiped. With the annotation muster.dev/force-removal
+            set to "true", deletion does not wait, and data without another copy is lost.
           type: object
           required: [spec]
           properties:
@@ -58,10 +58,10 @@ spec:
               description: Always CephDisk.
               type: string
             metadata:
-              description: The uid is written on the disk, which is found by it under any name.
+              description: The uid is written to the disk, so that the disk is found even if its device name changes.
               type: object
             spec:
-              description: Which disk.
+              description: The disk to use.
               type: object
               required: [member, path]
               properties:
@@ -71,8 +71,7 @@ spec:
                   minLength: 1
                   maxLength: 253
                 path:
-                  description: >-
-                    The disk or partition, best by a name in /dev/disk/by-id. Cannot be changed.
+                  description: The disk or partition, preferably by its name in /dev/disk/by-id. Cannot be changed.
                   type: string
                   maxLength: 1024
                   pattern: ^/dev(/[A-Za-z0-9_][A-Za-z0-9_.:+@=,-]*)+$
@@ -86,13 +85,13 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 osd:
-                  description: Its number in Ceph, once it has been up. From then on no disk is formatted for it.
+                  description: The OSD number, once the OSD has been up. From then on, no disk is formatted for this object.
                   type: integer
                 conditions:
                   description: Ready is True while its OSD is up.
@@ -100,26 +99,26 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -127,7 +126,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

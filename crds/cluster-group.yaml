@@ -25,11 +25,11 @@ spec:
           jsonPath: .status.conditions[?(@.type=="InUse")].status
         - name: Description
           type: string
-          description: The note for people.
+          description: The description.
           jsonPath: .spec.description
         - name: Message
           type: string
-          description: What keeps the group once it is deleted.
+          description: What blocks the deletion of the group.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -37,8 +37,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A named set of members, a target for placement: those with a certain disk, a certain CPU, a certain owner.
-            Members say in spec.groups which groups they belong to. Every member starts in the group "default".
+            A named set of members that placement can target, such as those with a certain disk, CPU or owner. Members list their
+            groups in spec.groups. Every member starts in the group "default".
           type: object
           properties:
             apiVersion:
@@ -48,14 +48,14 @@ spec:
               description: Always ClusterGroup.
               type: string
             metadata:
-              description: The name is what Member and Instance refer to.
+              description: Members and Instances refer to the group by this name.
               type: object
             spec:
-              description: What you want of this group.
+              description: The desired state of the group.
               type: object
               properties:
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
             status:
@@ -65,39 +65,37 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 conditions:
-                  description: >-
-                    InUse is True while a member or an instance names the group. Each condition has one owner and says
-                    in its message what is missing and what would help.
+                  description: InUse is True while a member or an instance refers to the group.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -105,7 +103,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

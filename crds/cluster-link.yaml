@@ -25,23 +25,23 @@ spec:
           jsonPath: .status.type
         - name: Identity
           type: string
-          description: Whether both sides know each other.
+          description: Whether both sides have authenticated each other.
           jsonPath: .status.identityStatus
         - name: Ready
           type: string
-          description: Whether at least one remote member answers and trusts us.
+          description: Whether at least one remote member responds and trusts this cluster.
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Reason
           type: string
-          description: Why it is ready, or is not.
+          description: The reason of the Ready condition.
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
         - name: Members
           type: string
-          description: How many members of the other cluster are Active, of how many.
+          description: Active members of the other cluster, out of all its members.
           jsonPath: .status.activeMembers
         - name: Addresses
           type: string
-          description: Where the other cluster is reached.
+          description: The other cluster's addresses.
           jsonPath: .status.addresses
           priority: 1
         - name: Message
@@ -51,7 +51,7 @@ spec:
           priority: 1
         - name: Description
           type: string
-          description: The note for people.
+          description: The description.
           jsonPath: .spec.description
           priority: 1
         - name: Age
@@ -60,8 +60,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            Trust between this cluster and another one. One side issues a token, the other takes it; then each knows the
-            other by a key that serves this link alone. Deleting it revokes it.
+            A trust relationship with another cluster. One side issues a token and the other uses it; each then authenticates the
+            other by a key that is used only for this link. Deleting the link revokes it.
           type: object
           required: [spec]
           properties:
@@ -72,7 +72,7 @@ spec:
               description: Always ClusterLink.
               type: string
             metadata:
-              description: The name is what this cluster calls the other one, which logs in here as system:link:NAME.
+              description: The name is this cluster's name for the other one, which logs in here as system:link:NAME.
               type: object
               properties:
                 name:
@@ -81,45 +81,46 @@ spec:
                   maxLength: 63
                   pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
             spec:
-              description: The trust that you want.
+              description: The desired link.
               type: object
               x-kubernetes-validations:
                 - rule: "(has(self.type) ? self.type : 'bidirectional') == (has(oldSelf.type) ? oldSelf.type : 'bidirectional')"
-                  message: the type of a link cannot be changed; make a new link
+                  message: the type of a link cannot be changed; create a new link
                 - rule: "(has(self.tokenSecret) ? self.tokenSecret : '') == (has(oldSelf.tokenSecret) ? oldSelf.tokenSecret : '')"
-                  message: tokenSecret cannot be changed; put another token into that Secret, or make a new link
+                  message: tokenSecret cannot be changed; put another token in that Secret, or create a new link
                 - rule: "!has(self.type) || self.type != 'unidirectional' || has(self.tokenSecret)"
                   message: a unidirectional link needs tokenSecret, with the token of an inbound link of the other cluster
                 - rule: "!has(self.type) || !(self.type in ['inbound', 'public']) || !has(self.tokenSecret)"
                   message: tokenSecret is for the types bidirectional and unidirectional
                 - rule: "!has(self.type) || !(self.type in ['unidirectional', 'public']) || !has(self.groups)"
-                  message: groups are for the types bidirectional and inbound; by the others nobody logs in here
+                  message: >-
+                    groups are only for the types bidirectional and inbound; with the others, the other cluster cannot log in here
                 - rule: "!has(self.type) || self.type != 'public' || has(self.addresses)"
                   message: a public link needs addresses
                 - rule: "!has(self.type) || self.type != 'inbound' || !has(self.addresses)"
-                  message: an inbound link has no addresses, since it never asks the other cluster
+                  message: an inbound link has no addresses, since it never connects to the other cluster
                 - rule: "!has(self.fingerprint) || has(self.type) && self.type == 'public'"
-                  message: fingerprint is for the type public; the others have it from the token
+                  message: fingerprint is only for the type public; the others get it from the token
                 - rule: "!has(self.tokenExpiry) || !has(self.tokenSecret) && !(has(self.type) && self.type == 'public')"
                   message: tokenExpiry is for the side that issues the token
                 - rule: "!has(self.failover) || !has(self.type) || self.type == 'bidirectional'"
-                  message: failover is for the type bidirectional, since each side has to ask the other
+                  message: failover is only for the type bidirectional, since each side must query the other
               properties:
                 type:
                   description: >-
-                    bidirectional: each side may log in to the other. unidirectional: we may log in there, they may not
-                    here. inbound: the other end of that, which issues the token. public: we know their authority and use
-                    what they offer to everybody. Default bidirectional.
+                    bidirectional: each side may log in to the other. unidirectional: this cluster may log in to the other, but
+                    not the reverse. inbound: the other end of a unidirectional link, which issues the token. public: this cluster
+                    trusts the other's CA and uses only its public resources. Default bidirectional.
                   type: string
                   enum: [bidirectional, unidirectional, inbound, public]
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
                 addresses:
                   description: >-
-                    Where to reach the other cluster, each host:port. Needed for the type public. Otherwise only where the
-                    addresses that the other cluster tells are of no use here, as behind NAT: then these alone count.
+                    Addresses of the other cluster, each host:port. Required for the type public. Otherwise set them only if the
+                    addresses that the other cluster advertises are unreachable, for example behind NAT; only these are then used.
                   type: array
                   minItems: 1
                   maxItems: 100
@@ -132,33 +133,33 @@ spec:
                     pattern: ^(\[[0-9A-Fa-f:.%]+\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):[0-9]{1,5}$
                 fingerprint:
                   description: >-
-                    For the type public: the SHA-256 of the certificate of the other cluster's authority, in hex. Writing it
-                    here confirms what status.fingerprint shows. Later authorities are learnt from the other cluster.
+                    For the type public: the SHA-256 of the other cluster's CA certificate, in hex. Set it to confirm the value in
+                    status.fingerprint. Later CAs are fetched from the other cluster.
                   type: string
                   pattern: ^[0-9a-f]{64}$
                 tokenSecret:
                   description: >-
-                    The name of a Secret in namespace muster-system with the key "token": the token that the other cluster
-                    issued for this link. Left out on the side that issues it. It may go once the link is active.
+                    The name of a Secret in namespace muster-system whose key "token" contains the token that the other cluster
+                    issued for this link. Omit it on the issuing side. The Secret may be deleted once the link is active.
                   type: string
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 tokenExpiry:
                   description: >-
-                    How long after the making of the link its token is good: a number and one of the units S, M, H, d
-                    and w. Default 15d.
+                    How long the token is valid after the link is created: a number and one of the units S, M, H, d and w. Default
+                    15d.
                   type: string
                   pattern: ^[1-9][0-9]{0,3}[SMHdw]$
                 groups:
                   description: >-
-                    The groups, as RBAC bindings name them, that the other cluster belongs to here. None by default, so it
-                    may do nothing. Only who may impersonate a group may name it. Not for type unidirectional or public.
+                    The RBAC groups that the other cluster belongs to in this cluster. Default none, which gives it no
+                    permissions. Listing a group requires permission to impersonate it. Not for type unidirectional or public.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: set
                   x-kubernetes-validations:
                     - rule: self.all(group, !group.startsWith('system:'))
-                      message: groups that begin with "system:" are this cluster's own; bind roles to a group of another name
+                      message: groups that begin with "system:" are reserved; bind roles to a group with another name
                   items:
                     description: The name of a group, which does not begin with "system:".
                     type: string
@@ -166,23 +167,25 @@ spec:
                     maxLength: 253
                 liveMoves:
                   description: >-
-                    Lets virtual machines move live over this link, if the other side says so too. The other cluster then sees their
-                    memory, and a QEMU here reads what that cluster sends. Default false.
+                    Allows live moves of virtual machines over this link, if the other side allows them too. The other cluster
+                    then sees their memory, and a local QEMU reads data from that cluster. Default false.
                   type: boolean
                 failover:
                   description: >-
-                    Lets this cluster switch off every member of the other one when that has fallen silent, by FenceDevices
-                    with spec.remote, and then promote the standby namespaces whose leader there names it as the heir.
+                    Lets this cluster power off every member of the other cluster when it stops responding, using FenceDevices
+                    with spec.remote. It then promotes the standby namespaces whose leaders name this cluster as their heir
+                    (failover target).
                   type: object
                   required: [afterSeconds]
                   properties:
                     afterSeconds:
-                      description: For how long no member of the other cluster has to answer.
+                      description: How long all members of the other cluster must be unreachable.
                       type: integer
                       format: int32
                       minimum: 30
                     maxAgeSeconds:
-                      description: Nothing is switched off while a replica that would start is older. Default 86400, a day.
+                      description: >-
+                        Failover does not begin while any replica that would start is older than this. Default 86400 (one day).
                       type: integer
                       format: int32
                       minimum: 60
@@ -200,53 +203,56 @@ spec:
               type: object
               properties:
                 type:
-                  description: The type that counts, also where spec names none.
+                  description: The effective type, also if the spec sets none.
                   type: string
                 tokenSecret:
                   description: >-
-                    While the link waits for the other cluster: the Secret in namespace muster-system whose key "token"
-                    is to be given to it.
+                    While the link is pending: the Secret in namespace muster-system whose key "token" must be given to the other
+                    cluster.
                   type: string
                 activeMembers:
-                  description: How many of the members are Active, of how many, as in 2/3.
+                  description: Active members out of all members, as in 2/3.
                   type: string
                 identityStatus:
                   description: >-
-                    pending: the token is not used yet, or the fingerprint not confirmed. active: both sides know each other.
+                    pending: the token has not been used, or the fingerprint is not confirmed. active: both sides have
+                    authenticated each other.
                   type: string
                   enum: [pending, active]
                 addresses:
                   description: >-
-                    Where the other cluster's members are reached now, each host:port. LXD: volatile.addresses.
+                    The current addresses of the other cluster's members, each host:port. LXD: volatile.addresses.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
                     description: host:port of a remote member.
                     type: string
                 fingerprint:
-                  description: The SHA-256 in hex of the other cluster's key for this link; for the type public, of its authority.
+                  description: The SHA-256 in hex of the other cluster's key for this link; for the type public, of its CA.
                   type: string
                 estate:
-                  description: What the other cluster has last said that this one may take over. Absent when that is nothing.
+                  description: >-
+                    What this cluster may take over in a failover, as last reported by the other cluster. Absent if there is
+                    nothing.
                   type: object
                   required: [namespaces, members]
                   properties:
                     namespaces:
-                      description: Those that are the leader there, and name this cluster as their heir.
+                      description: The leader namespaces in the other cluster that name this cluster as their heir.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
                         description: The name of a namespace.
                         type: string
                     members:
-                      description: All its members, each of which has to be switched off for that.
+                      description: All members of the other cluster; each must be powered off before a failover.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
                         description: Its name in the other cluster.
                         type: string
                 members:
-                  description: What each member of the other cluster answered when last asked.
+                  description: The last response of each member of the other cluster.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [address]
@@ -259,12 +265,12 @@ spec:
                         description: Its name in the other cluster.
                         type: string
                       address:
-                        description: Where it was asked, host:port.
+                        description: The address that was probed, host:port.
                         type: string
                       state:
                         description: >-
-                          Active: it answers and trusts us. Unauthenticated: it answers and does not trust us.
-                          Unreachable: no answer.
+                          Active: it responds and trusts this cluster. Unauthenticated: it responds, but does not trust this
+                          cluster. Unreachable: it does not respond.
                         type: string
                         enum: [Active, Unauthenticated, Unreachable]
                       message:
@@ -272,32 +278,32 @@ spec:
                         type: string
                 conditions:
                   description: >-
-                    Ready is True while at least one remote member is Active, and FailoverArmed while spec.failover has all
-                    that it needs. Each condition has one owner and says in its message what is missing and what would help.
+                    Ready is True while at least one remote member is Active. FailoverArmed is True while all requirements of
+                    spec.failover are met.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -305,7 +311,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

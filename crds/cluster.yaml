@@ -21,15 +21,15 @@ spec:
       additionalPrinterColumns:
         - name: Leader
           type: string
-          description: The member that leads the database.
+          description: The database leader.
           jsonPath: .status.leader
         - name: Members
           type: integer
-          description: How many members the cluster has.
+          description: The number of members.
           jsonPath: .status.memberCount
         - name: Voters
           type: integer
-          description: How many members vote in the database.
+          description: The number of database voters.
           jsonPath: .status.voterCount
         - name: ID
           type: string
@@ -38,7 +38,7 @@ spec:
           priority: 1
         - name: Max-Voters
           type: integer
-          description: How many voters are wanted.
+          description: The desired number of voters.
           jsonPath: .spec.maxVoters
           priority: 1
         - name: Age
@@ -47,8 +47,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            The settings that hold for the whole cluster. There is exactly one, named "cluster"; `musterd init` creates
-            it. A field that is left out has its documented default, also after an upgrade changes that default.
+            The cluster-wide settings. There is exactly one Cluster, named "cluster", which `musterd init` creates. An omitted
+            field has its documented default, even if an upgrade changes that default.
           type: object
           properties:
             apiVersion:
@@ -66,26 +66,26 @@ spec:
                   type: string
                   enum: [cluster]
             spec:
-              description: The settings that you want.
+              description: The desired settings.
               type: object
               properties:
                 zonePort:
-                  description: 'The port at which members serve NetworkZones, once there is one. Default 8853. LXD: core.dns_address.'
+                  description: >-
+                    The port on which members serve NetworkZones, if there are any. Default 8853. LXD: core.dns_address.
                   type: integer
                   format: int32
                   minimum: 1024
                   maximum: 65535
                 maxVoters:
                   description: >-
-                    How many members hold a voting copy of the database. An odd number of 3 or more; default 3. With one
-                    or two members there is one voter. 3 voters survive the loss of one, 5 of two. LXD:
-                    cluster.max_voters.
+                    The number of database voters: an odd number of 3 or more; default 3. A cluster of one or two members has one
+                    voter. 3 voters survive the loss of one, and 5 the loss of two. LXD: cluster.max_voters.
                   type: integer
                   format: int32
                   enum: [3, 5, 7, 9, 11, 13, 15]
                 maxStandby:
                   description: >-
-                    How many members hold a copy of the database without a vote, ready to become a voter; 0 to 5,
+                    The number of Raft stand-bys, which replicate the database without voting and can replace a voter; 0 to 5,
                     default 2. LXD: cluster.max_standby.
                   type: integer
                   format: int32
@@ -93,42 +93,42 @@ spec:
                   maximum: 5
                 offlineThresholdSeconds:
                   description: >-
-                    A member from which nothing was heard for this many seconds is Offline. At least 11; default 20.
-                    Liveness is checked at half this interval or oftener. LXD: cluster.offline_threshold.
+                    A member without a heartbeat for this many seconds is Offline. At least 11; default 20. Liveness is checked at
+                    least twice in this interval. LXD: cluster.offline_threshold.
                   type: integer
                   format: int32
                   minimum: 11
                   maximum: 86400
                 healingThresholdSeconds:
                   description: >-
-                    After how many seconds of silence a member has failed, and healing of its healable instances begins;
-                    never sooner than it is Offline. 0, the default, turns healing off. LXD: cluster.healing_threshold.
+                    Seconds without a heartbeat after which a member counts as failed and its healable instances are healed; never
+                    before it is Offline. 0, the default, disables healing. LXD: cluster.healing_threshold.
                   type: integer
                   format: int32
                   minimum: 0
                 healing:
-                  description: How much is healed at once, and on what proof.
+                  description: Concurrency and fencing requirements of healing.
                   type: object
                   properties:
                     maxMembers:
-                      description: How many members are fenced at a time; the others wait for their turn. Default 1.
+                      description: The number of members that are fenced at a time; the others wait. Default 1.
                       type: integer
                       format: int32
                       minimum: 1
                     maxInstances:
-                      description: How many healed instances are being made and started at a time. Default 10.
+                      description: The number of healed instances that are created and started at a time. Default 10.
                       type: integer
                       format: int32
                       minimum: 1
                     requireFencing:
                       description: >-
-                        Whether it takes a watchdog, a FenceDevice or the word of a person before instances start elsewhere.
-                        Default false: the end of their run leases is enough, on a member without a FenceDevice.
+                        Requires a watchdog, a FenceDevice or an operator's confirmation before instances start elsewhere. Default
+                        false: on a member without a FenceDevice, the expiry of the run leases is enough.
                       type: boolean
                 imagesMinimalReplica:
                   description: >-
-                    On how many members each image is kept; -1 for all of them, default 3. A cluster of fewer members
-                    keeps it on every one. Lowering the number deletes nothing. LXD: cluster.images_minimal_replica.
+                    The number of members that keep a copy of each image; -1 for all, default 3. A smaller cluster keeps a copy on
+                    every member. Lowering the number deletes nothing. LXD: cluster.images_minimal_replica.
                   type: integer
                   format: int32
                   minimum: -1
@@ -136,50 +136,49 @@ spec:
                     enum: [0]
                 imagesAutoUpdateHours:
                   description: >-
-                    Every how many hours the remote of an Image with autoUpdate is asked for a newer version; default 6,
-                    0 for never. LXD: images.auto_update_interval.
+                    Hours between update checks for Images with autoUpdate; default 6, 0 for never. LXD:
+                    images.auto_update_interval.
                   type: integer
                   format: int32
                   minimum: 0
                 imagesCacheExpiryDays:
                   description: >-
-                    After how many days without an instance a cached Image is deleted; default 10, 0 for never. LXD:
-                    images.remote_cache_expiry.
+                    Days after which an unused cached Image is deleted; default 10, 0 for never. LXD: images.remote_cache_expiry.
                   type: integer
                   format: int32
                   minimum: 0
                 rebalancing:
                   description: >-
-                    Moves instances from the fullest member to emptier ones. A member's load is the mean of the shares
-                    of its CPUs and memory that instances reserve.
+                    Moves instances from the most loaded member to less loaded ones. A member's load is the mean of the shares of
+                    its CPUs and memory that instances reserve.
                   type: object
                   properties:
                     enabled:
-                      description: Whether it happens. Each move restarts an instance. Default false.
+                      description: Enables rebalancing. Each move restarts an instance. Default false.
                       type: boolean
                     thresholdPercent:
                       description: >-
-                        By how many points the loads of two members must differ; default 20. Incus:
+                        The minimum difference between two members' loads, in percentage points; default 20. Incus:
                         cluster.rebalance.threshold.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 100
                     holdSeconds:
-                      description: For how long they must have differed so; default 300.
+                      description: How long the difference must last; default 300.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 86400
                     minimumGainPercent:
-                      description: By how many points a move must narrow the difference; default 2.
+                      description: The minimum by which a move must reduce the difference, in percentage points; default 2.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 100
                     cooldownSeconds:
                       description: >-
-                        For how long an instance is left alone after a move; default 21600, six hours. Incus:
+                        How long an instance is exempt from rebalancing after a move; default 21600 (six hours). Incus:
                         cluster.rebalance.cooldown.
                       type: integer
                       format: int32
@@ -187,7 +186,7 @@ spec:
                       maximum: 31536000
                     maxMoves:
                       description: >-
-                        How many instances move in one round, after which the hold time begins anew; default 1. Incus:
+                        The number of moves in one round, after which holdSeconds starts again; default 1. Incus:
                         cluster.rebalance.batch.
                       type: integer
                       format: int32
@@ -195,8 +194,8 @@ spec:
                       maximum: 20
                 joinTokenExpiry:
                   description: >-
-                    How long a join token is good for: numbers with the units S, M, H, d, w, m (months) and y, each unit
-                    at most once, as in "1d 3H". Default "3H"; empty for ever. LXD: cluster.join_token_expiry.
+                    The lifetime of a join token: numbers with the units S, M, H, d, w, m (months) and y, each unit at most once,
+                    as in "1d 3H". Default "3H"; empty for no expiry. LXD: cluster.join_token_expiry.
                   type: string
                   maxLength: 100
                   pattern: ^([0-9]+[SMHdwmy]( +[0-9]+[SMHdwmy])*)?$
@@ -207,14 +206,14 @@ spec:
                   type: object
                   properties:
                     cpuPercent:
-                      description: How much of a member's CPUs the resources.cpus of its instances may add up to; default 1000.
+                      description: The limit for the sum of resources.cpus on a member, as a percentage of its CPUs; default 1000.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 1000000
                     memoryPercent:
                       description: >-
-                        How much of the memory that a member has for instances their resources.memory may add up to;
+                        The limit for the sum of resources.memory on a member, as a percentage of its memory for instances;
                         default 100.
                       type: integer
                       format: int32
@@ -222,15 +221,15 @@ spec:
                       maximum: 1000000
                     diskPercent:
                       description: >-
-                        How much of a member's part of a pool the sizes of root disks and volumes may add up to;
-                        default 100.
+                        The limit for the sum of root disk and volume sizes in a pool on a member, as a percentage of the pool's
+                        size; default 100.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 1000000
                     filters:
                       description: >-
-                        Each has to be true for a member to be chosen. They are not asked when an instance names its
+                        Expressions that must all be true for a member to be chosen. They are skipped when an instance names its
                         member. LXD: instances.placement.scriptlet.
                       type: array
                       maxItems: 8
@@ -241,17 +240,17 @@ spec:
                         required: [name, expression]
                         properties:
                           name:
-                            description: What explanations call it.
+                            description: The name shown in placement explanations.
                             type: string
                             minLength: 1
                             maxLength: 63
                           expression:
-                            description: CEL of type bool over member, instance and reason.
+                            description: A CEL expression of type bool over member, instance and reason.
                             type: string
                             minLength: 1
                             maxLength: 2048
                     scores:
-                      description: The member with the highest score is preferred; a later one decides between equals.
+                      description: The member with the highest score is preferred; later scores break ties.
                       type: array
                       maxItems: 8
                       x-kubernetes-list-type: atomic
@@ -261,41 +260,41 @@ spec:
                         required: [name, expression]
                         properties:
                           name:
-                            description: What explanations call it.
+                            description: The name shown in placement explanations.
                             type: string
                             minLength: 1
                             maxLength: 63
                           expression:
-                            description: CEL of type int over member, instance and reason.
+                            description: A CEL expression of type int over member, instance and reason.
                             type: string
                             minLength: 1
                             maxLength: 2048
                 gitServers:
                   description: >-
-                    Where GitRepositories of all namespaces may be fetched from although it is not on the public Internet.
-                    Passwords are sent over http:// only to these.
+                    Servers outside the public Internet from which GitRepositories in all namespaces may be fetched. Passwords are
+                    sent over http:// only to these.
                   type: array
                   maxItems: 100
                   x-kubernetes-list-type: set
                   items:
-                    description: A repository or a folder of them, such as https://git.lan/ or ssh://git@10.0.0.5/teams/.
+                    description: A repository URL or a prefix, such as https://git.lan/ or ssh://git@10.0.0.5/teams/.
                     type: string
                     maxLength: 1024
                     pattern: ^(https?|ssh)://[^\s/?#\\]+(/[^\s?#]*)?$
                 hostAccess:
                   description: >-
-                    What instances may have of their members beyond their own disk, addresses and share. Without an entry
-                    here nobody gets any of it, whatever an Instance or Profile says. What is taken back stays with what
-                    runs until its next start. A Restriction can forbid a namespace more. LXD: restricted.devices.disk.paths.
+                    Grants instances access to host resources. Without a grant, an instance gets none, whatever its spec or
+                    profiles request. A running instance keeps revoked access until its next start. A Restriction can limit a
+                    namespace further. LXD: restricted.devices.disk.paths.
                   type: array
                   maxItems: 500
                   items:
-                    description: What some instances may have.
+                    description: A grant for some instances.
                     type: object
                     required: [instances]
                     properties:
                       instances:
-                        description: Which ones, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all.
+                        description: The instances that get the grant, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all.
                         type: array
                         minItems: 1
                         maxItems: 500
@@ -307,18 +306,18 @@ spec:
                           pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?/(\*|[a-z]([a-z0-9-]*[a-z0-9])?))$
                       paths:
                         description: >-
-                          Folders of the members that their disks may show, with everything below them. Links in them
-                          lead nowhere.
+                          Host directories that disk devices may mount, including everything below them. Symbolic links in these
+                          paths are not followed.
                         type: array
                         maxItems: 100
                         x-kubernetes-list-type: set
                         items:
-                          description: An absolute path without a slash at its end.
+                          description: An absolute path without a trailing slash.
                           type: string
                           maxLength: 4096
                           pattern: ^/(.*[^/])?$
                       nodes:
-                        description: Device nodes of the members that they may use, such as /dev/ttyUSB0.
+                        description: Host device nodes that the instances may use, such as /dev/ttyUSB0.
                         type: array
                         maxItems: 100
                         x-kubernetes-list-type: set
@@ -328,7 +327,7 @@ spec:
                           maxLength: 4096
                           pattern: ^/dev/.
                       datasets:
-                        description: ZFS datasets of the members that may be delegated to them, with everything below.
+                        description: ZFS datasets that may be delegated to the instances, including their children.
                         type: array
                         maxItems: 100
                         x-kubernetes-list-type: set
@@ -338,7 +337,7 @@ spec:
                           maxLength: 255
                           pattern: ^[A-Za-z][A-Za-z0-9_./-]*$
                       gpus:
-                        description: Graphics cards of the members that they may use.
+                        description: GPUs that the instances may use.
                         type: array
                         maxItems: 100
                         x-kubernetes-list-type: set
@@ -347,7 +346,7 @@ spec:
                           type: string
                           pattern: ^(\*|[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7])$
                       pci:
-                        description: PCI devices of the members that virtual machines may take.
+                        description: PCI devices that may be passed through to virtual machines.
                         type: array
                         maxItems: 100
                         x-kubernetes-list-type: set
@@ -356,7 +355,7 @@ spec:
                           type: string
                           pattern: ^[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$
                       usb:
-                        description: USB devices of the members that they may use.
+                        description: USB devices that the instances may use.
                         type: array
                         maxItems: 100
                         x-kubernetes-list-type: set
@@ -365,12 +364,12 @@ spec:
                           type: string
                           pattern: ^(\*|[0-9a-f]{4}:(\*|[0-9a-f]{4}))$
                       tpm:
-                        description: Whether containers may have an emulated TPM, which is a device of the member's kernel.
+                        description: Allows containers an emulated TPM, which is a device of the host's kernel.
                         type: boolean
                       addresses:
                         description: >-
-                          Addresses of the members at which their proxies may listen, or to which they may connect, each as
-                          the proxy writes it, such as "tcp:0.0.0.0:8080". A range of ports allows each part of it.
+                          Host addresses that proxy devices may listen on or connect to, written as in the device, such as
+                          "tcp:0.0.0.0:8080". A port range also allows any part of the range.
                         type: array
                         maxItems: 100
                         x-kubernetes-list-type: set
@@ -379,29 +378,26 @@ spec:
                           type: string
                           maxLength: 100
                       hugePages:
-                        description: >-
-                          Whether virtual machines may take their memory from the huge pages that a member has set aside.
+                        description: Allows virtual machines to use the huge pages that a member has reserved.
                         type: boolean
                       nesting:
-                        description: >-
-                          Whether containers may run inside them. What runs inside sees more of the kernel, which is the
-                          member's.
+                        description: Allows nested containers. Nesting exposes more of the host's kernel to the instance.
                         type: boolean
                       privileged:
                         description: >-
-                          Whether root inside them may be root on the member. Allow it only to whom you would give the member
-                          itself.
+                          Allows privileged containers, whose root is the host's root. Grant this only to users whom you would
+                          trust with the host itself.
                         type: boolean
                 cpuBaselines:
                   description: >-
-                    The processor that virtual machines see, so that they can move live between unlike members. A machine
-                    takes the first entry that fits the member on which it boots, and keeps it until it is stopped. Without
-                    one it sees the processor of that member.
+                    The CPU model that virtual machines see, so that they can move live between different hosts. A VM uses the
+                    first entry that matches the member on which it boots, and keeps it until it stops. Without a match it sees
+                    the host's CPU.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
                   items:
-                    description: A processor, and the members that offer it.
+                    description: A CPU model, and the members that offer it.
                     type: object
                     required: [model]
                     properties:
@@ -414,24 +410,25 @@ spec:
                           - rule: "!(self in ['host', 'max', 'help'])"
                             message: name a model that is the same on every member, such as EPYC-Rome
                       clusterGroup:
-                        description: Only for the members of this group. By default for all.
+                        description: >-
+                          Applies only to the members of this group. Default: all members.
                         type: string
                         maxLength: 63
                 acme:
                   description: >-
-                    A certificate from an ACME authority such as Let's Encrypt, which every member shows to clients that ask
-                    for one of the domains. It is renewed when a third of its life is left. LXD: acme.*.
+                    A certificate from an ACME CA such as Let's Encrypt, which every member serves to clients that request one of
+                    the domains. It is renewed when a third of its lifetime is left. LXD: acme.*.
                   type: object
                   x-kubernetes-validations:
                     - rule: "has(self.dnsHook) || !has(self.domains) || self.domains.all(domain, !domain.startsWith('*'))"
-                      message: a wildcard is proven only by DNS-01, which needs dnsHook
+                      message: a wildcard requires DNS-01, which needs dnsHook
                     - rule: '!has(self.dnsHook) || !has(self.httpPort)'
                       message: httpPort is for HTTP-01, and dnsHook chooses DNS-01; remove one of the two
                     - rule: has(self.dnsHook) || !has(self.dnsWaitSeconds)
                       message: dnsWaitSeconds is for DNS-01, which needs dnsHook
                   properties:
                     domains:
-                      description: The names that the certificate carries. Without any, none is asked for or shown.
+                      description: The DNS names of the certificate. Without any, no certificate is requested or served.
                       type: array
                       maxItems: 20
                       x-kubernetes-list-type: set
@@ -443,90 +440,94 @@ spec:
                           - rule: self.matches(r'^(\*\.)?([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?$')
                             message: write a DNS name in lower case, such as api.example.com or *.example.com, and no IP address
                     agreeToTerms:
-                      description: That you agree to the authority's terms of service. Nothing is asked for until it is true.
+                      description: >-
+                        Confirms that you agree to the CA's terms of service. No certificate is requested until this is true.
                       type: boolean
                     email:
-                      description: Where the authority may write to you. Default nowhere.
+                      description: A contact address for the CA. Default none.
                       type: string
                       maxLength: 254
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[^@\s,?]+@[A-Za-z0-9.-]+$')
                           message: write one address, such as ops@example.com
                     directoryURL:
-                      description: The directory of the authority, https. Default that of Let's Encrypt.
+                      description: >-
+                        The https URL of the ACME directory. Default: Let's Encrypt.
                       type: string
                       x-kubernetes-validations:
                         - rule: self.matches(r'^https://[!-~]+$')
                           message: write a URL that begins with https:// and has no spaces
                       maxLength: 2048
                     caBundle:
-                      description: The authorities in PEM that vouch for the server of directoryURL. Default those of the host.
+                      description: >-
+                        CA certificates in PEM that verify the server of directoryURL. Default: the host's CAs.
                       type: string
                       maxLength: 65536
                     httpPort:
                       description: >-
-                        Where every member answers HTTP-01, on all its addresses. The authority asks port 80 of the domain,
-                        so another one needs something in between. Default 80.
+                        The port on which every member answers HTTP-01 challenges, on all its addresses. The CA always connects to
+                        port 80, so another port needs a forward or proxy. Default 80.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 65535
                     dnsHook:
                       description: >-
-                        Chooses DNS-01: the name of a program that root has put into the folder acme-hooks of the data
-                        directory, on every member that can lead. It is run with "present" or "cleanup", the name of a TXT
-                        record and its value.
+                        Selects DNS-01: the name of a program that root has installed in acme-hooks in the data directory, on
+                        every member that can become the leader. Its arguments are "present" or "cleanup", the name of a TXT
+                        record, and its value.
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[a-z0-9][a-z0-9_.-]{0,62}$')
-                          message: write the name of a file in the folder acme-hooks, not a path, in at most 63 lower-case letters, digits, dots, hyphens and underscores
+                          message: >-
+                            write a file name in the directory acme-hooks, not a path, of at most 63 lower-case letters, digits,
+                            dots, hyphens and underscores
                     dnsWaitSeconds:
-                      description: How long the name servers may take after the hook until all have the record. Default 60.
+                      description: How long to wait after the hook for the record to reach all name servers. Default 60.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 1200
                 virtualAddress:
                   description: >-
-                    One more address for the API, which is always held by a member that is ready: when that one fails,
-                    another takes it. Each member that can hold it runs keepalived for it, which has to be installed
-                    there; the condition VirtualAddress of the Member says how it stands. It is for clients only.
+                    A virtual IP address for API clients, held by a ready member; if that member fails, another takes over.
+                    Members that can hold it run keepalived, which must be installed. The Member's VirtualAddress condition
+                    reports the state.
                   type: object
                   required: [address]
                   properties:
                     address:
-                      description: An IPv4 or IPv6 address that nobody else uses, in a subnet of the members that may hold it.
+                      description: An unused IPv4 or IPv6 address in a subnet of the members that may hold it.
                       type: string
                       minLength: 2
                       maxLength: 45
                       pattern: ^[0-9A-Fa-f:.]+$
                     port:
-                      description: The port of the API there. Default 8443.
+                      description: The API port at that address. Default 8443.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 65535
                     interface:
                       description: >-
-                        The interface of the members that gets the address. Default: on each member the one that has an
-                        address in the same subnet; a member without one never holds it.
+                        The interface that gets the address. Default: on each member, the one with an address in the same subnet;
+                        a member without one never holds the address.
                       type: string
                       minLength: 1
                       maxLength: 15
                       pattern: ^[^/\s]+$
                     routerID:
                       description: >-
-                        The VRRP virtual router, 1 to 255: to be chosen where other routers on that network use VRRP
-                        too. Default 51.
+                        The VRRP virtual router ID, 1 to 255. Set it if other routers on the network also use VRRP. Default 51.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 255
                 ovn:
                   description: >-
-                    An OVN that somebody else runs, for the networks of type ovn. For ssl addresses the Secret ovn-client in
-                    muster-system holds ca.crt, tls.crt and tls.key. Default: Muster runs OVN's databases itself.
+                    An external OVN deployment for networks of type ovn. For ssl addresses, the Secret ovn-client in muster-system
+                    must contain ca.crt, tls.crt and tls.key. Default: Muster runs the OVN databases.
                   type: object
                   required: [northbound, southbound]
                   properties:
@@ -554,35 +555,36 @@ spec:
                         pattern: ^(ssl|tcp):(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9.-]+):[0-9]{1,5}$
                 upgrade:
                   description: >-
-                    Updates the packages of all hosts, one after the other: each is evacuated, updated, rebooted if that is needed, and
-                    restored. Taken away, it ends where it is.
+                    Updates the packages of all hosts, one at a time: each is evacuated, updated, rebooted if needed, and
+                    restored. Removing this field stops the upgrade at its current step.
                   type: object
                   required: [request]
                   properties:
                     request:
-                      description: Any text, such as the time. A new one begins an upgrade, or lets one go on that has paused.
+                      description: Any string, such as the time. A new value starts an upgrade, or resumes a paused one.
                       type: string
                       minLength: 1
                       maxLength: 64
                     allowDowntime:
-                      description: Whether a cluster of one member is upgraded, whose instances and API stop meanwhile. Default false.
+                      description: >-
+                        Allows the upgrade of a single-member cluster, which stops its instances and API. Default false.
                       type: boolean
                 oidc:
                   description: >-
-                    An identity provider whose ID tokens log people in, besides client certificates and tokens of
-                    ServiceAccounts. Names and groups that begin with "system:" are never taken from it. LXD: oidc.*.
+                    An OpenID Connect provider whose ID tokens authenticate users, in addition to client certificates and
+                    ServiceAccount tokens. User and group names that begin with "system:" are never accepted from it. LXD: oidc.*.
                   type: object
                   required: [issuerURL, clientID]
                   properties:
                     issuerURL:
                       description: >-
-                        Where the provider is, https. Its configuration is read from
-                        .well-known/openid-configuration below it, and "iss" of the tokens must be the same text.
+                        The provider's https URL. Its configuration is read from .well-known/openid-configuration below it, and
+                        the tokens' "iss" claim must match it exactly.
                       type: string
                       pattern: ^https://
                       maxLength: 2048
                     clientID:
-                      description: For whom the tokens must be issued ("aud").
+                      description: The required audience ("aud") of the tokens.
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -600,7 +602,7 @@ spec:
                       maxLength: 253
                     usernamePrefix:
                       description: >-
-                        Put before the name; "-" is none. Default: the issuer and "#", and none for the claim email.
+                        A prefix for user names; "-" for none. Default: the issuer followed by "#", or none if the claim is email.
                       type: string
                       maxLength: 253
                     groupsClaim:
@@ -609,13 +611,13 @@ spec:
                       minLength: 1
                       maxLength: 253
                     groupsPrefix:
-                      description: Put before each group. Default none.
+                      description: A prefix for group names. Default none.
                       type: string
                       maxLength: 253
                     groupMappings:
                       description: >-
-                        Puts those who are in a group of the provider into groups of the cluster too, from their next
-                        request on. LXD: lxc auth identity-provider-group.
+                        Maps the provider's groups to additional groups in the cluster, from each user's next request on. LXD: lxc
+                        auth identity-provider-group.
                       type: array
                       maxItems: 500
                       x-kubernetes-list-type: map
@@ -626,12 +628,12 @@ spec:
                         required: [providerGroup, groups]
                         properties:
                           providerGroup:
-                            description: As it stands in the claim, without groupsPrefix.
+                            description: The group as it appears in the claim, without groupsPrefix.
                             type: string
                             minLength: 1
                             maxLength: 253
                           groups:
-                            description: The groups that its users are in.
+                            description: The cluster groups that its users get.
                             type: array
                             maxItems: 64
                             x-kubernetes-list-type: set
@@ -642,9 +644,10 @@ spec:
                               maxLength: 253
                               x-kubernetes-validations:
                                 - rule: "!self.startsWith('system:')"
-                                  message: groups that begin with "system:" are the cluster's own
+                                  message: groups that begin with "system:" are reserved
                     caBundle:
-                      description: The authorities in PEM that vouch for the provider. Default those of the host.
+                      description: >-
+                        CA certificates in PEM that verify the provider. Default: the host's CAs.
                       type: string
                       maxLength: 65536
                 proxy:
@@ -702,8 +705,8 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
@@ -713,33 +716,33 @@ spec:
                   type: string
                 featureLevel:
                   description: >-
-                    What all members can do, as a number that rises from release to release. It follows when the last
-                    live member has been upgraded, and never falls.
+                    The feature level that all members support, which increases with releases. It is raised when the last live
+                    member has been upgraded, and never decreases.
                   type: integer
                   format: int32
                 leader:
-                  description: The name of the member that leads the database and runs the controllers.
+                  description: The name of the database leader, which also runs the controllers.
                   type: string
                 memberCount:
-                  description: How many members the cluster has, in whatever state.
+                  description: The number of members, in any state.
                   type: integer
                   format: int32
                 ovn:
-                  description: How OVN is run; absent while there is no network of type ovn.
+                  description: The state of OVN; absent while there is no network of type ovn.
                   type: object
                   properties:
                     id:
-                      description: Of the databases that Muster runs. Another one means that they were founded anew.
+                      description: Identifies the databases that Muster runs. A new value means that they were recreated.
                       type: string
                     authority:
-                      description: The certificate of OVN's own authority, in PEM.
+                      description: OVN's own CA certificate, in PEM.
                       type: string
                     databases:
                       description: The members that run OVN's databases and northd.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: One of them.
+                        description: One entry.
                         type: object
                         required: [member, address, since]
                         properties:
@@ -750,67 +753,67 @@ spec:
                             description: The IP address on which it serves them.
                             type: string
                           since:
-                            description: When it was chosen. What it has from an earlier time is void.
+                            description: When the member was chosen. Any older database files on it are invalid.
                             type: string
                             format: date-time
                           isFounder:
-                            description: Whether it is to make the databases, which the others then join.
+                            description: Whether this member bootstraps the databases, which the others then join.
                             type: boolean
                     retired:
-                      description: Servers that the databases still count on, and are to forget.
+                      description: Servers that are still in the databases' Raft configuration, and will be removed.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
                         description: An IP address.
                         type: string
                     tunnelAddresses:
-                      description: Where the tunnels of the members end. No instance may send to a tunnel there.
+                      description: The members' tunnel endpoints. Instances may not send tunnel traffic to them.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
                         description: An IP address.
                         type: string
                 acme:
-                  description: How the certificate of spec.acme stands; the condition ACMECertificateIssued says it in words.
+                  description: The state of the certificate for spec.acme; see also the ACMECertificateIssued condition.
                   type: object
                   properties:
                     expiresAt:
-                      description: The end of the certificate that there is.
+                      description: When the current certificate expires.
                       type: string
                       format: date-time
                     nextAttemptAt:
-                      description: When the authority is asked next.
+                      description: The time of the next request to the CA.
                       type: string
                       format: date-time
                     attempts:
-                      description: How often it has been asked since the last success, or the last change of the settings.
+                      description: The number of requests since the last success, or the last change of the settings.
                       type: integer
                       format: int32
                     settings:
-                      description: A digest of the settings with which it was asked last.
+                      description: A digest of the settings used for the last request.
                       type: string
                     limitedBy:
                       description: >-
-                        The directory that has itself asked for the pause until nextAttemptAt, which no change of other
-                        settings ends.
+                        The ACME directory whose rate limit lasts until nextAttemptAt. Changing other settings does not end the
+                        wait.
                       type: string
                 upgrade:
-                  description: What has become of spec.upgrade.
+                  description: The progress of spec.upgrade.
                   type: object
                   required: [request, state, since, message]
                   properties:
                     request:
-                      description: What spec.upgrade.request said.
+                      description: The spec.upgrade.request of this upgrade.
                       type: string
                     state:
-                      description: Paused means that something has failed or taken too long; a new request lets it go on.
+                      description: Paused means that a step failed or timed out; a new request resumes the upgrade.
                       type: string
                       enum: [Running, Paused, Completed]
                     member:
-                      description: The member whose turn it is. Absent between two of them.
+                      description: The member that is being upgraded. Absent between two members.
                       type: string
                     step:
-                      description: What is being done to that member.
+                      description: The current step on that member.
                       type: string
                       enum: [Evacuating, Updating, Rebooting, Restoring]
                     since:
@@ -818,46 +821,45 @@ spec:
                       type: string
                       format: date-time
                     message:
-                      description: What it does, what it waits for, or why it has paused.
+                      description: What the upgrade is doing or waiting for, or why it is paused.
                       type: string
                     done:
-                      description: The members that are upgraded.
+                      description: The members that have been upgraded.
                       type: array
                       items:
-                        description: The name of one.
+                        description: The name of a monitor.
                         type: string
                 voterCount:
-                  description: How many members vote in the database, the leader included.
+                  description: The number of database voters, including the leader.
                   type: integer
                   format: int32
                 conditions:
                   description: >-
-                    Ready is True when as many members vote and stand by as the settings ask for and the cluster's size
-                    allows. Each condition has one owner and says in its message what is missing and what would help.
+                    Ready is True when the cluster has as many voters and stand-bys as the settings require and its size allows.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -865,7 +867,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

@@ -21,19 +21,19 @@ spec:
       additionalPrinterColumns:
         - name: Min-Available
           type: integer
-          description: How many have to stay available.
+          description: The number of instances that must stay available.
           jsonPath: .spec.minAvailable
         - name: Max-Unavailable
           type: integer
-          description: How many may be unavailable.
+          description: The number of instances that may be unavailable.
           jsonPath: .spec.maxUnavailable
         - name: Available
           type: integer
-          description: How many are available.
+          description: The number of available instances.
           jsonPath: .status.available
         - name: Allowed
           type: integer
-          description: How many more may be interrupted now.
+          description: The number of further disruptions allowed now.
           jsonPath: .status.disruptionsAllowed
         - name: Age
           type: date
@@ -41,8 +41,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            Limits how many instances of a service evacuation, restore, kubectl drain and rebalancing interrupt at a
-            time. An instance is available while it runs, is Ready and does not move.
+            Limits how many instances of a service may be disrupted at a time by evacuation, restore, kubectl drain and
+            rebalancing. An instance is available while it is running, Ready and not moving.
           type: object
           required: [spec]
           properties:
@@ -56,21 +56,21 @@ spec:
               description: Any name.
               type: object
             spec:
-              description: Which instances, and how many of them.
+              description: The instances to protect, and the limit.
               type: object
               required: [selector]
               x-kubernetes-validations:
                 - rule: has(self.minAvailable) != has(self.maxUnavailable)
-                  message: say either minAvailable or maxUnavailable
+                  message: set either minAvailable or maxUnavailable
               properties:
                 selector:
                   description: >-
-                    The instances of the same namespace that count; an empty selector means all. Those that are stopped
-                    by their spec never count.
+                    Selects instances in the same namespace; an empty selector selects all. Instances that are stopped by their
+                    spec are never counted.
                   type: object
                   properties:
                     matchLabels:
-                      description: Labels that they have.
+                      description: Labels that the instances must have.
                       type: object
                       maxProperties: 20
                       additionalProperties:
@@ -78,7 +78,7 @@ spec:
                         type: string
                         maxLength: 63
                     matchExpressions:
-                      description: Further requirements, all of which they meet.
+                      description: Further requirements, all of which must match.
                       type: array
                       maxItems: 20
                       x-kubernetes-list-type: atomic
@@ -92,7 +92,7 @@ spec:
                             type: string
                             maxLength: 317
                           operator:
-                            description: How it relates to the values.
+                            description: How the label relates to the values.
                             type: string
                             enum: [In, NotIn, Exists, DoesNotExist]
                           values:
@@ -105,12 +105,12 @@ spec:
                               type: string
                               maxLength: 63
                 minAvailable:
-                  description: How many have to stay available.
+                  description: The number of instances that must stay available.
                   type: integer
                   format: int32
                   minimum: 0
                 maxUnavailable:
-                  description: How many may be unavailable, for whatever reason.
+                  description: The number of instances that may be unavailable, for any reason.
                   type: integer
                   format: int32
                   minimum: 0
@@ -121,49 +121,49 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 expected:
-                  description: How many instances count.
+                  description: The number of instances that are counted.
                   type: integer
                   format: int32
                 available:
-                  description: How many of them are available.
+                  description: The number of those that are available.
                   type: integer
                   format: int32
                 disruptionsAllowed:
-                  description: How many more may be interrupted now.
+                  description: The number of further disruptions allowed now.
                   type: integer
                   format: int32
                 conditions:
-                  description: DisruptionAllowed is True while one more may be interrupted.
+                  description: DisruptionAllowed is True while one more instance may be disrupted.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -171,7 +171,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

@@ -21,7 +21,7 @@ spec:
       additionalPrinterColumns:
         - name: Member
           type: string
-          description: The member whose host it switches off.
+          description: The member whose host it powers off.
           jsonPath: .spec.member
         - name: Cluster
           type: string
@@ -35,15 +35,15 @@ spec:
           priority: 1
         - name: Agent
           type: string
-          description: The program that speaks to it.
+          description: The fence agent.
           jsonPath: .spec.agent
         - name: Ready
           type: string
-          description: Whether it is confirmed.
+          description: Whether the device has been verified.
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Message
           type: string
-          description: What the last try found.
+          description: The result of the last test.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -51,9 +51,9 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            Something that can switch the host of a member off: its management controller, a power strip, a hypervisor. The
-            instances of a member that has one are healed only when it says that the host is off. Whoever may write one can run
-            programs as root on the leader.
+            A device that can power off a member's host: a BMC, a PDU or a hypervisor. If a member has one, its instances are
+            healed only after the device reports that the host is off. Anyone who may write a FenceDevice can run programs as root
+            on the leader.
           type: object
           required: [spec]
           properties:
@@ -67,20 +67,21 @@ spec:
               description: Several devices of one member are tried in the order of their names, until one device or one whole group works.
               type: object
             spec:
-              description: The device, and how to speak to it.
+              description: The device, and how to control it.
               type: object
               required: [agent]
               x-kubernetes-validations:
                 - rule: has(self.member) != has(self.remote)
-                  message: name either a member of this cluster in member, or one of a linked cluster in remote
+                  message: set either member, for a member of this cluster, or remote, for a member of a linked cluster
               properties:
                 member:
-                  description: The name of the Member whose host it switches off.
+                  description: The name of the Member whose host it powers off.
                   type: string
                   minLength: 1
                   maxLength: 253
                 remote:
-                  description: Instead of member, one of a linked cluster. Only spec.failover of that ClusterLink uses such a device.
+                  description: >-
+                    A member of a linked cluster, instead of member. Only spec.failover of that ClusterLink uses such a device.
                   type: object
                   required: [cluster, member]
                   properties:
@@ -96,12 +97,13 @@ spec:
                       maxLength: 253
                 agent:
                   description: >-
-                    A program of the package fence-agents, such as fence_ipmilan, or one of your own that behaves alike. It
-                    has to be installed on every member that can lead.
+                    A program from the package fence-agents, such as fence_ipmilan, or your own with the same interface. It must
+                    be installed on every member that can become the leader.
                   type: string
                   pattern: ^fence_[a-z0-9_]{1,60}$
                 options:
-                  description: What the agent reads from standard input, such as ip, username and plug; not the action.
+                  description: >-
+                    Options that the agent reads from standard input, such as ip, username and plug, but not the action.
                   type: object
                   maxProperties: 50
                   additionalProperties:
@@ -114,7 +116,7 @@ spec:
                   minLength: 1
                   maxLength: 253
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
                 group:
@@ -125,43 +127,44 @@ spec:
                   maxLength: 63
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
             status:
-              description: Ready says that the device has called its host on while the member was online. Only then is it used.
+              description: >-
+                Ready means that the device reported the host as on while the member was online. Only a Ready device is used.
               type: object
               default: {}
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 conditions:
-                  description: Statements of controllers about this object. Each has one owner.
+                  description: The conditions that controllers report for this object.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -169,7 +172,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

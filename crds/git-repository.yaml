@@ -21,15 +21,15 @@ spec:
       additionalPrinterColumns:
         - name: URL
           type: string
-          description: Where it is fetched from.
+          description: The repository URL.
           jsonPath: .spec.url
         - name: State
           type: string
-          description: How it stands, in one word.
+          description: The sync state.
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
         - name: Objects
           type: integer
-          description: How many objects it keeps applied.
+          description: The number of objects that it manages.
           jsonPath: .status.objectCount
         - name: Message
           type: string
@@ -41,8 +41,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A folder of a Git repository that the cluster keeps applied, with the rights of a ServiceAccount. Deleting it
-            leaves its objects as they are.
+            A directory in a Git repository that the cluster applies continuously, with the permissions of a ServiceAccount.
+            Deleting the GitRepository keeps its objects.
           type: object
           required: [spec]
           properties:
@@ -54,34 +54,34 @@ spec:
               type: string
             metadata:
               description: >-
-                Its objects have the name in their label muster.dev/git-repository. A new value of the annotation
-                muster.dev/sync-request has it fetched at once.
+                Its objects have this name in their label muster.dev/git-repository. A new value of the annotation
+                muster.dev/sync-request triggers an immediate fetch.
               type: object
               properties:
                 name:
-                  description: At most 63 characters, as the value of a label.
+                  description: At most 63 characters, because it is used as a label value.
                   type: string
                   maxLength: 63
             spec:
-              description: What is applied, and by whom.
+              description: What to apply, and with which permissions.
               type: object
               required: [url, serviceAccountName]
               x-kubernetes-validations:
                 - rule: '(has(self.branch) ? 1 : 0) + (has(self.tag) ? 1 : 0) + (has(self.commit) ? 1 : 0) <= 1'
-                  message: say at most one of branch, tag and commit
+                  message: set at most one of branch, tag and commit
               properties:
                 url:
                   description: >-
-                    https://HOST/PATH, http://HOST/PATH or ssh://USER@HOST/PATH, each with a port if need be. A server that
-                    is not on the public Internet has to be among the gitServers of the Cluster.
+                    https://HOST/PATH, http://HOST/PATH or ssh://USER@HOST/PATH, each with an optional port. A server outside the
+                    public Internet must be in gitServers of the Cluster.
                   type: string
                   maxLength: 1024
                   x-kubernetes-validations:
                     - rule: >-
                         self.matches('^(https?://|ssh://([A-Za-z0-9_][A-Za-z0-9_.-]*@)?)([A-Za-z0-9][A-Za-z0-9.-]*|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?/([A-Za-z0-9_.~/+-]|%20)*$')
-                      message: write https://HOST/PATH, http://HOST/PATH or ssh://USER@HOST/PATH; passwords belong into the Secret
+                      message: write https://HOST/PATH, http://HOST/PATH or ssh://USER@HOST/PATH; put passwords in the Secret
                 branch:
-                  description: The branch to follow. Without it, a tag or a commit, that which the server calls its default.
+                  description: The branch to follow. Without a branch, tag or commit, the server's default branch is used.
                   type: string
                   maxLength: 255
                   pattern: ^[A-Za-z0-9_][A-Za-z0-9_./+@-]*$
@@ -91,90 +91,92 @@ spec:
                   maxLength: 255
                   pattern: ^[A-Za-z0-9_][A-Za-z0-9_./+@-]*$
                 commit:
-                  description: The commit to stay at, with all digits of its id.
+                  description: The commit to pin, by its full ID.
                   type: string
                   pattern: ^([0-9a-f]{40}|[0-9a-f]{64})$
                 path:
                   description: >-
-                    The folder, such as clusters/home; by default the whole repository. With a kustomization.yaml it is
-                    built by kustomize. Else all .yaml, .yml and .json files below it count.
+                    The directory, such as clusters/home; default: the whole repository. If it has a kustomization.yaml, it is
+                    built with kustomize. Otherwise all .yaml, .yml and .json files below it are applied.
                   type: string
                   maxLength: 1024
                   pattern: ^\.?[A-Za-z0-9_][A-Za-z0-9_.+@-]*(/\.?[A-Za-z0-9_][A-Za-z0-9_.+@-]*)*$
                 serviceAccountName:
                   description: >-
-                    The ServiceAccount of this namespace with whose rights all is applied. Whoever writes the spec needs the
-                    right to make a token for it.
+                    The ServiceAccount in this namespace whose permissions are used to apply the objects. Writing the spec
+                    requires permission to create a token for it.
                   type: string
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 secretName:
                   description: >-
-                    A Secret of this namespace: username, password and ca.crt for HTTPS, each if need be; ssh-privatekey
-                    and known_hosts for SSH.
+                    A Secret in this namespace: for HTTPS, any of username, password and ca.crt; for SSH, ssh-privatekey and
+                    known_hosts.
                   type: string
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 webhookSecretName:
                   description: >-
-                    A Secret of this namespace with the key token. With it every member answers webhooks at
-                    /muster/v1/git/NAMESPACE/NAME.
+                    A Secret in this namespace with the key token. It enables webhooks at /muster/v1/git/NAMESPACE/NAME on every
+                    member.
                   type: string
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 signedBy:
-                  description: With it a commit is applied only if one of these keys has signed it.
+                  description: If set, a commit is applied only if one of these keys has signed it.
                   type: array
                   minItems: 1
                   maxItems: 50
                   x-kubernetes-list-type: atomic
                   items:
-                    description: A public key, as a line of SSH or as an armored block of GnuPG.
+                    description: >-
+                      A public key: an SSH key line, or an armored GnuPG block.
                     type: string
                     maxLength: 32768
                     pattern: ^((ssh|ecdsa|sk)-[a-z0-9@.-]+ [A-Za-z0-9+/=]+( [^\n]*)?\n?$|-----BEGIN PGP PUBLIC KEY BLOCK-----)
                 intervalSeconds:
-                  description: How often the server is asked for a new commit. Default 60.
+                  description: The polling interval for new commits. Default 60.
                   type: integer
                   format: int32
                   minimum: 5
                   maximum: 86400
                 prune:
                   description: >-
-                    What is deleted when it leaves the folder. KeepData, the default: all but instances, volumes, snapshots,
-                    images and what holds them. The annotation muster.dev/prune of an object, always or never, goes first.
+                    Which objects are deleted when they are removed from the directory. KeepData, the default: all except
+                    instances, volumes, snapshots, images and the objects that contain them. An object's annotation
+                    muster.dev/prune, always or never, takes precedence.
                   type: string
                   enum: [KeepData, All, Nothing]
                 allowEmpty:
-                  description: Takes a commit in which the folder has no objects, or is gone. Else such a one is refused.
+                  description: Accepts a commit in which the directory is empty or missing. By default such a commit is refused.
                   type: boolean
                 drift:
                   description: >-
-                    What is done about a change by somebody else. Heal, the default, puts it back. Report shows it, and
-                    leaves it until a commit changes the folder.
+                    How to handle changes made outside Git. Heal, the default, reverts them. Report shows them, and keeps them
+                    until a commit changes the directory.
                   type: string
                   enum: [Heal, Report]
                 suspend:
-                  description: Nothing is fetched, applied or put back while this is true.
+                  description: While this is true, nothing is fetched, applied or reverted.
                   type: boolean
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
             status:
-              description: Ready says that the newest commit is applied. Drifted says that objects differ from it.
+              description: Ready means that the newest commit is applied. Drifted means that objects differ from it.
               type: object
               default: {}
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 applied:
-                  description: The last commit that was applied whole.
+                  description: The last commit that was applied completely.
                   type: object
                   required: [id, author, subject]
                   properties:
@@ -182,30 +184,30 @@ spec:
                       description: Its id.
                       type: string
                     author:
-                      description: Who wrote it, in their own words.
+                      description: The author, as stated in the commit.
                       type: string
                     subject:
                       description: The first line of its message.
                       type: string
                     path:
-                      description: The folder that was applied.
+                      description: The directory that was applied.
                       type: string
                 objectCount:
-                  description: How many objects are kept applied.
+                  description: The number of managed objects.
                   type: integer
                   format: int32
                 syncRequest:
-                  description: The last value of the annotation muster.dev/sync-request that was carried out.
+                  description: The last value of the annotation muster.dev/sync-request that was handled.
                   type: string
                 problems:
-                  description: Why a commit is refused, or an object not applied. The first 50.
+                  description: Why a commit was refused, or an object was not applied. The first 50.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
                     description: The file, the line, the object, and what is wrong with it.
                     type: string
                 drift:
-                  description: The objects that differ from the commit, and are left so. The first 50.
+                  description: The objects that differ from the commit and were not reverted. The first 50.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
@@ -217,52 +219,52 @@ spec:
                         description: Its kind, namespace and name.
                         type: string
                       fields:
-                        description: The first 10 fields that differ; none where the object was deleted.
+                        description: The first 10 fields that differ; none if the object was deleted.
                         type: array
                         x-kubernetes-list-type: atomic
                         items:
                           description: A path such as .spec.resources.cpus.
                           type: string
                       managers:
-                        description: Who has set them, as managedFields says. Who removes a field leaves no name.
+                        description: The managers that set them, according to managedFields. Removing a field records no manager.
                         type: array
                         x-kubernetes-list-type: atomic
                         items:
                           description: A field manager such as kubectl-edit.
                           type: string
                 leftOver:
-                  description: Objects that have left the folder, and were not deleted. The first 50.
+                  description: Objects that were removed from the directory, but not deleted. The first 50.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
-                    description: The kind, namespace and name of one.
+                    description: The kind, namespace and name of an object.
                     type: string
                 conditions:
-                  description: Statements of controllers about this object. Each has one owner.
+                  description: The conditions that controllers report for this object.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -270,7 +272,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

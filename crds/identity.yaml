@@ -25,7 +25,7 @@ spec:
           jsonPath: .spec.groups
         - name: Description
           type: string
-          description: The note for people.
+          description: The description.
           jsonPath: .spec.description
         - name: Age
           type: date
@@ -33,9 +33,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A person or a program that may log in with client certificates of its own. The name of the object is the
-            name of the user. Deleting it voids every certificate that was given out for it, at once and on every
-            member. What it may do is said by RBAC.
+            A user or program that logs in with its own client certificates. The object's name is the user name. Deleting it
+            immediately revokes all its certificates on every member. RBAC defines its permissions.
           type: object
           required: [spec]
           properties:
@@ -46,28 +45,28 @@ spec:
               description: Always Identity.
               type: string
             metadata:
-              description: The name is the name of the user.
+              description: The name is the user name.
               type: object
             spec:
-              description: What you want of this identity.
+              description: The desired state of the identity.
               type: object
               properties:
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
                 groups:
                   description: >-
-                    The groups of the user, to which roles are bound. A change counts from the next request on. Only
-                    who may impersonate a group may name it here; system:masters may do everything.
+                    The user's groups, to which roles are bound. A change applies from the next request. Listing a group requires
+                    permission to impersonate it; system:masters has all permissions.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: set
                   x-kubernetes-validations:
                     - rule: self.all(group, group == 'system:masters' || !group.startsWith('system:'))
-                      message: groups that begin with "system:" are the cluster's own; only system:masters may be named
+                      message: groups that begin with "system:" are reserved; only system:masters is allowed
                   items:
-                    description: The name of a group. Of those that begin with "system:", only system:masters.
+                    description: The name of a group. The only allowed name that begins with "system:" is system:masters.
                     type: string
                     minLength: 1
                     maxLength: 253
@@ -76,31 +75,31 @@ spec:
               type: object
               properties:
                 conditions:
-                  description: Statements of controllers about this object. Each has one owner.
+                  description: The conditions that controllers report for this object.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -108,7 +107,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

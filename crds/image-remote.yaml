@@ -21,11 +21,11 @@ spec:
       additionalPrinterColumns:
         - name: URL
           type: string
-          description: Where it is.
+          description: The server's URL.
           jsonPath: .spec.url
         - name: Description
           type: string
-          description: The note for people.
+          description: The description.
           jsonPath: .spec.description
         - name: Age
           type: date
@@ -33,9 +33,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A server that images can be fetched from, for all namespaces. Members ask it under any address that it has,
-            also one of their own network, which an Image alone cannot have them do. LXD: a remote with the protocol
-            simplestreams or oci.
+            An image server for all namespaces. Members may reach it at any address, including private ones, which an Image's own
+            URL may not use. LXD: a remote with the protocol simplestreams or oci.
           type: object
           required: [spec]
           properties:
@@ -46,8 +45,7 @@ spec:
               description: Always ImageRemote.
               type: string
             metadata:
-              description: >-
-                The name is what stands before the colon in "muster launch images:debian/13".
+              description: The name is the part before the colon in "muster launch images:debian/13".
               type: object
             spec:
               description: The server.
@@ -56,23 +54,24 @@ spec:
               properties:
                 url:
                   description: >-
-                    The folder that has streams/v1/index.json in it; of a registry, what the names of its images begin with.
-                    With http:// whoever is on the way can change what is fetched.
+                    The URL that contains streams/v1/index.json; for a registry, the prefix of its image names. With http://,
+                    anyone on the network path can change what is downloaded.
                   type: string
                   maxLength: 2048
                   pattern: ^https?://[^\s/@?#\\]+(/[^\s?#]*)?$
                 protocol:
                   description: >-
-                    simplestreams: a server of system images. oci: a registry of application images, which are fetched with
-                    the Secret registry-credentials of the Image's namespace if there is one. Default simplestreams.
+                    simplestreams: a server of system images. oci: a registry of application images, which uses the Secret
+                    registry-credentials in the Image's namespace if it exists. Default simplestreams.
                   type: string
                   enum: [simplestreams, oci]
                 caBundle:
-                  description: The authorities in PEM that vouch for the server. Default those of the host.
+                  description: >-
+                    CA certificates in PEM that verify the server. Default: the host's CAs.
                   type: string
                   maxLength: 65536
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
             status:
@@ -80,31 +79,31 @@ spec:
               type: object
               properties:
                 conditions:
-                  description: Statements of controllers about this object. Each has one owner.
+                  description: The conditions that controllers report for this object.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -112,7 +111,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

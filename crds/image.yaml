@@ -36,11 +36,11 @@ spec:
           jsonPath: .status.sizeBytes
         - name: Ready
           type: string
-          description: Whether instances can be made from it.
+          description: Whether instances can be created from it.
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Members
           type: string
-          description: The members that have a copy, or are getting one.
+          description: The members that have a copy, or are fetching one.
           jsonPath: .status.members[*].name
           priority: 1
         - name: Digest
@@ -50,7 +50,7 @@ spec:
           priority: 1
         - name: Message
           type: string
-          description: What keeps it from being ready.
+          description: Why it is not ready.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -58,8 +58,9 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A root file system that instances are made from, known by the SHA-256 of its file and kept on as many
-            members as Cluster's imagesMinimalReplica says. The sub-resource content is the file itself.
+            A root file system or disk from which instances are created. It is identified by the SHA-256 of its file, and
+            replicated to as many members as the Cluster's imagesMinimalReplica requires. The sub-resource content is the file
+            itself.
           type: object
           required: [spec]
           properties:
@@ -70,64 +71,65 @@ spec:
               description: Always Image.
               type: string
             metadata:
-              description: The name is what instances of the same namespace refer to.
+              description: Instances in the same namespace refer to the image by this name.
               type: object
             spec:
-              description: The image that you want.
+              description: The desired image.
               type: object
               required: [source]
               x-kubernetes-validations:
                 - rule: self.?type.orValue('container') == oldSelf.?type.orValue('container')
                   fieldPath: .type
-                  message: the type of an image cannot be changed; make a new image
+                  message: the type of an image cannot be changed; create a new image
                 - rule: "!has(self.source.url) || !self.source.url.startsWith('http://') || has(self.digest)"
                   fieldPath: .digest
-                  message: what comes over http:// may be changed on its way, so its digest has to be said
+                  message: an http:// download can be tampered with, so spec.digest is required
                 - rule: '!has(self.source.file) || has(self.source.member) || has(self.digest)'
                   fieldPath: .source.member
-                  message: a file needs the name of the member that has it, or its digest if it is yet to be sent
+                  message: a file needs the name of the member that has it, or its digest if it will be uploaded
                 - rule: '!self.?autoUpdate.orValue(false) || (has(self.source.remote) && !has(self.digest))'
                   fieldPath: .autoUpdate
-                  message: only an image of a remote can be updated, and none that a digest pins to one version
+                  message: only an image from a remote can be updated, and only if no digest pins it to one version
                 - rule: '!has(self.refresh) || ((has(self.source.remote) || has(self.source.snapshot)) && !has(self.digest))'
                   fieldPath: .refresh
-                  message: only an image of a remote can be updated, and none that a digest pins to one version
+                  message: only an image from a remote can be updated, and only if no digest pins it to one version
               properties:
                 source:
                   description: >-
-                    Where the image comes from the first time: a file and the member that has it, a url, an alias of a remote,
-                    or a snapshot. Afterwards members fetch it from one another.
+                    Where the image is first imported from: a file on a member, a url, an alias on a remote, or a snapshot.
+                    Afterwards members fetch it from each other.
                   type: object
                   x-kubernetes-validations:
                     - rule: has(self.file) || !has(self.member)
                       fieldPath: .member
-                      message: only a file needs the name of the member that has it
+                      message: member is only for a file
                     - rule: has(self.remote) == has(self.alias)
                       fieldPath: .alias
-                      message: an image of a remote is named by its alias there, such as debian/13
+                      message: an image from a remote needs its alias there, such as debian/13
                     - rule: '[has(self.file) || has(self.member), has(self.url), has(self.snapshot), has(self.remote) || has(self.alias)].exists_one(given, given)'
-                      message: say one source, which is a file with its member, a url, a remote with an alias, or a snapshot
+                      message: >-
+                        set one source: a file with its member, a url, a remote with an alias, or a snapshot
                   properties:
                     file:
                       description: >-
-                        The name of a file in the folder "import/NAMESPACE" of that member's data directory, where
-                        NAMESPACE is the image's own: a unified image tarball with metadata.yaml and rootfs/. No
-                        slashes, and no links. The file may go once the condition Imported is True.
+                        The name of a file in "import/NAMESPACE" in that member's data directory, where NAMESPACE is the image's
+                        namespace: a unified image tarball with metadata.yaml and rootfs/. It must contain no slashes, and must
+                        not be a link. The file may be deleted once the Imported condition is True.
                       type: string
                       minLength: 1
                       maxLength: 255
                       pattern: ^[A-Za-z0-9_][A-Za-z0-9._+-]*$
                     member:
                       description: >-
-                        The name of the Member that has the file. Without one the cluster chooses, as status.importer says,
-                        and the file is sent to the sub-resource content.
+                        The name of the Member that has the file. If omitted, the cluster chooses one (status.importer), and the
+                        file is uploaded to the sub-resource content.
                       type: string
                       minLength: 1
                       maxLength: 253
                     url:
                       description: >-
-                        The address of a unified image tarball. Its host has to be one of the public Internet, unless the
-                        url lies below that of an ImageRemote. With http:// the digest has to be said as well.
+                        The URL of a unified image tarball. Its host must be on the public Internet, unless the URL is below that
+                        of an ImageRemote. http:// also requires the digest.
                       type: string
                       maxLength: 2048
                       pattern: ^https?://[^\s/@?#\\]+/\S*$
@@ -138,56 +140,56 @@ spec:
                       maxLength: 253
                     alias:
                       description: >-
-                        What the image is called there, such as debian/13 or 24.04: the newest version of it when it is
-                        fetched, or the one that has spec.digest. It is the one for the architecture of the member that
-                        fetches it; debian/13/arm64 says another. A fingerprint, or a unique prefix of one, names one version.
-                        In a registry it is NAME, NAME:TAG or NAME@sha256:DIGEST.
+                        The image's alias on the remote, such as debian/13 or 24.04. It selects the newest version at the time of
+                        the download, or the one with spec.digest, for the architecture of the member that downloads it;
+                        debian/13/arm64 selects another architecture. A fingerprint, or a unique prefix of one, selects one
+                        version. In a registry, write NAME, NAME:TAG or NAME@sha256:DIGEST.
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: ^[A-Za-z0-9][A-Za-z0-9._+:@/-]*$
                     snapshot:
                       description: >-
-                        The name of a Snapshot of the same namespace, whose disk it gets. The snapshot may go once the
-                        condition Imported is True.
+                        The name of a Snapshot in the same namespace to create the image from. The snapshot may be deleted once
+                        the Imported condition is True.
                       type: string
                       minLength: 1
                       maxLength: 253
                 digest:
                   description: >-
-                    What the file must be, as "sha256:" and 64 hex digits. Any other file is refused, and the file is
-                    read even if a member has this content already. Left out, whatever the file is is taken, and
-                    status.digest says what it was. LXD: fingerprint.
+                    The required digest of the file, as "sha256:" and 64 hex digits. Any other file is refused, and the file is
+                    read even if a member already has this content. If omitted, any file is accepted, and status.digest reports
+                    its digest. LXD: fingerprint.
                   type: string
                   pattern: ^sha256:[0-9a-f]{64}$
                 type:
-                  description: What can be made of it, container or virtual-machine. Default container.
+                  description: >-
+                    The instance type that it is for: container or virtual-machine. Default container.
                   type: string
                   enum: [container, virtual-machine]
                   x-muster-served: [container, virtual-machine]
                 autoUpdate:
                   description: >-
-                    Whether a newer version is fetched when its remote has one, as often as Cluster's
-                    imagesAutoUpdateHours says. Instances keep their disks, unless they have rebuildOnImageUpdate.
-                    Default false. LXD: auto_update.
+                    Downloads newer versions from the remote, checking as often as the Cluster's imagesAutoUpdateHours specifies.
+                    Instances keep their disks, unless they have rebuildOnImageUpdate. Default false. LXD: auto_update.
                   type: boolean
                 refresh:
                   description: >-
-                    Any text, such as the time: whenever it changes, the remote is asked for a newer version at once, or the
-                    snapshot in spec.source is published again. LXD: lxc image refresh, lxc publish --reuse.
+                    Any string, such as the time. Each change immediately checks the remote for a newer version, or publishes the
+                    snapshot in spec.source again. LXD: lxc image refresh, lxc publish --reuse.
                   type: string
                   maxLength: 64
                 cached:
                   description: >-
-                    Whether it is deleted when no instance has referred to it for Cluster's imagesCacheExpiryDays.
-                    Default false; "muster launch" sets it on what it fetches. LXD: cached.
+                    Deletes the image when no instance has used it for the Cluster's imagesCacheExpiryDays. Default false; "muster
+                    launch" sets it on the images that it downloads. LXD: cached.
                   type: boolean
                 expiresAt:
-                  description: From this time on it is deleted, as soon as no instance refers to it. Default never.
+                  description: After this time, the image is deleted as soon as no instance refers to it. Default never.
                   type: string
                   format: date-time
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
             status:
@@ -197,13 +199,13 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 type:
-                  description: What can be made of it, container or virtual-machine; also where the spec leaves it out.
+                  description: The effective type, container or virtual-machine, also if the spec omits it.
                   type: string
                   enum: [container, virtual-machine]
                 digest:
@@ -211,12 +213,12 @@ spec:
                   type: string
                 metadataBytes:
                   description: >-
-                    Of an image that is two files, the size of the first one, which holds its metadata. The digest and
-                    the content are those of both, one after the other.
+                    For a split image, the size of the first file, which contains the metadata. The digest and the content cover
+                    both files, concatenated.
                   type: integer
                   format: int64
                 importer:
-                  description: The member that gets it from its url, remote or snapshot. Set by the controller.
+                  description: The member that imports it from its url, remote or snapshot. Set by the controller.
                   type: string
                 sizeBytes:
                   description: Size of the file, in bytes.
@@ -226,7 +228,7 @@ spec:
                   description: The architecture that it runs on, from its metadata, such as x86_64.
                   type: string
                 createdAt:
-                  description: When its author made it, from its metadata.
+                  description: When the image was built, from its metadata.
                   type: string
                   format: date-time
                 properties:
@@ -245,11 +247,11 @@ spec:
                     description: A path inside the instance.
                     type: string
                 checkedAt:
-                  description: When its remote was last asked for a newer version. The condition UpToDate has the result.
+                  description: When the remote was last checked for a newer version. The UpToDate condition has the result.
                   type: string
                   format: date-time
                 refreshed:
-                  description: What spec.refresh said at that time.
+                  description: The value of spec.refresh at that time.
                   type: string
                 wantedMembers:
                   description: The names of the members that the controller chose to keep a copy.
@@ -273,42 +275,41 @@ spec:
                         type: string
                       state:
                         description: >-
-                          Ready: complete and checked. Fetching: being copied from another member. Failed: it could not
-                          be had; tried again.
+                          Ready: complete and verified. Fetching: being copied from another member. Failed: the copy failed, and
+                          will be retried.
                         type: string
                         enum: [Ready, Fetching, Failed]
                       message:
-                        description: How far it is, or what went wrong, in one sentence.
+                        description: The progress, or what went wrong.
                         type: string
                 conditions:
                   description: >-
-                    Imported is that of the member that gets it from its source; Replicated is True when every wanted member has its copy; Ready
-                    when at least one has; InUse while instances are made from it. Each condition has one owner and says
-                    in its message what is missing and what would help.
+                    Imported is reported by the member that imports the image. Replicated is True when every chosen member has a
+                    copy, and Ready when at least one has. InUse is True while instances use the image.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -316,7 +317,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

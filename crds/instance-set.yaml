@@ -25,15 +25,15 @@ spec:
       additionalPrinterColumns:
         - name: Desired
           type: integer
-          description: How many are wanted.
+          description: The desired number of instances.
           jsonPath: .spec.replicas
         - name: Up-To-Date
           type: integer
-          description: How many were made from the present template.
+          description: The number of instances with the current template.
           jsonPath: .status.updatedReplicas
         - name: Ready
           type: integer
-          description: How many are ready.
+          description: The number of ready instances.
           jsonPath: .status.readyReplicas
         - name: Message
           type: string
@@ -45,8 +45,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            Keeps a number of instances of one template. When the template changes they are deleted, with their root
-            disks, and made anew, one after the other.
+            Maintains a number of instances from one template. When the template changes, they are deleted with their root disks
+            and recreated, one at a time.
           type: object
           required: [spec]
           properties:
@@ -57,26 +57,26 @@ spec:
               description: Always InstanceSet.
               type: string
             metadata:
-              description: Its instances are called NAME-0, NAME-1 and so on.
+              description: Its instances are named NAME-0, NAME-1 and so on.
               type: object
             spec:
-              description: The instances that you want.
+              description: The desired instances.
               type: object
               required: [replicas, template]
               properties:
                 replicas:
-                  description: How many, 0 to 1000. When it is lowered, those with the highest numbers are deleted.
+                  description: The number of instances, 0 to 1000. Lowering it deletes those with the highest numbers.
                   type: integer
                   format: int32
                   minimum: 0
                   maximum: 1000
                 template:
-                  description: What each of them is made from.
+                  description: The template for each instance.
                   type: object
                   required: [spec]
                   properties:
                     metadata:
-                      description: What each has besides its name.
+                      description: Metadata for each instance.
                       type: object
                       properties:
                         labels:
@@ -89,8 +89,8 @@ spec:
                             maxLength: 63
                     spec:
                       description: >-
-                        The spec of an Instance, and checked as one; see "kubectl explain instance.spec". A
-                        PlacementGroup in its placement spreads them over the members.
+                        An Instance spec, validated as one; see "kubectl explain instance.spec". A PlacementGroup in its placement
+                        spreads the instances over the members.
                       type: object
                       maxProperties: 100
                       x-kubernetes-preserve-unknown-fields: true
@@ -101,52 +101,53 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 replicas:
-                  description: How many instances it has.
+                  description: The current number of instances.
                   type: integer
                   format: int32
                 updatedReplicas:
-                  description: How many of them were made from the present template.
+                  description: The number of instances that were created from the current template.
                   type: integer
                   format: int32
                 readyReplicas:
-                  description: How many of them are as their spec wants them, also one that was told to stop.
+                  description: The number of instances that match their spec, including those that are stopped on request.
                   type: integer
                   format: int32
                 selector:
-                  description: The label selector that finds them.
+                  description: The label selector of the instances.
                   type: string
                 conditions:
-                  description: Ready is True when it has as many as wanted, all of the present template and ready.
+                  description: >-
+                    Ready is True when the desired number of instances exist, and all are ready and have the current template.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -154,7 +155,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

@@ -32,7 +32,7 @@ spec:
           jsonPath: .status.type
         - name: State
           type: string
-          description: What it is doing.
+          description: The current state.
           jsonPath: .status.state
         - name: Member
           type: string
@@ -44,16 +44,16 @@ spec:
           jsonPath: .status.addresses[0].address
         - name: Ready
           type: string
-          description: Whether it is as its spec wants it.
+          description: Whether it matches its spec.
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Image
           type: string
-          description: The image that it was made from.
+          description: The image that it was created from.
           jsonPath: .spec.image
           priority: 1
         - name: Profiles
           type: string
-          description: The profiles that it builds on.
+          description: The profiles that it uses.
           jsonPath: .spec.profiles[*]
           priority: 1
         - name: Placement-Group
@@ -63,7 +63,7 @@ spec:
           priority: 1
         - name: Message
           type: string
-          description: What keeps it from being ready.
+          description: Why it is not ready.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
           priority: 1
         - name: Age
@@ -72,8 +72,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A system container or virtual machine: a whole Linux with its own init, made from an image and placed on one
-            member. It stays there until it is moved; while musterd restarts it keeps running.
+            A system container or virtual machine, created from an image and placed on one member. It stays on that member until
+            it is moved, and keeps running while musterd restarts.
           type: object
           required: [spec]
           x-kubernetes-validations:
@@ -82,12 +82,14 @@ spec:
                 self.spec.?rebuildOnImageUpdate.orValue(false) ||
                 (has(self.spec.rebuild) && self.spec.rebuild != oldSelf.?status.rebuilt.orValue(''))
               fieldPath: .spec.image
-              message: the image cannot be changed once the instance is made from it; make a new instance, or change spec.rebuild with it
+              message: >-
+                the image cannot be changed once the instance is created from it; create a new instance, or also change
+                spec.rebuild
             - rule: >-
                 has(self.spec.renamedFrom) ? self.spec.renamedFrom == oldSelf.spec.?renamedFrom.orValue('') :
                 !has(oldSelf.spec.renamedFrom) || !oldSelf.?status.member.hasValue() || oldSelf.?status.imageDigest.hasValue()
               fieldPath: .spec.renamedFrom
-              message: it is given when the instance is made, and can be taken away before or after the rename, not during it
+              message: it can be set only when the instance is created, and removed before or after the rename, but not during it
           properties:
             apiVersion:
               description: The version of this schema, muster.dev/v1alpha1.
@@ -96,16 +98,16 @@ spec:
               description: Always Instance.
               type: string
             metadata:
-              description: The name is also its host name, hence at most 63 letters, digits and dashes.
+              description: The name is also the host name, so it has at most 63 letters, digits and dashes.
               type: object
               properties:
                 name:
-                  description: Small letters, digits and dashes, beginning with a letter; at most 63.
+                  description: Lower-case letters, digits and dashes, beginning with a letter; at most 63.
                   type: string
                   maxLength: 63
                   pattern: ^[a-z]([a-z0-9-]*[a-z0-9])?$
             spec:
-              description: The instance that you want.
+              description: The desired instance.
               type: object
               x-kubernetes-validations:
                 - rule: >-
@@ -114,41 +116,42 @@ spec:
                   optionalOldSelf: true
                   fieldPath: .image
                   reason: FieldValueRequired
-                  message: only a virtual machine, or what begins with another disk, can be without an image, and is not rebuilt then
+                  message: >-
+                    only a virtual machine, or an instance that starts from another disk, can have no image, and it then cannot be
+                    rebuilt
                 - rule: "!has(self.application) || self.?type.orValue('container') == 'container'"
                   fieldPath: .application
-                  message: only a container can run an application in place of an init
+                  message: only a container can run an application instead of an init
                 - rule: "!self.?statefulStop.orValue(false) || self.?type.orValue('container') == 'virtual-machine'"
                   fieldPath: .statefulStop
-                  message: only a virtual machine can be stopped with its memory
+                  message: only a virtual machine can be stopped with its memory state
                 - rule: self.?type.orValue('container') == oldSelf.?type.orValue('container')
                   fieldPath: .type
-                  message: the type of an instance cannot be changed; make a new instance
+                  message: the type of an instance cannot be changed; create a new instance
                 - rule: has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from)
                   fieldPath: .from
-                  message: what an instance began with cannot be changed; make a new instance
+                  message: the origin of an instance cannot be changed; create a new instance
                 - rule: '!has(self.from) || !has(self.renamedFrom)'
                   fieldPath: .renamedFrom
-                  message: an instance begins with a snapshot or with the disk of another instance, not with both
+                  message: an instance starts from a snapshot or from the disk of another instance, not from both
               properties:
                 type:
                   description: >-
-                    container: shares the member's kernel. virtual-machine: has its own. Default container. Cannot be
-                    changed.
+                    container: shares the host's kernel. virtual-machine: has its own. Default container. Cannot be changed.
                   type: string
                   enum: [container, virtual-machine]
                   x-muster-served: [container, virtual-machine]
                 image:
                   description: >-
-                    The name of an Image in the same namespace. Used once, when the instance is made; afterwards it
-                    can be changed only with rebuild or rebuildOnImageUpdate. A virtual machine without one begins with an empty disk.
+                    The name of an Image in the same namespace. It is used when the instance is created, and can be changed later
+                    only with rebuild or rebuildOnImageUpdate. A virtual machine without an image starts with an empty disk.
                   type: string
                   minLength: 1
                   maxLength: 253
                 profiles:
                   description: >-
-                    The Profiles of the same namespace that it builds on, in order; a later one wins over an earlier one
-                    and the instance's own settings over all. Default: the profile "default"; an empty list for none.
+                    The Profiles in the same namespace to apply, in order. A later profile overrides an earlier one, and the
+                    instance's own settings override all. Default: the profile "default"; an empty list for none.
                   type: array
                   maxItems: 50
                   x-kubernetes-list-type: set
@@ -159,27 +162,27 @@ spec:
                     maxLength: 253
                 running:
                   description: >-
-                    Whether it should run. Default true. Set to false it is shut down; back to true, started again. LXD:
-                    lxc start and stop.
+                    Whether the instance should run. Default true. false shuts it down, and true starts it again. LXD: lxc start
+                    and stop.
                   type: boolean
                 hold:
                   description: >-
-                    Set by a Transfer or by "muster adopt": it does not run, whatever running says, because its disk has not arrived from another cluster
-                    or is leaving for one. Take it away only when you know that it does not run there.
+                    Set by a Transfer or by "muster adopt". It keeps the instance stopped, regardless of running, while its disk
+                    is transferred to or from another cluster. Remove it only if you know that the instance is not running there.
                   type: string
                   minLength: 1
                   maxLength: 64
                 live:
                   description: >-
-                    Set by a Transfer that moves it live, and only of meaning with hold. The original then runs on until it is ended,
-                    and the copy stays frozen.
+                    Set by a Transfer for a live move; only meaningful with hold. The original keeps running until it is
+                    terminated, and the copy stays frozen.
                   type: object
                   required: [step]
                   properties:
                     step:
                       description: >-
-                        Send: the other cluster may fetch it. End: that has it, so it is ended here if it has not run since. Receive: it
-                        is fetched from there.
+                        Send: the other cluster may fetch the VM. End: the other cluster has it, so it is terminated here if it
+                        has not run since. Receive: it is fetched from the other cluster.
                       type: string
                       enum: [Send, End, Receive]
                     cluster:
@@ -197,19 +200,19 @@ spec:
                       maxLength: 64
                 statefulStop:
                   description: >-
-                    Whether a virtual machine that is stopped keeps its memory on its disk, and goes on from there at its next
-                    start. Default false. LXD: lxc stop --stateful.
+                    Saves a virtual machine's memory state to its disk when it stops, and resumes from it at the next start.
+                    Default false. LXD: lxc stop --stateful.
                   type: boolean
                 frozen:
                   description: >-
-                    Whether it pauses while it runs: its processes keep their memory and get no further. Default false.
-                    LXD: lxc pause.
+                    Pauses the running instance: its processes keep their memory, but do not run. Default false. LXD: lxc pause.
                   type: boolean
                 from:
                   description: >-
-                    What its root disk begins with, instead of the image: a Snapshot of the same namespace. The instance goes to
-                    the member that has it, unless placement says otherwise. With a Transfer it begins empty, and gets its disk from
-                    another cluster; with an Adoption from "muster adopt". Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW.
+                    The source of the root disk, instead of the image: a Snapshot in the same namespace. The instance is placed on
+                    the snapshot's member, unless placement specifies another. With a Transfer or an Adoption, the disk starts
+                    empty and is filled from another cluster or by "muster adopt". Used once, and cannot be changed. LXD: lxc copy
+                    NAME/SNAPSHOT NEW.
                   type: object
                   required: [kind, name]
                   properties:
@@ -224,8 +227,8 @@ spec:
                       maxLength: 253
                 renamedFrom:
                   description: >-
-                    The name of an Instance of the same namespace whose root disk and snapshots this one takes over. That one is
-                    stopped and then deleted, which takes the right to delete it. Used once. LXD: lxc rename.
+                    The name of an Instance in the same namespace whose root disk and snapshots this one takes over. That instance
+                    is stopped and then deleted, which requires permission to delete it. Used once. LXD: lxc rename.
                   type: string
                   minLength: 1
                   maxLength: 63
@@ -238,46 +241,47 @@ spec:
                   maxLength: 253
                 rebuild:
                   description: >-
-                    Any text, such as the time. Whenever it changes, the instance is stopped, its root disk is made anew from the
-                    image, and it is started again if it should run. What was on the root disk is lost; snapshots and volumes
-                    stay. Taking it away does nothing. LXD: lxc rebuild.
+                    Any string, such as the time. Each change stops the instance, recreates its root disk from the image, and
+                    starts it again if it should run. The root disk's data is lost; snapshots and volumes are kept. Removing the
+                    field has no effect. LXD: lxc rebuild.
                   type: string
                   minLength: 1
                   maxLength: 64
                 rebuildOnImageUpdate:
                   description: >-
-                    Whether it is shut down and rebuilt whenever its Image has other content than its root disk was made from:
-                    after an update, or when image names another. What was on the root disk is lost; snapshots and volumes
-                    stay. It waits while security.protectedFromDeletion is set. Default false.
+                    Shuts the instance down and rebuilds it whenever its Image differs from the one that its root disk was created
+                    from: after an update, or when image names another. The root disk's data is lost; snapshots and volumes are
+                    kept. The rebuild waits while security.protectedFromDeletion is set. Default false.
                   type: boolean
                 application:
                   description: >-
-                    What a container runs in place of an init. An image of a registry says all of this itself; what is said here
-                    wins, from the next start on. Its environment is in config.
+                    The application that a container runs instead of an init. An OCI image provides defaults for these fields;
+                    values set here override them from the next start. Set the environment in config.
                   type: object
                   properties:
                     command:
                       description: >-
-                        The program and its first arguments, without a shell. Replaces the image's entry point, and its
-                        arguments too. Incus: oci.entrypoint.
+                        The program and its first arguments, without a shell. Replaces the image's entry point and its arguments.
+                        Incus: oci.entrypoint.
                       type: array
                       maxItems: 256
                       x-kubernetes-list-type: atomic
                       items:
-                        description: One word.
+                        description: One argument.
                         type: string
                         maxLength: 65536
                     args:
-                      description: What follows the entry point. Replaces what the image calls its command.
+                      description: The arguments after the entry point. Replaces the image's command.
                       type: array
                       maxItems: 256
                       x-kubernetes-list-type: atomic
                       items:
-                        description: One word.
+                        description: One argument.
                         type: string
                         maxLength: 65536
                     workingDir:
-                      description: 'The folder that it starts in, which is made if it is missing. Incus: oci.cwd.'
+                      description: >-
+                        The working directory, which is created if it is missing. Incus: oci.cwd.
                       type: string
                       maxLength: 4096
                       pattern: ^/
@@ -286,18 +290,20 @@ spec:
                       type: string
                       pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$
                     group:
-                      description: "A number, or a name in the image's /etc/group. Default those of the user. Incus: oci.gid."
+                      description: >-
+                        A number, or a name in the image's /etc/group. Default: the user's groups. Incus: oci.gid.
                       type: string
                       pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$
                     stopSignal:
-                      description: What asks it to end, such as SIGQUIT. Default that of the image, else SIGTERM.
+                      description: >-
+                        The signal that stops the application, such as SIGQUIT. Default: the image's, or SIGTERM.
                       type: string
                       pattern: ^[A-Za-z0-9+-]{1,16}$
                 restore:
                   description: >-
-                    Goes back to a Snapshot of this instance, once whenever this changes: it is stopped, its root disk
-                    becomes what the snapshot holds, and it is started again if it should run. What was written since is
-                    lost. Leave it there or take it away, neither does anything. LXD: lxc restore.
+                    Restores a Snapshot of this instance, once for each change of this field: the instance is stopped, its root
+                    disk is replaced by the snapshot, and it is started again if it should run. Later changes to the disk are
+                    lost. Keeping or removing the field has no effect. LXD: lxc restore.
                   type: object
                   required: [snapshot]
                   properties:
@@ -307,34 +313,33 @@ spec:
                       minLength: 1
                       maxLength: 253
                     request:
-                      description: >-
-                        Any text, such as the time: another one restores the same snapshot once more.
+                      description: Any string, such as the time. A new value restores the same snapshot again.
                       type: string
                       maxLength: 64
                 snapshots:
-                  description: Snapshots that are taken of it by themselves.
+                  description: Scheduled snapshots.
                   type: object
                   properties:
                     schedule:
                       description: >-
-                        When, in UTC: five fields as cron has them (minute, hour, day of the month, month, day of the
-                        week), or @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; several separated by ", ". LXD:
+                        The schedule in UTC: five cron fields (minute, hour, day of the month, month, day of the week), or
+                        @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; separate several with ", ". LXD:
                         snapshots.schedule.
                       type: string
                       maxLength: 256
                     expiry:
                       description: >-
-                        How long each is kept, such as "7d" or "1w 12H"; the units are S, M, H, d, w, m, y. Default for ever.
-                        LXD: snapshots.expiry.
+                        How long each snapshot is kept, such as "7d" or "1w 12H"; the units are S, M, H, d, w, m, y. Default:
+                        forever. LXD: snapshots.expiry.
                       type: string
                       maxLength: 64
                       pattern: ^([0-9]{1,9}[SMHdwmy]( +|$))*$
                     whenStopped:
                       description: >-
-                        Whether they are taken also while it does not run. Default false. LXD: snapshots.schedule.stopped.
+                        Also takes snapshots while the instance is stopped. Default false. LXD: snapshots.schedule.stopped.
                       type: boolean
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
                 architecture:
@@ -345,55 +350,55 @@ spec:
                   enum: [x86_64, i686, aarch64, armv8l, armv7l, armv6l, ppc64le, s390x, riscv64, loongarch64]
                 placement:
                   description: >-
-                    Where it goes when it is placed. Without any of these, to the member with the fewest instances. A
-                    change of member or clusterGroup moves it; other changes do not.
+                    Controls which member the instance is placed on. Default: the member with the fewest instances. Changing
+                    member or clusterGroup moves the instance; other changes do not.
                   type: object
                   properties:
                     member:
                       description: >-
-                        The name of a Member: there and nowhere else, whatever its scheduling mode and the other
-                        fields here say. It has to have the architecture, the devices and the room. An instance that is elsewhere
-                        moves there with its snapshots as soon as that member is available. LXD: --target=MEMBER.
+                        Pins the instance to this Member, regardless of the member's scheduling mode and the other placement
+                        fields. The member must have the architecture, devices and capacity. An instance on another member moves
+                        there with its snapshots as soon as the member is available. LXD: --target=MEMBER.
                       type: string
                       minLength: 1
                       maxLength: 253
                     clusterGroup:
                       description: >-
-                        The name of a ClusterGroup: on one of its members. LXD: --target=@GROUP.
+                        Places the instance on a member of this ClusterGroup. LXD: --target=@GROUP.
                       type: string
                       minLength: 1
                       maxLength: 253
                     placementGroup:
                       description: >-
-                        The name of a PlacementGroup in the same namespace: as its rule says. LXD: placement.group.
+                        Applies the policy of this PlacementGroup in the same namespace. LXD: placement.group.
                       type: string
                       minLength: 1
                       maxLength: 253
                     priority:
                       description: >-
-                        When room becomes free, the waiting instances of a namespace get it from the highest
-                        priority down; default 0. Nothing that has a member is displaced.
+                        When capacity becomes free, the namespace's pending instances get it in order of descending priority;
+                        default 0. Placed instances are never preempted.
                       type: integer
                       format: int32
                       minimum: -1000000
                       maximum: 1000000
                     memberAffinity:
                       description: >-
-                        The labels that its member has to have, or should have. Kubernetes: nodeAffinity.
+                        Required or preferred labels of the member. Kubernetes: nodeAffinity.
                       type: array
                       maxItems: 8
                       x-kubernetes-list-type: atomic
                       items:
-                        description: Some members.
+                        description: One affinity term.
                         type: object
                         required: [labelSelector]
                         properties:
                           labelSelector:
-                            description: Selects by labels, as in Kubernetes. An empty one selects all.
+                            description: A Kubernetes label selector. An empty one selects everything.
                             type: object
                             properties:
                               matchLabels:
-                                description: Labels that have to be there with these values.
+                                description: Labels that must have these values.
                                 type: object
                                 maxProperties: 16
                                 additionalProperties:
@@ -401,7 +406,7 @@ spec:
                                   type: string
                                   maxLength: 253
                               matchExpressions:
-                                description: Requirements that all have to hold.
+                                description: Requirements that must all match.
                                 type: array
                                 maxItems: 8
                                 x-kubernetes-list-type: atomic
@@ -419,7 +424,7 @@ spec:
                                       minLength: 1
                                       maxLength: 317
                                     operator:
-                                      description: What has to be so.
+                                      description: The operator.
                                       type: string
                                       enum: [In, NotIn, Exists, DoesNotExist]
                                     values:
@@ -439,21 +444,21 @@ spec:
                             maximum: 100
                     affinity:
                       description: >-
-                        Instances of the same namespace that it is placed with. Kubernetes: podAffinity.
+                        Instances in the same namespace to place this one with. Kubernetes: podAffinity.
                       type: array
                       maxItems: 8
                       x-kubernetes-list-type: atomic
                       items:
-                        description: Some instances, and what counts as being with them.
+                        description: A set of instances, and the topology that defines co-location.
                         type: object
                         required: [labelSelector, topologyKey]
                         properties:
                           labelSelector:
-                            description: Selects by labels, as in Kubernetes. An empty one selects all.
+                            description: A Kubernetes label selector. An empty one selects everything.
                             type: object
                             properties:
                               matchLabels:
-                                description: Labels that have to be there with these values.
+                                description: Labels that must have these values.
                                 type: object
                                 maxProperties: 16
                                 additionalProperties:
@@ -461,7 +466,7 @@ spec:
                                   type: string
                                   maxLength: 253
                               matchExpressions:
-                                description: Requirements that all have to hold.
+                                description: Requirements that must all match.
                                 type: array
                                 maxItems: 8
                                 x-kubernetes-list-type: atomic
@@ -479,7 +484,7 @@ spec:
                                       minLength: 1
                                       maxLength: 317
                                     operator:
-                                      description: What has to be so.
+                                      description: The operator.
                                       type: string
                                       enum: [In, NotIn, Exists, DoesNotExist]
                                     values:
@@ -493,7 +498,7 @@ spec:
                                         maxLength: 253
                           topologyKey:
                             description: >-
-                              A label of members; those with the same value are one place. Every member has
+                              A member label; members with the same value form one topology domain. Every member has
                               kubernetes.io/hostname, and its failure domain as topology.kubernetes.io/zone.
                             type: string
                             minLength: 1
@@ -506,22 +511,22 @@ spec:
                             maximum: 100
                     antiAffinity:
                       description: >-
-                        Instances of the same namespace that it is kept apart from; a requirement also binds those
-                        that come later. Kubernetes: podAntiAffinity.
+                        Instances in the same namespace to keep this one apart from; a requirement also applies to instances that
+                        are placed later. Kubernetes: podAntiAffinity.
                       type: array
                       maxItems: 8
                       x-kubernetes-list-type: atomic
                       items:
-                        description: Some instances, and what counts as being with them.
+                        description: A set of instances, and the topology that defines co-location.
                         type: object
                         required: [labelSelector, topologyKey]
                         properties:
                           labelSelector:
-                            description: Selects by labels, as in Kubernetes. An empty one selects all.
+                            description: A Kubernetes label selector. An empty one selects everything.
                             type: object
                             properties:
                               matchLabels:
-                                description: Labels that have to be there with these values.
+                                description: Labels that must have these values.
                                 type: object
                                 maxProperties: 16
                                 additionalProperties:
@@ -529,7 +534,7 @@ spec:
                                   type: string
                                   maxLength: 253
                               matchExpressions:
-                                description: Requirements that all have to hold.
+                                description: Requirements that must all match.
                                 type: array
                                 maxItems: 8
                                 x-kubernetes-list-type: atomic
@@ -547,7 +552,7 @@ spec:
                                       minLength: 1
                                       maxLength: 317
                                     operator:
-                                      description: What has to be so.
+                                      description: The operator.
                                       type: string
                                       enum: [In, NotIn, Exists, DoesNotExist]
                                     values:
@@ -561,7 +566,7 @@ spec:
                                         maxLength: 253
                           topologyKey:
                             description: >-
-                              A label of members; those with the same value are one place. Every member has
+                              A member label; members with the same value form one topology domain. Every member has
                               kubernetes.io/hostname, and its failure domain as topology.kubernetes.io/zone.
                             type: string
                             minLength: 1
@@ -578,16 +583,16 @@ spec:
                       maxItems: 4
                       x-kubernetes-list-type: atomic
                       items:
-                        description: Some instances, and what they are spread over.
+                        description: A set of instances, and the topology to spread them over.
                         type: object
                         required: [labelSelector, topologyKey, maxSkew]
                         properties:
                           labelSelector:
-                            description: Selects by labels, as in Kubernetes. An empty one selects all.
+                            description: A Kubernetes label selector. An empty one selects everything.
                             type: object
                             properties:
                               matchLabels:
-                                description: Labels that have to be there with these values.
+                                description: Labels that must have these values.
                                 type: object
                                 maxProperties: 16
                                 additionalProperties:
@@ -595,7 +600,7 @@ spec:
                                   type: string
                                   maxLength: 253
                               matchExpressions:
-                                description: Requirements that all have to hold.
+                                description: Requirements that must all match.
                                 type: array
                                 maxItems: 8
                                 x-kubernetes-list-type: atomic
@@ -613,7 +618,7 @@ spec:
                                       minLength: 1
                                       maxLength: 317
                                     operator:
-                                      description: What has to be so.
+                                      description: The operator.
                                       type: string
                                       enum: [In, NotIn, Exists, DoesNotExist]
                                     values:
@@ -627,97 +632,101 @@ spec:
                                         maxLength: 253
                           topologyKey:
                             description: >-
-                              A label of members; those with the same value are one place. Every member has
+                              A member label; members with the same value form one topology domain. Every member has
                               kubernetes.io/hostname, and its failure domain as topology.kubernetes.io/zone.
                             type: string
                             minLength: 1
                             maxLength: 317
                           maxSkew:
-                            description: How many more of them its place may have than the emptiest place that it could go to.
+                            description: >-
+                              The maximum difference between the number of these instances in the chosen domain and in the
+                              emptiest eligible domain.
                             type: integer
                             format: int32
                             minimum: 1
                             maximum: 1000000
                           whenUnsatisfiable:
                             description: >-
-                              DoNotSchedule, the default: it waits. ScheduleAnyway: the emptiest place is only preferred.
+                              DoNotSchedule, the default: the instance waits. ScheduleAnyway: the emptiest domain is only
+                              preferred.
                             type: string
                             enum: [DoNotSchedule, ScheduleAnyway]
                 evacuation:
                   description: >-
-                    What happens to the instance when its member is evacuated. refresh-migrate: copied while it runs,
-                    and stopped only for the last changes. migrate: stopped, then moved. stop: shut down until the
-                    member is restored. force-stop: the same, but killed. auto, the default: refresh-migrate, or stop if
-                    it has devices of its member. What no other member can take is stopped. live-migrate: a virtual
-                    machine with migration.stateful keeps running, as with auto; others move as with refresh-migrate.
-                    stateful-stop: as stop, but a virtual machine keeps its memory. LXD: cluster.evacuate.
+                    What happens to the instance when its member is evacuated. auto, the default: refresh-migrate, or stop if it
+                    uses host devices. refresh-migrate: copied while it runs, and stopped only for the last changes. migrate:
+                    stopped, then moved. live-migrate: a virtual machine with migration.stateful keeps running, as with auto;
+                    others use refresh-migrate. stop: shut down until the member is restored. force-stop: the same, but killed.
+                    stateful-stop: like stop, but a virtual machine saves its memory state. An instance that no other member can
+                    take is stopped. LXD: cluster.evacuate.
                   type: string
                   enum: [auto, migrate, live-migrate, stop, stateful-stop, force-stop, refresh-migrate]
                 healing:
                   description: >-
-                    What happens to it when its member fails, in a cluster with a healingThresholdSeconds. auto, the default:
-                    it starts on another member if its root disk is in a shared pool or has a standby copy. recreate: with
-                    neither, it is made anew from its image, and what was on its root disk is lost. never: it stays. What can
-                    be healed, its member kills after 30 seconds without the cluster. The condition Healable says whether
-                    anything stands in the way.
+                    What happens to the instance when its member fails, if the Cluster has a healingThresholdSeconds. auto, the
+                    default: it starts on another member if its root disk is in a shared pool or has a standby copy. recreate:
+                    without either, it is recreated from its image, and the root disk's data is lost. never: it is not healed. A
+                    member kills its healable instances after 30 seconds without contact to the cluster. The Healable condition
+                    reports any obstacle.
                   type: string
                   enum: [auto, never, recreate]
                 standby:
                   description: >-
-                    Keeps a copy of its root disk, and of the volumes that it alone uses, on another member, from which it is
-                    healed. Not with a root disk in a shared pool.
+                    Keeps a standby copy of the root disk, and of the volumes that only this instance uses, on another member for
+                    healing. Not supported for a root disk in a shared pool.
                   type: object
                   required: [everySeconds]
                   x-kubernetes-validations:
                     - rule: '!has(self.maxAgeSeconds) || self.maxAgeSeconds > self.everySeconds'
                       fieldPath: .maxAgeSeconds
-                      message: has to be more than everySeconds, or each copy would be too old before the next one
+                      message: must be more than everySeconds, or each copy would be too old before the next one
                   properties:
                     everySeconds:
-                      description: How often the copy is brought up to date.
+                      description: The interval between updates of the copy.
                       type: integer
                       format: int32
                       minimum: 10
                     maxAgeSeconds:
                       description: >-
-                        The most that a healing may lose. It is not healed from a copy that was older when its member went
-                        offline. Default twice everySeconds, and five minutes.
+                        The maximum data loss in healing. A copy that was older than this when the member went offline is not
+                        used. Default: twice everySeconds plus five minutes.
                       type: integer
                       format: int32
                       minimum: 10
                     member:
-                      description: The Member that keeps the copy, unless the instance itself is there. By default placement chooses.
+                      description: >-
+                        The Member that keeps the copy, unless the instance itself is on it. By default the scheduler chooses.
                       type: string
                       minLength: 1
                       maxLength: 253
                 resources:
-                  description: How much of its member it may use.
+                  description: Resource limits.
                   type: object
                   properties:
                     cpus:
                       description: >-
-                        How many CPUs it may use, 1 to 4096. A container is pinned to that many. Default: all of the member's,
-                        and 1 for a VM. LXD: limits.cpu.
+                        The number of CPUs, 1 to 4096. A container is pinned to that many. Default: all of the host's, or 1 for a
+                        VM. LXD: limits.cpu.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 4096
                     cpuSet:
                       description: >-
-                        Which of its member's CPUs it may use, such as "0-3,7". Default: any. LXD: limits.cpu with a set.
+                        The host CPUs that the instance may use, such as "0-3,7". Default: any. LXD: limits.cpu with a set.
                       type: string
                       maxLength: 1024
                       pattern: ^[0-9]+(-[0-9]+)?(,[0-9]+(-[0-9]+)?)*$
                     cpuAllowance:
                       description: >-
-                        Its share of the CPUs. "50%" counts when others want them too: it gets half of what one without
-                        an allowance gets. "25ms/100ms" always holds: so much time in so much. Default 100%. LXD:
-                        limits.cpu.allowance.
+                        The instance's CPU share. A percentage applies only under contention: "50%" gets half as much as an
+                        instance without an allowance. "25ms/100ms" is a hard limit: that much CPU time in each period. Default
+                        100%. LXD: limits.cpu.allowance.
                       type: string
                       pattern: ^([1-9][0-9]{0,3}%|[1-9][0-9]{0,6}ms/([1-9][0-9]{0,2}|1000)ms)$
                     cpuPriority:
                       description: >-
-                        Who goes first among instances with the same allowance, 0 to 10; default 10. LXD:
+                        The scheduling priority among instances with the same allowance, 0 to 10; default 10. LXD:
                         limits.cpu.priority.
                       type: integer
                       format: int32
@@ -725,38 +734,38 @@ spec:
                       maximum: 10
                     memory:
                       description: >-
-                        How much memory it may use: a number with Ki, Mi, Gi, Ti (powers of 1024) or k, M, G, T (of
-                        1000), with or without a closing B: "512Mi", "512MiB", "2GB". Default: all of the member's, and
-                        1GiB for a virtual machine. LXD: limits.memory.
+                        The memory limit: a number with Ki, Mi, Gi, Ti (powers of 1024) or k, M, G, T (powers of 1000), and an
+                        optional B: "512Mi", "512MiB", "2GB". Default: all of the host's memory, or 1GiB for a virtual machine.
+                        LXD: limits.memory.
                       type: string
                       maxLength: 32
                       pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                       x-kubernetes-validations:
                         - rule: "!self.matches('^[0-9]{1,6}([.][0-9]+)?B?$')"
-                          message: that is a number of bytes, too few to run in; give it a unit, as in 512MiB
+                          message: a number without a unit is in bytes, which is too little; add a unit, as in 512MiB
                     softMemory:
                       description: >-
-                        From how much memory on it is slowed down and has to give back what it can do without, written as
-                        memory is. Default: none. LXD: limits.memory with limits.memory.enforce=soft.
+                        A soft memory limit, in the same format as memory. Above it, the instance is throttled and its memory is
+                        reclaimed. Default: none. LXD: limits.memory with limits.memory.enforce=soft.
                       type: string
                       maxLength: 32
                       pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                     hugePages:
                       description: >-
-                        Whether the memory of a virtual machine is taken from the huge pages of its member. Default false;
-                        containers take no notice. The hostAccess of the Cluster has to allow it. LXD: limits.memory.hugepages.
+                        Backs a virtual machine's memory with the host's huge pages. Default false; no effect on containers.
+                        Requires a grant in hostAccess of the Cluster. LXD: limits.memory.hugepages.
                       type: boolean
                     swap:
                       description: >-
-                        How much swap it may use besides its memory, written as that is; 0 for none. Default: as much as
-                        its member has. It takes a limit of the memory as well. LXD: limits.memory.swap, where false is 0.
+                        The swap limit, in addition to memory and in the same format; 0 for none. Default: all of the host's swap.
+                        Requires a memory limit. LXD: limits.memory.swap, where false is 0.
                       type: string
                       maxLength: 32
                       pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                     processes:
                       description: >-
-                        How many processes and threads it may have at a time. Default: a quarter of what all instances of
-                        its member may have together, at most 16384. LXD: limits.processes.
+                        The maximum number of processes and threads. Default: a quarter of the limit for all instances on the
+                        member, at most 16384. LXD: limits.processes.
                       type: integer
                       format: int32
                       minimum: 1
@@ -770,12 +779,12 @@ spec:
                   properties:
                     userData:
                       description: >-
-                        For the one who owns the instance, such as a text that begins with "#cloud-config". LXD:
-                        cloud-init.user-data.
+                        The user data, such as a document that begins with "#cloud-config". LXD: cloud-init.user-data.
                       type: string
                       maxLength: 65536
                     vendorData:
-                      description: 'The same from whoever runs the cluster; user data wins. LXD: cloud-init.vendor-data.'
+                      description: >-
+                        The vendor data, usually from the cluster's operator; user data overrides it. LXD: cloud-init.vendor-data.
                       type: string
                       maxLength: 65536
                     networkConfig:
@@ -786,13 +795,13 @@ spec:
                       maxLength: 65536
                 readiness:
                   description: >-
-                    When what runs inside is ready. The instance is Ready only then; it is started and stopped regardless.
+                    A readiness probe. The instance is Ready only when it succeeds; it does not affect starting or stopping.
                   type: object
                   properties:
                     command:
                       description: >-
-                        A program inside with its arguments, run as root, that has to end with 0 within 10 seconds. It is run
-                        again every second or less often until it does, and then twice a minute.
+                        A program with its arguments, run as root in the instance, that must exit with 0 within 10 seconds. It is
+                        retried at most once a second until it succeeds, and then runs twice a minute.
                       type: array
                       minItems: 1
                       maxItems: 100
@@ -801,26 +810,26 @@ spec:
                         type: string
                         maxLength: 4096
                     port:
-                      description: Something inside has to listen at this TCP port.
+                      description: A TCP port on which something in the instance must be listening.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 65535
                 boot:
-                  description: In which order a namespace's instances start with their member, and how long one may take to stop.
+                  description: The start order of a namespace's instances on a member, and the shutdown timeout.
                   type: object
                   properties:
                     priority:
                       description: >-
-                        Where several instances start, move or stop together, those with a higher number start first and
-                        stop last; default 0. Those of one number go together. LXD: boot.autostart.priority.
+                        When several instances start, move or stop together, those with a higher priority start first and stop
+                        last; default 0. Instances with the same priority run in parallel. LXD: boot.autostart.priority.
                       type: integer
                       format: int32
                       minimum: -1000000
                       maximum: 1000000
                     delaySeconds:
                       description: >-
-                        How long those of a lower priority wait after this one was started, 0 to 3600; default 0. LXD:
+                        How long instances with a lower priority wait after this one has started, 0 to 3600; default 0. LXD:
                         boot.autostart.delay.
                       type: integer
                       format: int32
@@ -828,25 +837,26 @@ spec:
                       maximum: 3600
                     stopSeconds:
                       description: >-
-                        How long it may take to shut down before it is killed, 0 to 3600; default 30. LXD:
+                        How long the instance may take to shut down before it is killed, 0 to 3600; default 30. LXD:
                         boot.host_shutdown_timeout.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 3600
                 security:
-                  description: What it may do to the member, and what may be done to it.
+                  description: Privileges and protections.
                   type: object
                   properties:
                     nesting:
                       description: >-
-                        Whether containers can run inside it, also those of Docker. The hostAccess of the Cluster has to
-                        allow it. Default false. LXD: security.nesting.
+                        Allows nested containers, including Docker. Requires a grant in hostAccess of the Cluster. Default false.
+                        LXD: security.nesting.
                       type: boolean
                     privileged:
                       description: >-
-                        Whether root inside is root on the member, who may well get out. The hostAccess of the Cluster has to
-                        allow it. Default false: inside, root has the id of a nobody. LXD: security.privileged.
+                        Runs the container with the host's root as its root, which can escape to the host. Requires a grant in
+                        hostAccess of the Cluster. Default false: the container's root is an unprivileged user on the host. LXD:
+                        security.privileged.
                       type: boolean
                     idmapSize:
                       description: >-
@@ -858,48 +868,47 @@ spec:
                       maximum: 16777216
                     secureBoot:
                       description: >-
-                        Whether a virtual machine boots only what is signed with Microsoft's keys, as the boot loaders of the
-                        large distributions are. Default false; containers take no notice. LXD: security.secureboot.
+                        Enables UEFI Secure Boot with Microsoft's keys, which sign the boot loaders of the major distributions.
+                        Default false; no effect on containers. LXD: security.secureboot.
                       type: boolean
                     protectedFromDeletion:
                       description: >-
-                        Whether deleting it is refused, and deleting its namespace with it. Default false. LXD:
+                        Refuses the deletion of the instance, and of its namespace. Default false. LXD:
                         security.protection.delete.
                       type: boolean
                     protectedFromStart:
                       description: >-
-                        Whether it stays stopped whatever running says. What runs already runs on. Default false. LXD:
-                        security.protection.start.
+                        Prevents the instance from starting, regardless of running. A running instance is not stopped. Default
+                        false. LXD: security.protection.start.
                       type: boolean
                 migration:
-                  description: How it moves from member to member.
+                  description: Settings for moves between members.
                   type: object
                   properties:
                     stateful:
                       description: >-
-                        Whether a virtual machine keeps running while it moves. Default false; containers take no notice.
-                        LXD: migration.stateful.
+                        Moves a virtual machine live. Default false; no effect on containers. LXD: migration.stateful.
                       type: boolean
                     bandwidth:
                       description: >-
-                        How fast a live move may send disk and memory together while the machine runs, such as "500Mbit"
-                        or "2Gbit". Default: no limit.
+                        The bandwidth limit of a live move, for disk and memory together while the VM runs, such as "500Mbit" or
+                        "2Gbit". Default: no limit.
                       type: string
                       maxLength: 16
                       pattern: ^[1-9][0-9]*[MG]bit$
                     maxPauseMilliseconds:
                       description: >-
-                        How long a live move may pause the machine before the hand-over, 100 to 600000; default 10000. After
-                        that the move fails, and the machine goes on where it was.
+                        How long a live move may pause the VM before the handover, 100 to 600000; default 10000. After that the
+                        move fails, and the VM resumes on the source.
                       type: integer
                       format: int32
                       minimum: 100
                       maximum: 600000
                 config:
                   description: >-
-                    Further settings by key: "environment." and the name of a variable that everything inside sees,
-                    "user." and a name for your own use. Other keys are refused: those of LXD are fields here, or not
-                    served. The instance's own value wins over its profiles', a later profile's over an earlier one's.
+                    Additional settings: "environment.NAME" sets an environment variable in the instance, and "user.NAME" is for
+                    your own use. Other keys are refused: LXD's keys are either fields here, or not supported. The instance's own
+                    value overrides its profiles', and a later profile overrides an earlier one.
                   type: object
                   maxProperties: 500
                   x-muster-served: [environment., user.]
@@ -909,18 +918,17 @@ spec:
                     maxLength: 1048576
                 devices:
                   description: >-
-                    Disks, network cards and so on, by a name of your choice. A device of the same name in a later
-                    profile, or in the instance itself, takes the place of the earlier one as a whole.
+                    Disks, NICs and other devices, by a name of your choice. A device with the same name in a later profile, or in
+                    the instance, replaces the earlier one completely.
                   type: object
                   maxProperties: 100
                   additionalProperties:
-                    description: One device. What its type needs stands under the field of that name.
+                    description: One device. Its settings are in the field named after its type.
                     type: object
                     required: [type]
                     properties:
                       type:
-                        description: >-
-                          What it is. none leaves out the device of that name that a profile brings.
+                        description: The device type. none masks a profile's device with the same name.
                         type: string
                         enum:
                           [
@@ -945,95 +953,101 @@ spec:
                           - rule: has(self.path) || has(self.volume)
                             message: a disk needs a path, unless it is a volume of the content type block or iso
                           - rule: "self.?path.orValue('') == '/' ? !has(self.source) && !has(self.volume) : has(self.source) != has(self.volume)"
-                            message: every disk but the root disk, whose path is "/", needs a source or a volume; the root disk has neither
+                            message: >-
+                              every disk except the root disk, whose path is "/", needs a source or a volume; the root disk has
+                              neither
                           - rule: "has(self.source) && self.source == 'tmpfs:' ? has(self.size) : !has(self.size) || self.?path.orValue('') == '/'"
                             message: a tmpfs needs a size, the root disk can have one, and other disks have none
                           - rule: "self.?propagation.orValue('private') == 'private' || self.?source.orValue('').startsWith('/') && !self.?readOnly.orValue(false) && !self.?shifted.orValue(false)"
-                            message: rslave needs a folder of the member that is neither readOnly nor shifted, because later mounts would be neither
+                            message: >-
+                              rslave needs a host directory that is neither readOnly nor shifted, because later mounts would be
+                              neither
                           - rule: self.?path.orValue('') == '/' || !(has(self.readLimit) || has(self.writeLimit))
-                            message: only the root disk has limits for reading and writing
+                            message: only the root disk supports read and write limits
                         properties:
                           path:
                             description: >-
-                              Where it is mounted inside. "/" is the root disk. A block or iso volume has none. LXD: path.
+                              The mount path in the instance. "/" is the root disk. A block or iso volume has none. LXD: path.
                             type: string
                             maxLength: 4096
                             pattern: ^/
                           source:
                             description: >-
-                              A folder of its member, as far as the hostAccess of the Cluster allows it, or "tmpfs:" for
-                              one in memory that is empty at each start. Every disk but the root disk needs one. LXD:
+                              A host directory that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system
+                              that is empty at each start. Every disk except the root disk needs a source or a volume. LXD:
                               source.
                             type: string
                             maxLength: 4096
                             pattern: ^(tmpfs:$|/)
                           volume:
                             description: >-
-                              The StorageVolume of the same namespace that is there. Several instances of its member may have
-                              it at the same time. LXD: source, with pool.
+                              The StorageVolume in the same namespace to attach. Several instances on its member may use it at the
+                              same time. LXD: source, with pool.
                             type: string
                             minLength: 1
                             maxLength: 253
                           size:
                             description: >-
-                              How much it may hold, written as the memory of an instance is, also while it runs. A tmpfs needs
-                              one, which counts as memory. The root disk can have one on btrfs or with project quotas, and the
-                              image counts as well; default as much as there is. That of a virtual machine can have one in any
-                              pool, default 10GiB, and only grows. LXD: size.
+                              The size limit, in the same format as an instance's memory; it can be changed while the instance
+                              runs. A tmpfs requires a size, which counts as memory. A container's root disk can have one on btrfs
+                              or with project quotas, and the image counts towards it; default unlimited. A virtual machine's root
+                              disk can have one in any pool, default 10GiB, and can only grow. LXD: size.
                             type: string
                             maxLength: 32
                             pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                           bootPriority:
                             description: >-
-                              A virtual machine tries its root disk and its block and iso volumes from the highest down, and among
-                              equals the root disk first. Default 0; containers take no notice. LXD: boot.priority.
+                              The boot order of a virtual machine's root disk and its block and iso volumes: highest first, and
+                              the root disk first among equals. Default 0; no effect on containers. LXD: boot.priority.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 1000
                           readLimit:
                             description: >-
-                              How much the instance may read from the root disk in a second: bytes, written as its memory, or
-                              "200iops". LXD: limits.read.
+                              The read limit of the root disk per second: bytes, in the same format as memory, or "200iops". LXD:
+                              limits.read.
                             type: string
                             pattern: ^[1-9][0-9]{0,8}([KMG]iB?|[kKMG]B?|B|iops)$
                           writeLimit:
-                            description: 'How much it may write there, written in the same way. LXD: limits.write.'
+                            description: >-
+                              The write limit of the root disk, in the same format. LXD: limits.write.
                             type: string
                             pattern: ^[1-9][0-9]{0,8}([KMG]iB?|[kKMG]B?|B|iops)$
                           readOnly:
-                            description: 'Whether nothing can be written there. Default false. LXD: readonly.'
+                            description: >-
+                              Mounts the disk read-only. Default false. LXD: readonly.
                             type: boolean
                           propagation:
                             description: >-
-                              With rslave, what the member mounts below its folder later appears inside too. Nothing ever passes
-                              the other way. Default private. LXD: propagation.
+                              With rslave, later mounts below the host directory also appear in the instance. Mounts never
+                              propagate to the host. Default private. LXD: propagation.
                             type: string
                             enum: [private, rslave]
                           recursive:
                             description: >-
-                              Whether what is mounted below the member's folder is shown too. Default false. LXD: recursive.
+                              Includes the mounts below the host directory. Default false. LXD: recursive.
                             type: boolean
                           required:
                             description: >-
-                              With false the instance starts without a folder that its member lacks, and gets it at a later
-                              start. Default true. LXD: required.
+                              With false, the instance starts even if the host directory is missing, and gets it at a later start.
+                              Default true. LXD: required.
                             type: boolean
                           shifted:
                             description: >-
-                              Whether files of the member's folder belong inside to the same users as on the member, so
-                              that root inside writes files of root. Default false: they belong to nobody, and inside may do
-                              what everybody may. LXD: shift.
+                              Maps file owners so that they are the same in the instance as on the host; root in the instance then
+                              creates files owned by the host's root. Default false: the files appear owned by nobody, and the
+                              instance has only the permissions of "other". LXD: shift.
                             type: boolean
                           pool:
                             description: >-
-                              The StoragePool that keeps it. Needed for the root disk. LXD: pool.
+                              The StoragePool of the disk. Required for the root disk. LXD: pool.
                             type: string
                             minLength: 1
                             maxLength: 253
                       proxy:
                         description: >-
-                          For type proxy: passes connections on between the member and the instance.
+                          For type proxy: forwards connections between the host and the instance.
                         type: object
                         required: [listen, connect]
                         x-kubernetes-validations:
@@ -1042,45 +1056,47 @@ spec:
                           - rule: "!self.?nat.orValue(false) || self.?bind.orValue('host') == 'host' && !self.?proxyProtocol.orValue(false)"
                             message: nat needs a proxy that listens on the member, without proxyProtocol
                           - rule: "!has(self.mode) || self.listen.startsWith('unix:/')"
-                            message: only a proxy that listens at a path has a mode
+                            message: only a proxy that listens on a path has a mode
                         properties:
                           listen:
                             description: >-
-                              Where it listens: tcp:ADDRESS:PORT, udp:ADDRESS:PORT, unix:PATH or unix:@NAME, an IPv6
+                              The listen address: tcp:ADDRESS:PORT, udp:ADDRESS:PORT, unix:PATH or unix:@NAME, with an IPv6
                               address in brackets. PORT may be FIRST-LAST, up to 256 ports. LXD: listen.
                             type: string
                             maxLength: 100
                             pattern: ^((tcp|udp):([0-9.]+|\[[0-9a-f:]+\]):[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?|unix:[/@][^\s]+)$
                           connect:
-                            description: 'Where each connection goes, written in the same way. LXD: connect.'
+                            description: >-
+                              The address to connect to, in the same format. LXD: connect.
                             type: string
                             maxLength: 100
                             pattern: ^((tcp|udp):([0-9.]+|\[[0-9a-f:]+\]):[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?|unix:[/@][^\s]+)$
                           nat:
                             description: >-
-                              Whether the kernel forwards what comes from other machines, so that the instance sees the client's
-                              address. It has to connect to the ipv4Address or ipv6Address of one of the instance's cards. Default
-                              false. LXD: nat.
+                              Forwards traffic from other hosts with kernel NAT, so that the instance sees the client's address.
+                              connect must be the ipv4Address or ipv6Address of one of the instance's NICs. Default false. LXD:
+                              nat.
                             type: boolean
                           proxyProtocol:
                             description: >-
-                              Whether each connection begins with a line that names the client (PROXY protocol, version 1).
-                              Default false. LXD: proxy_protocol.
+                              Sends the client's address at the start of each connection (PROXY protocol, version 1). Default
+                              false. LXD: proxy_protocol.
                             type: boolean
                           mode:
-                            description: 'Who may use the socket that it listens at, in octal digits. Default 0755. LXD: mode.'
+                            description: >-
+                              The mode of the listening socket, in octal. Default 0755. LXD: mode.
                             type: string
                             pattern: ^0?[0-7]{3}$
                           bind:
                             description: >-
-                              On which side it listens; it connects on the other. Default host, the member. The hostAccess of
-                              the Cluster has to name the address that is the member's. LXD: bind.
+                              The side on which the proxy listens; it connects on the other. Default host. The host-side address
+                              requires a grant in hostAccess of the Cluster. LXD: bind.
                             type: string
                             enum: [host, instance]
                       gpu:
                         description: >-
-                          For type gpu: every graphics card of its member that matches all that is given here and that the
-                          hostAccess of the Cluster allows. There has to be one.
+                          For type gpu: every GPU of the host that matches all fields here and that hostAccess of the Cluster
+                          grants. At least one must match.
                         type: object
                         properties:
                           pci:
@@ -1088,41 +1104,48 @@ spec:
                             type: string
                             pattern: ^[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$
                           vendorId:
-                            description: 'The id of the vendor, four hexadecimal digits in small letters. LXD: vendorid.'
+                            description: >-
+                              The vendor ID: four lower-case hexadecimal digits. LXD: vendorid.
                             type: string
                             pattern: ^[0-9a-f]{4}$
                           productId:
-                            description: 'The id of the product, four hexadecimal digits in small letters. LXD: productid.'
+                            description: >-
+                              The product ID: four lower-case hexadecimal digits. LXD: productid.
                             type: string
                             pattern: ^[0-9a-f]{4}$
                           mode:
-                            description: 'Who may do what with its nodes, in octal digits. Default 0660. LXD: mode.'
+                            description: >-
+                              The mode of the device nodes, in octal. Default 0660. LXD: mode.
                             type: string
                             pattern: ^0?[0-7]{3}$
                           uid:
-                            description: 'The user that its nodes belong to inside. Default 0. LXD: uid.'
+                            description: >-
+                              The owner of the device nodes in the instance. Default 0. LXD: uid.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 65535
                           gid:
-                            description: 'The group that its nodes belong to inside. Default 0. LXD: gid.'
+                            description: >-
+                              The group of the device nodes in the instance. Default 0. LXD: gid.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 65535
                       usb:
                         description: >-
-                          For type usb: every USB device of its member that matches all that is given here and that the
-                          hostAccess of the Cluster allows, also one that is plugged in later.
+                          For type usb: every USB device of the host that matches all fields here and that hostAccess of the
+                          Cluster grants, including devices that are plugged in later.
                         type: object
                         properties:
                           vendorId:
-                            description: 'The id of the vendor, four hexadecimal digits in small letters. LXD: vendorid.'
+                            description: >-
+                              The vendor ID: four lower-case hexadecimal digits. LXD: vendorid.
                             type: string
                             pattern: ^[0-9a-f]{4}$
                           productId:
-                            description: 'The id of the product, four hexadecimal digits in small letters. LXD: productid.'
+                            description: >-
+                              The product ID: four lower-case hexadecimal digits. LXD: productid.
                             type: string
                             pattern: ^[0-9a-f]{4}$
                           serial:
@@ -1130,28 +1153,32 @@ spec:
                             type: string
                             maxLength: 255
                           required:
-                            description: 'Whether the instance waits with its start until there is one. Default false. LXD: required.'
+                            description: >-
+                              Delays the start of the instance until a matching device is present. Default false. LXD: required.
                             type: boolean
                           mode:
-                            description: 'Who may do what with its nodes, in octal digits. Default 0660. LXD: mode.'
+                            description: >-
+                              The mode of the device nodes, in octal. Default 0660. LXD: mode.
                             type: string
                             pattern: ^0?[0-7]{3}$
                           uid:
-                            description: 'The user that its nodes belong to inside. Default 0. LXD: uid.'
+                            description: >-
+                              The owner of the device nodes in the instance. Default 0. LXD: uid.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 65535
                           gid:
-                            description: 'The group that its nodes belong to inside. Default 0. LXD: gid.'
+                            description: >-
+                              The group of the device nodes in the instance. Default 0. LXD: gid.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 65535
                       pci:
                         description: >-
-                          For type pci: a device of its member that is bound to vfio-pci, for a virtual machine alone. The
-                          hostAccess of the Cluster has to allow it.
+                          For type pci: passes a host device that is bound to vfio-pci through to a virtual machine. Requires a
+                          grant in hostAccess of the Cluster.
                         type: object
                         required: [address]
                         properties:
@@ -1161,17 +1188,19 @@ spec:
                             pattern: ^[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$
                       tpm:
                         description: >-
-                          For type tpm: an emulated TPM 2.0, whose state is kept with the root disk. For a container the
-                          hostAccess of the Cluster has to allow it.
+                          For type tpm: an emulated TPM 2.0, whose state is stored with the root disk. For a container, it
+                          requires a grant in hostAccess of the Cluster.
                         type: object
                         properties:
                           path:
-                            description: 'Where it is in a container. Default /dev/tpm0. LXD: path.'
+                            description: >-
+                              The device path in a container. Default /dev/tpm0. LXD: path.
                             type: string
                             maxLength: 4096
                             pattern: ^/
                           resourceManagerPath:
-                            description: 'Where its resource manager is in a container. Default /dev/tpmrm0. LXD: pathrm.'
+                            description: >-
+                              The resource manager's path in a container. Default /dev/tpmrm0. LXD: pathrm.
                             type: string
                             maxLength: 4096
                             pattern: ^/
@@ -1185,40 +1214,43 @@ spec:
                         properties:
                           dataset:
                             description: >-
-                              With the source /dev/zfs: a ZFS dataset of its member, in which root inside may make, mount and
-                              snapshot datasets. The hostAccess of the Cluster has to name it. LXD: zfs.delegate.
+                              With the source /dev/zfs: a ZFS dataset on the host, in which the container's root may create, mount
+                              and snapshot datasets. Requires a grant in hostAccess of the Cluster. LXD: zfs.delegate.
                             type: string
                             maxLength: 255
                             pattern: ^[A-Za-z][A-Za-z0-9_./-]*$
                           source:
                             description: >-
-                              The device of its member, such as /dev/ttyUSB0. The hostAccess of the Cluster has to name it.
-                              LXD: source.
+                              The host device, such as /dev/ttyUSB0. Requires a grant in hostAccess of the Cluster. LXD: source.
                             type: string
                             maxLength: 4096
                             pattern: ^/dev/.
                           path:
-                            description: 'Where it is inside. Default: as on the member. LXD: path.'
+                            description: >-
+                              The path in the instance. Default: the same as on the host. LXD: path.
                             type: string
                             maxLength: 4096
                             pattern: ^/
                           required:
                             description: >-
-                              With false the instance starts without it, and the node comes and goes with the member's.
-                              Default true. LXD: required.
+                              With false, the instance starts without the device, and the node is added and removed together with
+                              the host's. Default true. LXD: required.
                             type: boolean
                           mode:
-                            description: 'Who may do what with it, in octal digits. Default 0660. LXD: mode.'
+                            description: >-
+                              The mode of the node, in octal. Default 0660. LXD: mode.
                             type: string
                             pattern: ^0?[0-7]{3}$
                           uid:
-                            description: 'The user that it belongs to inside. Default 0. LXD: uid.'
+                            description: >-
+                              The owner of the node in the instance. Default 0. LXD: uid.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 65535
                           gid:
-                            description: 'The group that it belongs to inside. Default 0. LXD: gid.'
+                            description: >-
+                              The group of the node in the instance. Default 0. LXD: gid.
                             type: integer
                             format: int32
                             minimum: 0
@@ -1236,33 +1268,32 @@ spec:
                             maxLength: 15
                           name:
                             description: >-
-                              The interface's name inside, at most 15 characters. Default: the device's name. LXD: name.
+                              The interface name in the instance, at most 15 characters. Default: the device's name. LXD: name.
                             type: string
                             minLength: 1
                             maxLength: 15
                             pattern: ^[^/\s:]+$
                           hwaddr:
                             description: >-
-                              Its MAC address, in small letters. By default worked out from the instance, so that it
-                              stays the same. LXD: hwaddr.
+                              The MAC address, in lower case. Default: a stable address derived from the instance. LXD: hwaddr.
                             type: string
                             pattern: ^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$
                           mtu:
                             description: >-
-                              The largest packet, in bytes. Default: the network's. LXD: mtu.
+                              The MTU, in bytes. Default: the network's. LXD: mtu.
                             type: integer
                             format: int32
                             minimum: 68
                             maximum: 9216
                           isolated:
                             description: >-
-                              Whether the bridge passes nothing between it and other cards that are isolated too. Default false. LXD:
+                              Blocks traffic on the bridge between this NIC and other isolated NICs. Default false. LXD:
                               security.port_isolation.
                             type: boolean
                           acls:
                             description: >-
-                              NetworkACLs of the same namespace that guard it, besides those that select the instance.
-                              While one is missing, nothing passes. LXD: security.acls.
+                              NetworkACLs in the same namespace that apply to this NIC, in addition to those that select the
+                              instance. While one is missing, all traffic is dropped. LXD: security.acls.
                             type: array
                             maxItems: 16
                             x-kubernetes-list-type: set
@@ -1273,49 +1304,50 @@ spec:
                               pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                           vlan:
                             description: >-
-                              The VLAN of the Network's parent that it is in, which the grants of the Network have to allow.
-                              Default: the Network's. LXD: vlan.
+                              The VLAN on the Network's parent interface. Requires a grant in the Network. Default: the Network's
+                              VLAN. LXD: vlan.
                             type: integer
                             format: int32
                             minimum: 1
                             maximum: 4094
                           taggedVlans:
                             description: >-
-                              Further VLANs, whose frames it sends and receives with their tags, on a Network of the type
-                              host-bridge. The grants have to allow them. LXD: vlan.tagged.
+                              Additional VLANs, whose frames are sent and received tagged, on a Network of type host-bridge.
+                              Requires grants in the Network. LXD: vlan.tagged.
                             type: array
                             maxItems: 64
                             x-kubernetes-list-type: set
                             items:
-                              description: The id of a VLAN.
+                              description: The ID of a VLAN.
                               type: integer
                               format: int32
                               minimum: 1
                               maximum: 4094
                           queueLength:
-                            description: 'How many packets may wait to be sent. Default 1000. LXD: queue.tx.length.'
+                            description: >-
+                              The length of the transmit queue, in packets. Default 1000. LXD: queue.tx.length.
                             type: integer
                             format: int32
                             minimum: 1
                             maximum: 10000
                           hostName:
                             description: >-
-                              An alternative name for the member's end of a container's card. It begins with "veth-", so that it
-                              cannot stand for an interface of the member. LXD: host_name.
+                              An alternative name for the host side of a container's NIC. It must begin with "veth-", so that it
+                              cannot be confused with a host interface. LXD: host_name.
                             type: string
                             pattern: ^veth-[a-z0-9-]{1,10}$
                           priority:
                             description: >-
-                              The priority that its packets have in the queues of its member. The grants of the Network have to
-                              allow it. LXD: limits.priority.
+                              The priority of the NIC's packets in the host's queues. Requires a grant in the Network. LXD:
+                              limits.priority.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 65535
                           ipv4Routes:
                             description: >-
-                              IPv4 subnets that its member routes to it, and from which it may send. The grants of the Network have
-                              to allow them. LXD: ipv4.routes.
+                              IPv4 subnets that the host routes to the NIC, and that it may use as source addresses. Requires
+                              grants in the Network. LXD: ipv4.routes.
                             type: array
                             maxItems: 16
                             x-kubernetes-list-type: set
@@ -1327,8 +1359,8 @@ spec:
                               pattern: ^[0-9.]+/[1-9][0-9]{0,2}$
                           ipv6Routes:
                             description: >-
-                              IPv6 subnets that its member routes to it, and from which it may send. The grants of the Network have
-                              to allow them. LXD: ipv6.routes.
+                              IPv6 subnets that the host routes to the NIC, and that it may use as source addresses. Requires
+                              grants in the Network. LXD: ipv6.routes.
                             type: array
                             maxItems: 16
                             x-kubernetes-list-type: set
@@ -1340,25 +1372,24 @@ spec:
                               pattern: ^[0-9a-f:]+/[1-9][0-9]{0,2}$
                           ingressLimit:
                             description: >-
-                              How fast it may receive, in bits a second, such as 100Mbit. More is dropped. Default: no limit.
-                              LXD: limits.ingress.
+                              The ingress rate limit in bits per second, such as 100Mbit. Excess traffic is dropped. Default: no
+                              limit. LXD: limits.ingress.
                             type: string
                             pattern: ^[1-9][0-9]{0,5}[kMGT]bit$
                           egressLimit:
-                            description: 'How fast it may send, written in the same way. LXD: limits.egress.'
+                            description: >-
+                              The egress rate limit, in the same format. LXD: limits.egress.
                             type: string
                             pattern: ^[1-9][0-9]{0,5}[kMGT]bit$
                           ipv4Address:
                             description: >-
-                              The IPv4 address that DHCP always gives to it, within the network's subnet. LXD:
-                              ipv4.address.
+                              A reserved IPv4 address in the network's subnet, assigned by DHCP. LXD: ipv4.address.
                             type: string
                             format: ipv4
                             pattern: ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])$
                           ipv6Address:
                             description: >-
-                              The IPv6 address that DHCPv6 always gives to it, within the network's subnet. LXD:
-                              ipv6.address.
+                              A reserved IPv6 address in the network's subnet, assigned by DHCPv6. LXD: ipv6.address.
                             type: string
                             format: ipv6
             status:
@@ -1368,41 +1399,42 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 type:
-                  description: What it is, container or virtual-machine; also where the spec leaves it out.
+                  description: The effective type, container or virtual-machine, also if the spec omits it.
                   type: string
                   enum: [container, virtual-machine]
                 member:
-                  description: The member that it is placed on. Set by the controller; stays until it is moved.
+                  description: >-
+                    The member that the instance is placed on. Set by the controller; it changes only when the instance moves.
                   type: string
                 placement:
                   description: >-
-                    Why it went where it went, or why no member takes it: what "muster explain placement" shows.
-                    Absent where no choice was made.
+                    Why the member was chosen, or why none is suitable, as "muster explain placement" shows. Absent if no choice
+                    was made.
                   type: object
                   properties:
                     member:
                       description: The member that was chosen.
                       type: string
                     passedOver:
-                      description: The other members, in the order in which they dropped out.
+                      description: The other members, in the order in which they were eliminated.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: Members that were passed over for one reason.
+                        description: Members that were eliminated for the same reason.
                         type: object
                         required: [reason, suitable, members, count]
                         properties:
                           reason:
-                            description: What spoke against each of them.
+                            description: The reason.
                             type: string
                           suitable:
-                            description: Whether they could have taken it, and another was preferred.
+                            description: Whether they were suitable, but another member was preferred.
                             type: boolean
                           members:
                             description: The first 32 of them.
@@ -1412,43 +1444,45 @@ spec:
                               description: The name of a Member.
                               type: string
                           count:
-                            description: How many they are.
+                            description: Their number.
                             type: integer
                             format: int32
                 epoch:
                   description: >-
-                    Rises each time the instance is given to a member. A member that knows only an older epoch must not
-                    start it, so that it never runs twice.
+                    Incremented each time the instance is assigned to a member. A member that knows only an older epoch must not
+                    start the instance, so that it never runs twice.
                   type: integer
                   format: int64
                 move:
                   description: >-
-                    The move that is under way. A controller asks for one by writing to and reason, and cancels it by taking it
-                    away before the phase Starting.
+                    The move in progress. A controller requests a move by writing to and reason, and cancels it by removing this
+                    field before the phase Starting.
                   type: object
                   required: [to, reason]
                   properties:
                     to:
-                      description: The member that it goes to.
+                      description: The target member.
                       type: string
                     from:
-                      description: The member that it leaves.
+                      description: The source member.
                       type: string
                     reason:
-                      description: Who wants it. Requested means spec.placement.
+                      description: What requested the move. Requested means spec.placement.
                       type: string
                       enum: [Requested, Evacuation, Restore, Rebalance]
                     live:
                       description: >-
-                        Whether it is a virtual machine that keeps running. Then nothing stops in the phase Stopping, and disk and
-                        memory go over in Finishing. Set by the controller.
+                        Whether this is a live move of a virtual machine. If so, nothing stops in the phase Stopping, and disk and
+                        memory are transferred in Finishing. Set by the controller.
                       type: boolean
                     volumes:
-                      description: The StorageVolumes that go along, because no other instance uses them. Set by the controller.
+                      description: >-
+                        The StorageVolumes that move with the instance, because no other instance uses them. Set by the
+                        controller.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: One of them, as it was when the move began.
+                        description: A volume, as it was when the move began.
                         type: object
                         required: [name, uid, epoch]
                         properties:
@@ -1463,47 +1497,51 @@ spec:
                             type: integer
                             format: int64
                     sharedVolumes:
-                      description: Its StorageVolumes in shared pools, which follow without being copied. Set by the controller.
+                      description: >-
+                        The instance's StorageVolumes in shared pools, which follow without being copied. Set by the controller.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: The name of one, in the same namespace.
+                        description: The name of a volume in the same namespace.
                         type: string
                     pool:
-                      description: The StoragePool that its root disk is copied to, where that leads into a shared pool or out of one. Set by the controller.
+                      description: >-
+                        The StoragePool that the root disk is copied to, if it moves into or out of a shared pool. Set by the
+                        controller.
                       type: string
                     cold:
-                      description: Whether it is stopped first, and not copied while it runs.
+                      description: Whether the instance is stopped first, instead of being copied while it runs.
                       type: boolean
                     phase:
                       description: >-
-                        Pending: waits for a member that is offline. Copying: the target fetches the disk while the instance runs.
-                        Stopping: the source shuts it down. Finishing: the target fetches the rest. Copied: all is on the target's
-                        disk. Starting: it belongs to the target, and the source keeps its copy until it runs there. Failed: a host
-                        has given up.
+                        Pending: waiting for an offline member. Copying: the target fetches the disk while the instance runs.
+                        Stopping: the source shuts the instance down. Finishing: the target fetches the rest. Copied: the target
+                        has all data. Starting: the instance belongs to the target, and the source keeps its copy until it runs
+                        there. Failed: a host aborted the move.
                       type: string
                       enum: [Pending, Copying, Stopping, Finishing, Copied, Starting, Failed]
                     attempt:
-                      description: Changes each time the move begins or goes on after a wait.
+                      description: Changes each time the move begins, or resumes after a wait.
                       type: string
                     startedAt:
                       description: When it began.
                       type: string
                       format: date-time
                     handedOverAt:
-                      description: When the target got it. It has 30 seconds to start it before another move may begin.
+                      description: >-
+                        When the instance was handed over. The target has 30 seconds to start it before another move may begin.
                       type: string
                       format: date-time
                     message:
-                      description: How far the phase is, or what holds it up.
+                      description: The progress of the phase, or what blocks it.
                       type: string
                 clusterGroup:
                   description: >-
-                    What spec.placement.clusterGroup said when it was last met. The instance stays when its member leaves
-                    that group.
+                    The value of spec.placement.clusterGroup when it was last satisfied. The instance does not move when its
+                    member leaves that group.
                   type: string
                 live:
-                  description: What its member has done in the last live move between clusters.
+                  description: The member's report on the last live move between clusters.
                   type: object
                   required: [run, state]
                   properties:
@@ -1512,12 +1550,12 @@ spec:
                       type: string
                     state:
                       description: >-
-                        Of the original: Offered, then Ended in the pause in which it was sent. Of the copy: Receiving, then Received and
-                        frozen. Failed is the last word of either.
+                        For the original: Offered, then Ended, during the pause in which it was sent. For the copy: Receiving,
+                        then Received and frozen. Failed is final for both.
                       type: string
                       enum: [Offered, Ended, Receiving, Received, Failed]
                     message:
-                      description: How far it is, or what has gone wrong.
+                      description: The progress, or what went wrong.
                       type: string
                     bandwidth:
                       description: The migration.bandwidth with which it is offered.
@@ -1532,24 +1570,24 @@ spec:
                   required: [to, reason, result, endedAt]
                   properties:
                     to:
-                      description: The member that it was to go to.
+                      description: The target member.
                       type: string
                     from:
-                      description: The member that it was on.
+                      description: The source member.
                       type: string
                     reason:
-                      description: Who wanted it.
+                      description: What requested the move.
                       type: string
                       enum: [Requested, Evacuation, Restore, Rebalance]
                     result:
-                      description: What came of it.
+                      description: The result.
                       type: string
                       enum: [Moved, Cancelled, Failed]
                     message:
                       description: Why it was cancelled or failed.
                       type: string
                     generation:
-                      description: The metadata.generation at its end.
+                      description: The metadata.generation when the move ended.
                       type: integer
                       format: int64
                     endedAt:
@@ -1558,12 +1596,11 @@ spec:
                       format: date-time
                 arrivedEpoch:
                   description: >-
-                    The epoch at which a move last succeeded. Members delete the copies that moves of earlier epochs have left
-                    with them.
+                    The epoch of the last successful move. Members delete the copies that moves of earlier epochs left behind.
                   type: integer
                   format: int64
                 renamedFrom:
-                  description: The name of the instance whose disk it was given.
+                  description: The name of the instance whose disk this one took over.
                   type: string
                 heldAddresses:
                   description: The MAC and IP addresses that its NICs reserve and that no other instance may take, each as NETWORK/ADDRESS.
@@ -1572,7 +1609,7 @@ spec:
                     description: A network and an address, such as lan/10.0.0.5.
                     type: string
                 renamedTo:
-                  description: The instance that is taking over its disk. This one does not run any more, and is deleted next.
+                  description: The instance that is taking over this one's disk. This one no longer runs, and is deleted next.
                   type: object
                   required: [name, uid]
                   properties:
@@ -1583,74 +1620,75 @@ spec:
                       description: Its uid.
                       type: string
                 rebuilt:
-                  description: What spec.rebuild said when the root disk was last made.
+                  description: The value of spec.rebuild when the root disk was last created.
                   type: string
                 state:
                   description: >-
-                    What it is doing. Pending: waits for its image, pool, network or a member. Preparing: its disk is
-                    being made. Stopped, Starting, Running, Stopping, Frozen as they say. Error: its member tries again;
-                    the conditions say what is wrong. Unknown: its member is offline; pid, startedAt and addresses are
-                    the last that it said.
+                    The instance's state. Pending: waiting for its image, pool, network or a member. Preparing: its disk is being
+                    created. Stopped, Starting, Running, Stopping and Frozen have their usual meanings. Error: its member is
+                    retrying; the conditions show what is wrong. Unknown: its member is offline; pid, startedAt and addresses are
+                    the last reported values.
                   type: string
                   enum: [Pending, Preparing, Stopped, Starting, Running, Stopping, Frozen, Error, Unknown]
                 runLease:
-                  description: Present while it is healable. Its member may run it only as long as it keeps renewing this.
+                  description: >-
+                    Present while the instance is healable. Its member may run it only while it keeps renewing this lease.
                   type: object
                   required: [epoch]
                   properties:
                     epoch:
-                      description: The epoch that it is for. With any other it means nothing.
+                      description: The epoch that the lease is for. It is invalid in any other epoch.
                       type: integer
                       format: int64
                     heldBy:
                       description: >-
-                        The member's word on what stops the instance when the lease ends. Guard: a process beside musterd.
-                        Watchdog: that, and a reset of the host should it fail. Absent: nothing does.
+                        What stops the instance when the lease expires, as reported by the member. Guard: a process separate from
+                        musterd. Watchdog: the same, and a host reset if that process fails. Absent: nothing does.
                       type: string
                       enum: [Guard, Watchdog]
                     unclaimed:
                       description: >-
-                        It came with a hand-over, and the member has not said yet that it holds it. Until then it does not run
+                        The lease came with a handover, and the member has not claimed it yet. Until then, the member does not run
                         the instance.
                       type: boolean
                     revocation:
-                      description: While this is set, the lease cannot be renewed. Each revocation has a text of its own.
+                      description: While this is set, the lease cannot be renewed. Each revocation has a unique value.
                       type: string
                 setBackEpoch:
                   description: >-
-                    The last epoch that began from a standby copy. A disk that a member has from before it may hold newer
-                    writes, and stays until a person discards it.
+                    The last epoch that began from a standby copy. A member's disk from an earlier epoch may have newer writes,
+                    and is kept until an operator discards it.
                   type: integer
                   format: int64
                 healed:
-                  description: The last time that it was given to another member because its member had failed.
+                  description: The last time that the instance was assigned to another member because its member had failed.
                   type: object
                   required: [from, epoch, at]
                   properties:
                     from:
-                      description: The name that the failed member had then.
+                      description: The name of the failed member at that time.
                       type: string
                     epoch:
-                      description: The epoch that began with it.
+                      description: The epoch that began with the healing.
                       type: integer
                       format: int64
                     at:
-                      description: When it was given to the other member.
+                      description: When the instance was assigned to the other member.
                       type: string
                       format: date-time
                     disk:
                       description: >-
-                        What it went on with. Image, the default: a new disk. Shared: its own, in a shared pool. Standby: its
-                        standby copy. Source: the one that it had left on the source of a move. After the last two, the failed
-                        member keeps a disk that the instance has run on, as a stray.
+                        The disk that the instance continued with. Image, the default: a new disk. Shared: its own, in a shared
+                        pool. Standby: its standby copy. Source: the disk that it had left on the source of a move. In the last
+                        two cases, the failed member keeps the disk that the instance ran on, as a stray.
                       type: string
                       enum: [Image, Shared, Standby, Source]
                     copiedAt:
-                      description: The time that the standby copy was of.
+                      description: The point in time of the standby copy.
                       type: string
                       format: date-time
                 standby:
-                  description: Its standby copy. The condition StandbyFresh says whether that is young enough.
+                  description: The standby copy. The StandbyFresh condition reports whether it is recent enough.
                   type: object
                   required: [member, pool]
                   properties:
@@ -1658,10 +1696,10 @@ spec:
                       description: The member that keeps it.
                       type: string
                     pool:
-                      description: The StoragePool that has the root disk there.
+                      description: The StoragePool of the root disk on that member.
                       type: string
                     former:
-                      description: Where the last whole copy is, until that member has its first.
+                      description: The location of the last complete copy, until the new member has its first.
                       type: object
                       required: [member, pool]
                       properties:
@@ -1669,33 +1707,34 @@ spec:
                           description: The member that kept it before.
                           type: string
                         pool:
-                          description: The StoragePool that has the root disk there.
+                          description: The StoragePool of the root disk on that member.
                           type: string
                     message:
-                      description: Why that member could not fetch the next one.
+                      description: Why that member could not fetch the next copy.
                       type: string
                     copy:
-                      description: The last one that is whole.
+                      description: The last complete copy.
                       type: object
                       required: [serial, at]
                       properties:
                         serial:
-                          description: Counts the copies.
+                          description: The sequence number of the copy.
                           type: integer
                           format: int64
                         at:
-                          description: It holds all that was written until then.
+                          description: The copy contains all writes up to this time.
                           type: string
                           format: date-time
                         lineage:
-                          description: Stands for the last restore and rebuild of the root disk before it. Absent when there was none.
+                          description: >-
+                            Identifies the last restore and rebuild of the root disk before the copy. Absent if there was none.
                           type: string
                         volumes:
-                          description: The StorageVolumes that it has beside the root disk.
+                          description: The StorageVolumes in the copy, in addition to the root disk.
                           type: array
                           x-kubernetes-list-type: atomic
                           items:
-                            description: One of them.
+                            description: One entry.
                             type: object
                             required: [name, uid, pool]
                             properties:
@@ -1709,30 +1748,31 @@ spec:
                                 description: Its spec.pool.
                                 type: string
                               lineage:
-                                description: Stands for its last restore before the copy. Absent when there was none.
+                                description: Identifies the volume's last restore before the copy. Absent if there was none.
                                 type: string
                     next:
-                      description: The one that is being made.
+                      description: The copy in progress.
                       type: object
                       required: [serial, at]
                       properties:
                         serial:
-                          description: Counts the copies.
+                          description: The sequence number of the copy.
                           type: integer
                           format: int64
                         at:
-                          description: It holds all that was written until then.
+                          description: The copy contains all writes up to this time.
                           type: string
                           format: date-time
                         lineage:
-                          description: Stands for the last restore and rebuild of the root disk before it. Absent when there was none.
+                          description: >-
+                            Identifies the last restore and rebuild of the root disk before the copy. Absent if there was none.
                           type: string
                         volumes:
-                          description: The StorageVolumes that it has beside the root disk.
+                          description: The StorageVolumes in the copy, in addition to the root disk.
                           type: array
                           x-kubernetes-list-type: atomic
                           items:
-                            description: One of them.
+                            description: One entry.
                             type: object
                             required: [name, uid, pool]
                             properties:
@@ -1746,34 +1786,34 @@ spec:
                                 description: Its spec.pool.
                                 type: string
                               lineage:
-                                description: Stands for its last restore before the copy. Absent when there was none.
+                                description: Identifies the volume's last restore before the copy. Absent if there was none.
                                 type: string
                 pid:
-                  description: The process id of its init, seen from its member. Absent while it does not run.
+                  description: The process ID of the instance's init on the host. Absent while it is not running.
                   type: integer
                   format: int64
                 runsWith:
                   description: >-
-                    The limits that it runs with. Where they are above those of its spec, quotas and placement count these.
-                    Absent while it does not run.
+                    The limits of the running instance. If they are higher than those in its spec, quotas and placement count
+                    these. Absent while it is not running.
                   type: object
                   properties:
                     cpus:
-                      description: How many CPUs it may use.
+                      description: The CPU limit.
                       type: integer
                       format: int32
                     memoryBytes:
-                      description: How much memory it may use.
+                      description: The memory limit.
                       type: integer
                       format: int64
                 startedAt:
-                  description: When it was last started. Absent while it does not run.
+                  description: When the instance last started. Absent while it is not running.
                   type: string
                   format: date-time
                 addresses:
                   description: >-
-                    The addresses of its interfaces, loopback and link-local ones left out, IPv4 first. At most 32, those
-                    on its networks before others.
+                    The addresses of the instance's interfaces, except loopback and link-local ones, IPv4 first. At most 32;
+                    addresses on its networks come before others.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
@@ -1782,32 +1822,32 @@ spec:
                     required: [interface, family, address]
                     properties:
                       interface:
-                        description: The interface's name inside.
+                        description: The interface name in the instance.
                         type: string
                       family:
                         description: inet for IPv4, inet6 for IPv6.
                         type: string
                         enum: [inet, inet6]
                       address:
-                        description: The address, without the size of its subnet.
+                        description: The address, without a prefix length.
                         type: string
                       network:
                         description: The Network that the interface is attached to.
                         type: string
                 evacuation:
                   description: >-
-                    Present from the moment it is evacuated or evicted until it is back in service on its own member.
+                    Present from the evacuation or eviction of the instance until it is back in service on its original member.
                   type: object
                   required: [from]
                   properties:
                     from:
                       description: >-
-                        The member that it returns to, also if it was evacuated again since. LXD:
+                        The member that the instance returns to, even if it was evacuated again since. LXD:
                         volatile.evacuate.origin.
                       type: string
                     evictedFrom:
                       description: >-
-                        The members that kubectl drain has evicted it from. It keeps off each as long as that is
+                        The members that kubectl drain has evicted the instance from. It avoids each of them while that member is
                         cordoned.
                       type: array
                       x-kubernetes-list-type: atomic
@@ -1816,28 +1856,27 @@ spec:
                         type: string
                     epoch:
                       description: >-
-                        The status.epoch that hold and attempts are about. Once it is on another member, they mean
-                        nothing.
+                        The status.epoch that hold and attempts refer to. They no longer apply once the instance is on another
+                        member.
                       type: integer
                       format: int64
                     hold:
                       description: >-
-                        Its member has to shut it down (Stop), stop it with its memory (Save)
-                        or kill it (Kill), and keep it stopped whatever the spec
-                        says.
+                        The member must shut the instance down (Stop), stop it with its memory state (Save) or kill it (Kill), and
+                        keep it stopped regardless of the spec.
                       type: string
                       enum: [Stop, Save, Kill]
                     message:
                       description: Why it is held.
                       type: string
                     attempts:
-                      description: How many moves were begun. After three that failed it stays where it is.
+                      description: The number of moves that were started. After three failures, the instance stays where it is.
                       type: integer
                       format: int32
                 spareDisk:
                   description: >-
-                    A second copy of its root disk, which a move is making or has left in a shared pool. While this is set, one
-                    member alone writes or deletes it.
+                    A second copy of the root disk, which a move is creating or has left in a shared pool. While this is set, only
+                    one member writes or deletes the copy.
                   type: object
                   required: [member, pool]
                   properties:
@@ -1848,29 +1887,31 @@ spec:
                       description: The StoragePool.
                       type: string
                 sharedPool:
-                  description: The StoragePool that holds its root disk, if that is one which all members share.
+                  description: The StoragePool of the root disk, if it is a shared pool.
                   type: string
                 recovery:
                   description: >-
-                    Set by "muster backup restore": if its root disk is gone, it is made from this one. One that is there is never touched. Its member
-                    takes this away once it has one.
+                    Set by "muster backup restore": if the root disk is missing, it is recreated from this backup. An existing
+                    disk is never changed. The member removes this field once it has a disk.
                   type: object
                   required: [backup, digest]
                   properties:
                     backup:
-                      description: The name of the backup, for people.
+                      description: The name of the backup, for display.
                       type: string
                     digest:
-                      description: That of the disk in it, which is brought to the member as the content of an Image.
+                      description: >-
+                        The digest of the disk in the backup, which is transferred to the member like the content of an Image.
                       type: string
                       pattern: ^sha256:[0-9a-f]{64}$
                 imageDigest:
-                  description: The digest of the image that it was really made from; "none" for a machine that began empty.
+                  description: >-
+                    The digest of the image that the instance was actually created from; "none" for a VM that started empty.
                   type: string
                 restored:
                   description: >-
-                    What spec.restore said when that was last carried out, or when the root disk was made. While the two
-                    differ, it is being restored.
+                    The value of spec.restore at the last restore, or when the root disk was created. While the two differ, a
+                    restore is in progress.
                   type: object
                   required: [snapshot]
                   properties:
@@ -1878,40 +1919,38 @@ spec:
                       description: The name of the Snapshot.
                       type: string
                     request:
-                      description: The text of that time.
+                      description: The value of spec.restore.request at that time.
                       type: string
                 conditions:
                   description: >-
-                    Resolved: all that it names exists. Placed: it has a member. Both are the controller's. Prepared:
-                    its disk is made. Running: it runs. Ready: it is as the spec wants it, running with an address on
-                    every network or stopped. These are its member's; while it has none, the controller says in Ready
-                    what keeps it from getting one, and while its member is offline, that Running and Ready are
-                    Unknown. Each condition says in its message what is missing and what would
-                    help.
+                    The controller sets Resolved (everything that the instance refers to exists) and Placed (it has a member). The
+                    member sets Prepared (its disk exists), Running, and Ready (it matches its spec: stopped, or running with an
+                    address on every network). While the instance has no member, Ready explains why. While its member is offline,
+                    Running and Ready are Unknown.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -1919,7 +1958,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

@@ -21,15 +21,15 @@ spec:
       additionalPrinterColumns:
         - name: Action
           type: string
-          description: What is asked about.
+          description: The action to preview.
           jsonPath: .spec.action
         - name: Member
           type: string
-          description: Of which member.
+          description: The member that it applies to.
           jsonPath: .spec.member
         - name: Message
           type: string
-          description: The answer in short.
+          description: A summary of the result.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -37,8 +37,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A question: what would an evacuation, a restore, a round of rebalancing, the failure of a member or its removal
-            do now? The controllers answer once, in the status, and delete the review after ten minutes. Nothing else changes.
+            Previews what an evacuation, a restore, a round of rebalancing, a member's failure or its removal would do now. The
+            controllers write the result to the status once, and delete the review after ten minutes. Nothing else changes.
           type: object
           required: [spec]
           properties:
@@ -49,10 +49,10 @@ spec:
               description: Always MaintenanceReview.
               type: string
             metadata:
-              description: Any name; generateName makes one.
+              description: Any name, or use generateName.
               type: object
             spec:
-              description: The question.
+              description: What to preview.
               type: object
               required: [action]
               x-kubernetes-validations:
@@ -62,16 +62,16 @@ spec:
                   message: only Evacuate takes a mode
               properties:
                 action:
-                  description: What would be done; with Fail, the member would fall silent.
+                  description: The action; Fail simulates a member that stops responding.
                   type: string
                   enum: [Evacuate, Restore, Rebalance, Fail, Remove]
                 member:
-                  description: The name of the Member that it is about.
+                  description: The name of the Member.
                   type: string
                   maxLength: 253
                 mode:
                   description: >-
-                    Takes the place of spec.evacuation of every instance. LXD: lxc cluster evacuate --action.
+                    Overrides spec.evacuation of every instance. LXD: lxc cluster evacuate --action.
                   type: string
                   enum: [auto, migrate, live-migrate, stop, stateful-stop, force-stop, refresh-migrate]
             status:
@@ -81,8 +81,8 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
@@ -100,24 +100,24 @@ spec:
                         type: string
                       action:
                         description: >-
-                          Move to another member; Stop, Save, Kill or Start where it is; or Stay as it is. After a failure: Heal on
-                          another member, or be Down. Delete, where the removal of its member is forced.
+                          Move to another member; Stop, Save, Kill or Start in place; or Stay unchanged. After a failure: Heal on
+                          another member, or be Down. Delete, if the removal of its member is forced.
                         type: string
                         enum: [Move, Stop, Save, Kill, Start, Stay, Heal, Down, Delete]
                       to:
                         description: The member that it moves to, or is healed on.
                         type: string
                       message:
-                        description: Why, how far it is, or what it waits for.
+                        description: The reason, the progress, or what it is waiting for.
                         type: string
                 counts:
-                  description: How many instances have each action, of all of them.
+                  description: The number of instances for each action, counting all instances.
                   type: object
                   additionalProperties:
-                    description: How many.
+                    description: The number of instances.
                     type: integer
                 obstacles:
-                  description: What holds a removal up unless it is forced, and is lost then.
+                  description: What blocks the removal, and is lost if the removal is forced.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
@@ -125,35 +125,35 @@ spec:
                     type: string
                 quorumProblem:
                   description: >-
-                    Why the evacuation would be refused without ignoreQuorum, the failure would cost the quorum, or the removal
-                    would wait.
+                    Why the evacuation would be refused without ignoreQuorum, the failure would lose quorum, or the removal would
+                    wait.
                   type: string
                 conditions:
-                  description: Ready is True once it is answered.
+                  description: Ready is True once the result is written.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -161,7 +161,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

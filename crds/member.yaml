@@ -28,7 +28,7 @@ spec:
           jsonPath: .status.state
         - name: Roles
           type: string
-          description: The roles that the member holds now.
+          description: The member's current roles.
           jsonPath: .status.roles[*]
         - name: Address
           type: string
@@ -36,16 +36,16 @@ spec:
           jsonPath: .spec.address
         - name: Instances
           type: integer
-          description: How many instances are placed on it.
+          description: The number of instances placed on it.
           jsonPath: .status.instanceCount
         - name: Architecture
           type: string
-          description: The machine's architecture.
+          description: The host's architecture.
           jsonPath: .status.architecture
           priority: 1
         - name: Failure-Domain
           type: string
-          description: What it shares its fate with.
+          description: Its failure domain.
           jsonPath: .spec.failureDomain
           priority: 1
         - name: CPUs
@@ -68,8 +68,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A host that belongs to the cluster. It comes into being when the host joins (`musterd join`); deleting it
-            removes the host from the cluster.
+            A host in the cluster. The Member is created when the host joins (`musterd join`); deleting it removes the host from
+            the cluster.
           type: object
           required: [spec]
           properties:
@@ -83,14 +83,14 @@ spec:
               description: The name is the member's name, chosen when it joined.
               type: object
             spec:
-              description: What you want of this member.
+              description: The desired state of the member.
               type: object
               required: [address]
               properties:
                 address:
                   description: >-
-                    Where the other members reach it, and clients too unless clientAddresses says more, host:port; port
-                    8443 by custom. A DNS name, an IPv4 address, or an IPv6 address in brackets; never a wildcard. LXD:
+                    The host:port at which other members reach it, and clients too unless clientAddresses is set; the usual port
+                    is 8443. The host is a DNS name, an IPv4 address, or an IPv6 address in brackets, but never a wildcard. LXD:
                     cluster.https_address.
                   type: string
                   minLength: 3
@@ -98,10 +98,10 @@ spec:
                   pattern: ^(\[[0-9A-Fa-f:.%]+\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):[0-9]{1,5}$
                 clientAddresses:
                   description: >-
-                    Where it serves clients besides, each host:port: in a network of its own, or on every address of the
-                    host with 0.0.0.0 or [::]. Only the API is served there, never the other members. Clients are given
-                    the first one that is no wildcard, else spec.address. They are opened and closed while it runs; the
-                    condition Listening says which of them cannot be had. LXD: core.https_address.
+                    Additional listen addresses for clients, each host:port: on a separate network, or on all addresses with
+                    0.0.0.0 or [::]. They serve only the API, not traffic between members. Clients are given the first one that is
+                    not a wildcard, or else spec.address. Changes apply without a restart; the Listening condition reports
+                    addresses that cannot be opened. LXD: core.https_address.
                   type: array
                   maxItems: 8
                   x-kubernetes-list-type: set
@@ -112,23 +112,22 @@ spec:
                     maxLength: 300
                     pattern: ^(\[[0-9A-Fa-f:.%]+\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):[0-9]{1,5}$
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
                 failureDomain:
                   description: >-
-                    A name for what the member shares its fate with: a rack, a room, a power feed. Database roles are
-                    spread over failure domains; instances are not (see PlacementGroup). Default "default". LXD:
-                    failure_domain.
+                    The member's failure domain, such as a rack, a room or a power feed. Database roles are spread over failure
+                    domains; instances are not (see PlacementGroup). Default "default". LXD: failure_domain.
                   type: string
                   minLength: 1
                   maxLength: 255
                 roles:
                   description: >-
-                    Roles that you give; the database's own are assigned automatically and shown in status.roles. When
-                    three or more members have control-plane, only those get database roles. event-hub marks members over
-                    which events would be exchanged; here every member gets all events without it. ovn-chassis marks a
-                    gateway for OVN networks; while no member has it, all are gateways.
+                    Manually assigned roles. Database roles are assigned automatically, and shown in status.roles. If three or
+                    more members have control-plane, only those get database roles. event-hub is accepted for compatibility: every
+                    member receives all events without it. ovn-chassis marks a gateway for OVN networks; if no member has it, all
+                    are gateways.
                   type: array
                   maxItems: 3
                   x-kubernetes-list-type: set
@@ -150,63 +149,59 @@ spec:
                     maxLength: 253
                 scheduling:
                   description: >-
-                    Which instances may be placed here automatically. all: any. group: only those that ask for a group
-                    of this member. manual: none, only those that name this member. Default all. LXD:
-                    scheduler.instance.
+                    Which instances may be placed here automatically. all: any. group: only those that target a group of this
+                    member. manual: only those that name this member. Default all. LXD: scheduler.instance.
                   type: string
                   enum: [all, group, manual]
                 evacuated:
                   description: >-
-                    Takes the member out of service for maintenance: it gives up its database roles, and its instances
-                    move away or stop. Set back to false, they return. Default false. LXD: lxc cluster evacuate and
-                    restore.
+                    Takes the member out of service for maintenance: it gives up its database roles, and its instances move away
+                    or stop. They return when this is set back to false. Default false. LXD: lxc cluster evacuate and restore.
                   type: boolean
                 evacuation:
-                  description: How it is evacuated and restored.
+                  description: Options for evacuation and restore.
                   type: object
                   properties:
                     mode:
                       description: >-
-                        Takes the place of spec.evacuation of every instance. LXD: lxc cluster evacuate --action.
+                        Overrides spec.evacuation of every instance. LXD: lxc cluster evacuate --action.
                       type: string
                       enum: [auto, migrate, live-migrate, stop, stateful-stop, force-stop, refresh-migrate]
                     ignoreQuorum:
                       description: >-
-                        Whether it may be evacuated although the database has no majority without it. Default false.
-                        LXD: --force.
+                        Allows the evacuation even if the database has no quorum without this member. Default false. LXD: --force.
                       type: boolean
                     ignoreBudgets:
-                      description: >-
-                        Whether its instances go and return whatever their DisruptionBudgets say. Default false.
+                      description: Moves the instances away and back regardless of their DisruptionBudgets. Default false.
                       type: boolean
                     skipReturn:
                       description: >-
-                        Whether the instances that have moved away stay there when it is restored. Default false. LXD:
-                        lxc cluster restore --action=skip.
+                        Leaves moved instances on their new members when this one is restored. Default false. LXD: lxc cluster
+                        restore --action=skip.
                       type: boolean
                 ovn:
-                  description: Its part in networks of type ovn.
+                  description: The member's settings for networks of type ovn.
                   type: object
                   properties:
                     tunnelAddress:
                       description: >-
-                        An IP address that the host has, on which OVN's tunnels end. Default: that of spec.address.
+                        The host's IP address for OVN tunnels. Default: the host of spec.address.
                       type: string
                       minLength: 2
                       maxLength: 45
                       pattern: ^[0-9A-Fa-f:.]+$
                 update:
                   description: >-
-                    Set by "muster cluster upgrade": any text. Once for each, while it is evacuated, the host updates its packages and reboots
-                    if that is needed. Only where status.canUpdate says so.
+                    Any string; set by "muster cluster upgrade". For each new value, the evacuated host updates its packages and
+                    reboots if needed. Requires status.canUpdate.
                   type: string
                   minLength: 1
                   maxLength: 64
                 watchdog:
                   description: >-
-                    A watchdog device of the host that nothing else uses, such as /dev/watchdog. It is armed while healable
-                    instances are here, and resets the host when they cannot be stopped at the end of their run leases. The
-                    condition WatchdogArmed says how it stands. Default: none.
+                    An otherwise unused watchdog device of the host, such as /dev/watchdog. It is armed while the member has
+                    healable instances, and resets the host if they cannot be stopped when their run leases expire. The
+                    WatchdogArmed condition reports its state. Default: none.
                   type: string
                   pattern: ^/dev/watchdog[0-9]{0,3}$
                 config:
@@ -225,34 +220,34 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 id:
-                  description: The member's id in the database, a number of up to 63 bits written as text. Never used again.
+                  description: >-
+                    The member's Raft ID: a number of up to 63 bits, as a string. It is never reused.
                   type: string
                 state:
                   description: >-
-                    Online: heard from in time. Offline: not heard from for longer than the offline threshold; its
-                    instances may well be running. Evacuating: its instances and roles are leaving. Evacuated: out of
-                    service, and may be switched off. Restoring: its instances are returning. Blocked: online, but of a
-                    version that cannot work with the others. Leaving: its Member is deleted; the message says what keeps
-                    it.
+                    Online: its heartbeat is current. Offline: no heartbeat for longer than the offline threshold; its instances
+                    may still be running. Evacuating: its instances and roles are leaving. Evacuated: out of service, and may be
+                    powered off. Restoring: its instances are returning. Blocked: online, but its version is incompatible with the
+                    others. Leaving: its Member is being deleted; the message shows what blocks that.
                   type: string
                   enum: [Online, Offline, Evacuating, Evacuated, Restoring, Blocked, Leaving]
                 evacuation:
-                  description: What is left to do while it is Evacuating or Restoring.
+                  description: The remaining work while the member is Evacuating or Restoring.
                   type: object
                   required: [remaining]
                   properties:
                     remaining:
-                      description: How many instances are not done yet.
+                      description: The number of instances that are not done yet.
                       type: integer
                       format: int32
                     instances:
-                      description: The first 50 of them, those under way before those that wait.
+                      description: The first 50 of them; those in progress come first.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
@@ -264,31 +259,30 @@ spec:
                             description: The instance, as NAMESPACE/NAME.
                             type: string
                           action:
-                            description: Move to another member; Stop, Save, Kill or Start where it is; or Stay as it is.
+                            description: Move to another member; Stop, Save, Kill or Start in place; or Stay unchanged.
                             type: string
                             enum: [Move, Stop, Save, Kill, Start, Stay]
                           to:
                             description: The member that it moves to.
                             type: string
                           message:
-                            description: Why, how far it is, or what it waits for.
+                            description: The reason, the progress, or what it is waiting for.
                             type: string
                 address:
                   description: >-
-                    Where the other members reach it while it cannot move to spec.address; absent when it is there. The
-                    condition Listening says what is in the way.
+                    The member's actual address while it cannot move to spec.address; otherwise absent. The Listening condition
+                    reports the cause.
                   type: string
                 message:
                   description: Why it is in this state, in one sentence.
                   type: string
                 since:
-                  description: When it came into this state.
+                  description: When it entered this state.
                   type: string
                   format: date-time
                 roles:
                   description: >-
-                    The roles that it holds now: database-leader, database-voter or database-standby, and those of
-                    spec.roles.
+                    Its current roles: database-leader, database-voter or database-standby, and those in spec.roles.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
@@ -296,46 +290,46 @@ spec:
                     type: string
                 databaseRole:
                   description: >-
-                    Its part in the database. voter: a copy and a vote. stand-by: a copy. spare: neither.
+                    Its Raft role. voter: replicates the database and votes. stand-by: only replicates it. spare: does neither.
                   type: string
                   enum: [voter, stand-by, spare]
                 architecture:
-                  description: The machine's architecture in the kernel's words, such as x86_64 or aarch64.
+                  description: The host's architecture as the kernel names it, such as x86_64 or aarch64.
                   type: string
                 version:
-                  description: The version of musterd that runs there.
+                  description: The running version of musterd.
                   type: string
                 featureLevels:
                   description: >-
-                    What its release can do, as numbers that rise from release to release. The cluster works at the
-                    level of its oldest live member.
+                    The feature levels that its release supports, which increase with releases. The cluster works at the level of
+                    its oldest live member.
                   type: object
                   properties:
                     newest:
-                      description: The highest level at which it can work.
+                      description: The highest supported level.
                       type: integer
                       format: int32
                     oldest:
-                      description: The lowest level at which it can still work.
+                      description: The lowest supported level.
                       type: integer
                       format: int32
                 virtualMachines:
                   description: >-
-                    How it runs virtual machines: with kvm, or emulated and much slower with tcg. Absent where it lacks QEMU.
+                    How it runs virtual machines: with kvm, or with much slower emulation (tcg). Absent if QEMU is not installed.
                   type: string
                   enum: [kvm, tcg]
                 kernel:
                   description: The release of its kernel.
                   type: string
                 addresses:
-                  description: The IP addresses of the host, loopback and managed networks left out.
+                  description: The host's IP addresses, except those of loopback and managed networks.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
                     description: An IPv4 or IPv6 address.
                     type: string
                 capacity:
-                  description: What the host has.
+                  description: The host's total resources.
                   type: object
                   properties:
                     cpus:
@@ -347,98 +341,99 @@ spec:
                       type: integer
                       format: int64
                 hardware:
-                  description: Its graphics cards and USB devices, as of the last minute. Placement asks for them.
+                  description: The host's GPUs and USB devices, updated every minute. Placement uses them.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
-                    description: One card or device.
+                    description: One GPU or USB device.
                     type: object
                     required: [type]
                     properties:
                       type:
-                        description: The type of device by which an instance asks for it.
+                        description: The device type that an instance uses to request it.
                         type: string
                         enum: [gpu, usb]
                       vendorId:
-                        description: The id of the vendor.
+                        description: The vendor ID.
                         type: string
                       productId:
-                        description: The id of the product.
+                        description: The product ID.
                         type: string
                       pci:
-                        description: The PCI address of a card.
+                        description: The PCI address of a GPU.
                         type: string
                       serial:
                         description: The serial number of a USB device.
                         type: string
                 ovn:
-                  description: Its part in OVN; absent while there is no network of type ovn.
+                  description: The member's OVN state; absent while there is no network of type ovn.
                   type: object
                   properties:
                     message:
-                      description: What keeps it from doing its part.
+                      description: Why OVN does not work on this member.
                       type: string
                     chassis:
-                      description: Its name in OVN.
+                      description: Its chassis name in OVN.
                       type: string
                     datapath:
-                      description: Where Open vSwitch forwards packets. Userspace is much slower, and needs no kernel module.
+                      description: The Open vSwitch datapath. Userspace is much slower, but needs no kernel module.
                       type: string
                       enum: [Kernel, Userspace]
                     tunnelAddress:
-                      description: Where its tunnels end.
+                      description: Its tunnel endpoint.
                       type: string
                     uplinks:
-                      description: The uplinks that work there.
+                      description: The uplinks that work on this member.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
                         description: The name of a Network.
                         type: string
                     publicKey:
-                      description: Of the key with which it speaks to OVN's databases, in PEM.
+                      description: The public key with which it connects to the OVN databases, in PEM.
                       type: string
                     certificate:
-                      description: What OVN's authority has signed for that key, in PEM. Written by the controllers.
+                      description: The certificate that OVN's CA issued for that key, in PEM. Written by the controllers.
                       type: string
                     databaseAddress:
-                      description: Where it could serve OVN's databases; absent where their programs are not installed.
+                      description: >-
+                        The address on which it could serve the OVN databases; absent if their programs are not installed.
                       type: string
                     database:
-                      description: Present while its servers are part of OVN's databases, and know a leader.
+                      description: Present while its servers belong to the OVN databases and know a leader.
                       type: object
                       required: [since, servers]
                       properties:
                         since:
-                          description: As in its entry of the Cluster's status.ovn.databases.
+                          description: The same as in its entry in the Cluster's status.ovn.databases.
                           type: string
                           format: date-time
                         servers:
-                          description: The servers that the databases count on.
+                          description: The servers in the databases' Raft configuration.
                           type: array
                           x-kubernetes-list-type: atomic
                           items:
                             description: An IP address.
                             type: string
                 ceph:
-                  description: Its part in the CephCluster; absent while there is none.
+                  description: The member's Ceph state; absent while there is no CephCluster.
                   type: object
                   properties:
                     message:
-                      description: What keeps it from doing its part.
+                      description: Why OVN does not work on this member.
                       type: string
                     version:
-                      description: Of the Ceph that is installed there.
+                      description: The installed Ceph version.
                       type: string
                     address:
-                      description: Where it could run a monitor.
+                      description: The address on which it could run a monitor.
                       type: string
                       pattern: ^[0-9a-f:.]{2,45}$
                     monitor:
                       description: The monitor whose data it has.
                       type: string
                     daemons:
-                      description: Those that it runs.
+                      description: The Ceph daemons that it runs.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
@@ -447,17 +442,19 @@ spec:
                         required: [name, state]
                         properties:
                           name:
-                            description: As Ceph calls it, such as osd.2.
+                            description: The daemon's name in Ceph, such as osd.2.
                             type: string
                           state:
-                            description: Outdated runs with other packages or options than those of now, and waits for its turn.
+                            description: >-
+                              The daemon's state. Outdated: it runs with old packages or options, and is waiting for its turn to
+                              restart.
                             type: string
                             enum: [Starting, Running, Outdated, Failed]
                           message:
-                            description: Why it has failed.
+                            description: Why it failed.
                             type: string
                     disks:
-                      description: Those of its CephDisks that have no daemon.
+                      description: Its CephDisks that have no daemon.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
@@ -466,84 +463,85 @@ spec:
                         required: [uid, state]
                         properties:
                           uid:
-                            description: Of the CephDisk.
+                            description: The uid of the CephDisk.
                             type: string
                           state:
-                            description: Released is one that is deleted, and of which the member has nothing any more.
+                            description: >-
+                              The disk's state. Released: the CephDisk is deleted, and the member has no more data of it.
                             type: string
                             enum: [Failed, Released]
                           message:
                             description: Why it cannot be used.
                             type: string
                 instanceCount:
-                  description: How many instances are placed on it, running or not.
+                  description: The number of instances placed on it, running or not.
                   type: integer
                   format: int32
                 shutDownAt:
                   description: >-
-                    When its musterd said that it stops on purpose, which is no failure; absent once it runs again. Said only
-                    while healing is on.
+                    When musterd announced a planned stop, which does not count as a failure; absent once it runs again. Reported
+                    only while healing is enabled.
                   type: string
                   format: date-time
                 healing:
-                  description: How it stands with healing; absent while that is off.
+                  description: The member's healing state; absent while healing is disabled.
                   type: object
                   required: [state, message]
                   properties:
                     state:
                       description: >-
-                        Watched: online. Waiting: offline, and nothing is done yet. Fencing: its run leases are revoked.
-                        Fenced: they have ended. Quarantined: it has come back after that, and gets no instances yet.
+                        Watched: online. Waiting: offline, and no action has been taken yet. Fencing: its run leases are revoked.
+                        Fenced: they have expired. Quarantined: it came back after fencing, and accepts no instances yet.
                       type: string
                       enum: [Watched, Waiting, Fencing, Fenced, Quarantined]
                     message:
-                      description: What is being done or waited for.
+                      description: What healing is doing or waiting for.
                       type: string
                     boundSeconds:
                       description: >-
-                        Within so many seconds of its failure its healable instances start elsewhere, unless the message names
-                        something that holds them back. Includes 20 seconds for an election and for the start.
+                        The maximum time from the member's failure until its healable instances start elsewhere, unless the
+                        message names an obstacle. Includes 20 seconds for an election and for the start.
                       type: integer
                       format: int64
                     switchedOffBy:
-                      description: The FenceDevice that has switched its host off during this outage.
+                      description: The FenceDevice that powered its host off during this outage.
                       type: string
                     reconciled:
-                      description: The member's own word, in quarantine, that it has removed the instances that were healed.
+                      description: Set by a quarantined member once it has removed the instances that were healed.
                       type: boolean
                 publicKeySha256:
                   description: >-
-                    The fingerprint by which the other members know it: SHA-256 in hex over its public key (DER,
+                    The fingerprint by which other members identify it: the SHA-256 in hex of its public key (DER,
                     SubjectPublicKeyInfo).
                   type: string
                 canUpdate:
-                  description: True where Muster was installed from its package and the host runs systemd; absent elsewhere.
+                  description: True if Muster was installed from its package and the host runs systemd; otherwise absent.
                   type: boolean
                 update:
-                  description: What has become of spec.update.
+                  description: The progress of spec.update.
                   type: object
                   required: [request, state]
                   properties:
                     request:
-                      description: What spec.update said.
+                      description: The spec.update that this status refers to.
                       type: string
                     state:
-                      description: Whether the packages are being updated, the host is rebooting, or how it has ended.
+                      description: Whether the packages are being updated, the host is rebooting, or how the update ended.
                       type: string
                       enum: [Updating, Rebooting, Done, Failed]
                     message:
-                      description: What went wrong, or what it waits for.
+                      description: What went wrong, or what the update is waiting for.
                       type: string
                 strayVolumes:
                   description: >-
-                    Volumes in the local pools of this host that the cluster does not know there. They are kept until
-                    "muster stray discard" names them. At most 100 are listed.
+                    Orphaned volumes: volumes in this host's local pools that the cluster does not expect there. They are kept
+                    until "muster stray discard" removes them. At most 100 are listed.
                   type: array
                   maxItems: 100
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [id]
                   items:
-                    description: One volume that is here and should not be.
+                    description: One orphaned volume.
                     type: object
                     required: [id, namespace, name, state, reason]
                     properties:
@@ -554,43 +552,43 @@ spec:
                         description: The namespace that it was in.
                         type: string
                       name:
-                        description: The name that it had there.
+                        description: The name that it had in that namespace.
                         type: string
                       state:
-                        description: VolumeInUse while an instance runs with it.
+                        description: VolumeInUse while a running instance uses it.
                         type: string
                         enum: [Volume, VolumeInUse]
                       reason:
                         description: >-
-                          Unknown: the cluster has no such volume. PlacedElsewhere: it believes it on another member, and
-                          these files may be the only ones.
+                          Unknown: the cluster has no such volume. PlacedElsewhere: the cluster expects it on another member, but
+                          these files may be the only copy.
                         type: string
                         enum: [Unknown, PlacedElsewhere]
                 strays:
                   description: >-
-                    Instances that are on this host and that the cluster does not know there, as after its database was
-                    recovered from a copy that lagged. Nothing of them is removed until somebody says so: see "muster
-                    stray". At most 100 are listed; the condition Strays counts them.
+                    Orphaned instances: instances on this host that the cluster does not expect there, for example after the
+                    database was recovered from an outdated copy. They are kept until you adopt or discard them: see "muster
+                    stray". At most 100 are listed; the Strays condition has the total.
                   type: array
                   maxItems: 100
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [id]
                   items:
-                    description: One instance that is here and should not be, or not so.
+                    description: One orphaned instance.
                     type: object
                     required: [id, namespace, name, state, reason]
                     properties:
                       id:
-                        description: Names it on this host, also beside another instance of the same name.
+                        description: Identifies it on this host, even if another instance has the same name.
                         type: string
                       namespace:
                         description: The namespace that it was in.
                         type: string
                       name:
-                        description: The name that it had there.
+                        description: The name that it had in that namespace.
                         type: string
                       state:
-                        description: What it is doing. Disk means that no more than its disk is left.
+                        description: Its state. Disk means that only its disk is left.
                         type: string
                         enum: [Running, Stopped, Disk]
                       reason:
@@ -601,42 +599,41 @@ spec:
                         enum: [Unknown, Replaced, PlacedElsewhere]
                       manifest:
                         description: >-
-                          The Instance as JSON, as the cluster last had it. Absent when this host never wrote it down, or
-                          while others take up the room.
+                          The last known Instance, as JSON. Absent if this host never recorded it, or if other strays use up the
+                          space in this status.
                         type: string
                 conditions:
                   description: >-
-                    Online is True while the leader hears from the member in time; NeedsReboot while its host has updates that wait for one; DiskPressure while the disk of its
-                    database is nearly full; InstancesBounded while instances cannot take the memory and the processes
-                    that the host itself needs; Strays while its host has instances or volumes that the cluster does not know there
-                    (Unknown from a recovery of the database until the host has listed them).
-                    SysctlsSufficient, KernelModulesAvailable, UserNamespacesUnrestricted, ShutdownUnitActive and LxcfsRunning are
-                    the checks of its host that "muster doctor" shows, refreshed every minute; those that do not apply are absent.
-                    Each condition has one owner and says in its message what is missing and what would help.
+                    Online is True while the leader receives the member's heartbeats. NeedsReboot: the host has updates that need
+                    a reboot. DiskPressure: the database's disk is nearly full. InstancesBounded: instances cannot use up the
+                    memory and processes that the host needs. Strays: the host has instances or volumes that the cluster does not
+                    expect there (Unknown after a database recovery, until the host has listed them). SysctlsSufficient,
+                    KernelModulesAvailable, UserNamespacesUnrestricted, ShutdownUnitActive and LxcfsRunning are the host checks
+                    that "muster doctor" shows, refreshed every minute; those that do not apply are absent.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -644,7 +641,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

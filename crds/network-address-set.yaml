@@ -25,14 +25,14 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Message
           type: string
-          description: What is wrong, or what it amounts to.
+          description: What is wrong, or a summary of the rules.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
-          description: A list of addresses that rules of the NetworkACLs of its namespace refer to by name.
+          description: A named list of addresses for the rules of NetworkACLs in the same namespace.
           type: object
           required: [spec]
           properties:
@@ -50,7 +50,7 @@ spec:
               type: object
               properties:
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
                 addresses:
@@ -70,37 +70,37 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time.
-                    Older than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 conditions:
-                  description: Ready is False while an entry is no address; the set then counts as missing.
+                  description: Ready is False while an entry is not a valid address; the set is then treated as missing.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -109,8 +109,8 @@ spec:
                         format: date-time
                       observedGeneration:
                         description: >-
-                          The metadata.generation that this condition was worked out for. Older than the object's means
-                          out of date.
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

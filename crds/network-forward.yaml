@@ -25,15 +25,15 @@ spec:
           jsonPath: .spec.network
         - name: Listen
           type: string
-          description: The address that is connected to.
+          description: The listen address.
           jsonPath: .spec.listenAddress
         - name: Ready
           type: string
-          description: Whether it has its address, and a target that is ready.
+          description: Whether it has its address and a ready target.
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Message
           type: string
-          description: What is wrong, or what it amounts to.
+          description: What is wrong, or a summary of the rules.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -41,8 +41,7 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            Sends connections to an address on to instances of its namespace. With several targets it is a load
-            balancer.
+            Forwards connections from an address to instances in its namespace. With several targets, it is a load balancer.
           type: object
           required: [spec]
           properties:
@@ -56,7 +55,7 @@ spec:
               description: Any name.
               type: object
             spec:
-              description: From where, and to whom.
+              description: The listen address, ports and targets.
               type: object
               required: [network, listenAddress, targets]
               x-kubernetes-validations:
@@ -64,7 +63,7 @@ spec:
                   message: a health check needs ports
               properties:
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
                 network:
@@ -74,20 +73,21 @@ spec:
                   maxLength: 15
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: the network cannot be changed; make a new forward
+                      message: the network cannot be changed; create a new forward
                 listenAddress:
                   description: >-
-                    The address that is connected to. The grants of the Network have to allow it. Forwards of one
-                    namespace and network may share it if their ports differ. Cannot be changed. LXD: listen_address.
+                    The address that clients connect to. Requires a grant in the Network. Forwards in the same namespace and
+                    network may share it if their ports differ. Cannot be changed. LXD: listen_address.
                   type: string
                   maxLength: 45
                   format: ip
                   pattern: ^[0-9A-Fa-f:.]+$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: the listen address cannot be changed; make a new forward
+                      message: the listen address cannot be changed; create a new forward
                 ports:
-                  description: 'What is forwarded. Default: everything, to the same port.'
+                  description: >-
+                    The ports to forward. Default: all, each to the same port.
                   type: array
                   minItems: 1
                   maxItems: 20
@@ -98,34 +98,35 @@ spec:
                     required: [port]
                     x-kubernetes-validations:
                       - rule: '!has(self.endPort) || (self.endPort >= self.port && self.endPort - self.port < 1000)'
-                        message: endPort is not below port, and a range has at most 1000 ports
+                        message: endPort must not be below port, and a range has at most 1000 ports
                     properties:
                       protocol:
                         description: Default TCP.
                         type: string
                         enum: [TCP, UDP]
                       port:
-                        description: 'The port of the listen address, or the first of a range. LXD: listen_port.'
+                        description: >-
+                          The listen port, or the first of a range. LXD: listen_port.
                         type: integer
                         format: int32
                         minimum: 1
                         maximum: 65535
                       endPort:
-                        description: The last port of the range, which has at most 1000.
+                        description: The last port of the range, which may have at most 1000 ports.
                         type: integer
                         format: int32
                         minimum: 1
                         maximum: 65535
                       targetPort:
                         description: >-
-                          The one port of the target that all of them lead to. Default: the same. LXD: target_port.
+                          A single target port for all listen ports. Default: the same as the listen port. LXD: target_port.
                         type: integer
                         format: int32
                         minimum: 1
                         maximum: 65535
                 targets:
                   description: >-
-                    Connections are spread over those that are ready, 100 at most. LXD: target_address, backends.
+                    Connections are balanced over the ready targets, at most 100. LXD: target_address, backends.
                   type: array
                   minItems: 1
                   maxItems: 100
@@ -136,7 +137,7 @@ spec:
                     x-kubernetes-validations:
                       - rule: >-
                           [has(self.instance), has(self.instanceSelector), has(self.address)].exists_one(given, given)
-                        message: say one of instance, instanceSelector and address
+                        message: set one of instance, instanceSelector and address
                     properties:
                       instance:
                         description: One instance, by its name.
@@ -144,11 +145,11 @@ spec:
                         maxLength: 253
                         pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                       instanceSelector:
-                        description: Those that have these labels; empty means all.
+                        description: The instances with these labels; empty selects all.
                         type: object
                         properties:
                           matchLabels:
-                            description: Labels that they have.
+                            description: Labels that the instances must have.
                             type: object
                             maxProperties: 20
                             additionalProperties:
@@ -156,7 +157,7 @@ spec:
                               type: string
                               maxLength: 63
                           matchExpressions:
-                            description: Further requirements, all of which they meet.
+                            description: Further requirements, all of which must match.
                             type: array
                             maxItems: 20
                             x-kubernetes-list-type: atomic
@@ -170,7 +171,7 @@ spec:
                                   type: string
                                   maxLength: 317
                                 operator:
-                                  description: How it relates to the values.
+                                  description: How the label relates to the values.
                                   type: string
                                   enum: [In, NotIn, Exists, DoesNotExist]
                                 values:
@@ -183,37 +184,37 @@ spec:
                                     type: string
                                     maxLength: 63
                       address:
-                        description: The one that has this address on the network.
+                        description: The instance with this address on the network.
                         type: string
                         maxLength: 45
                         format: ip
                         pattern: ^[0-9A-Fa-f:.]+$
                 healthCheck:
                   description: >-
-                    Has each target port tried, and leaves out those that do not answer. Only networks of type ovn serve
-                    it. LXD: healthcheck.
+                    Probes each target port, and excludes targets that do not respond. Supported only on networks of type ovn.
+                    LXD: healthcheck.
                   type: object
                   properties:
                     intervalSeconds:
-                      description: How often. Default 10.
+                      description: The interval between probes. Default 10.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 3600
                     timeoutSeconds:
-                      description: How long an answer may take. Default 5.
+                      description: The timeout of a probe. Default 5.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 3600
                     successCount:
-                      description: After how many answers in a row a target is used again. Default 3.
+                      description: The number of consecutive successes after which a target is used again. Default 3.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 100
                     failureCount:
-                      description: After how many failures in a row it is left out. Default 3.
+                      description: The number of consecutive failures after which a target is excluded. Default 3.
                       type: integer
                       format: int32
                       minimum: 1
@@ -225,17 +226,17 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time.
-                    Older than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 targets:
-                  description: The instances that connections go to now.
+                  description: The instances that currently receive connections.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
-                    description: One network card.
+                    description: One NIC.
                     type: object
                     required: [instance, address, member]
                     properties:
@@ -254,26 +255,26 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -282,8 +283,8 @@ spec:
                         format: date-time
                       observedGeneration:
                         description: >-
-                          The metadata.generation that this condition was worked out for. Older than the object's means
-                          out of date.
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

@@ -29,11 +29,11 @@ spec:
           jsonPath: .spec.network
         - name: Instance
           type: string
-          description: Whose card it is.
+          description: The instance that has the NIC.
           jsonPath: .spec.instance
         - name: Device
           type: string
-          description: The name of the card.
+          description: The name of the NIC.
           jsonPath: .spec.device
         - name: IPv4
           type: string
@@ -45,7 +45,7 @@ spec:
           jsonPath: .status.ipv6Address
         - name: Member
           type: string
-          description: Where the instance is.
+          description: The instance's member.
           jsonPath: .spec.member
         - name: MAC
           type: string
@@ -63,8 +63,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            One card of an instance on a network that spans the members. It holds the card's addresses, which nobody else
-            in the cluster has, through stops and moves. Controllers make and remove it; people only read it.
+            One NIC of an instance on a network that spans the members. It reserves the NIC's addresses in the whole cluster,
+            across stops and moves. Controllers create and delete it; users only read it.
           type: object
           required: [spec]
           properties:
@@ -75,10 +75,10 @@ spec:
               description: Always NetworkPort.
               type: string
             metadata:
-              description: The name is that of the card's end on its member. The labels are those of the instance.
+              description: The name is that of the NIC's host-side interface. The labels are the instance's.
               type: object
             spec:
-              description: What the instance asks for.
+              description: What the instance requests.
               type: object
               required: [network, instance, device, member, hwaddr]
               properties:
@@ -92,7 +92,7 @@ spec:
                   maxLength: 63
                   pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 device:
-                  description: The name of the card among its devices.
+                  description: The NIC's device name in the instance's spec.
                   type: string
                   maxLength: 253
                 member:
@@ -100,19 +100,19 @@ spec:
                   type: string
                   maxLength: 253
                 hwaddr:
-                  description: The card's MAC address.
+                  description: The NIC's MAC address.
                   type: string
                   pattern: ^[0-9a-f]{2}(:[0-9a-f]{2}){5}$
                 ipv4Address:
-                  description: The IPv4 address that it wants, if a certain one.
+                  description: The requested IPv4 address, if any.
                   type: string
                   format: ipv4
                 ipv6Address:
-                  description: The IPv6 address that it wants, if a certain one.
+                  description: The requested IPv6 address, if any.
                   type: string
                   format: ipv6
                 routes:
-                  description: The subnets behind it that the network grants.
+                  description: The subnets that are routed to the NIC, as granted by the network.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: atomic
@@ -122,7 +122,7 @@ spec:
                     maxLength: 43
                     format: cidr
                 acls:
-                  description: The NetworkACLs that the card names.
+                  description: The NetworkACLs that the NIC lists.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: set
@@ -131,62 +131,63 @@ spec:
                     type: string
                     maxLength: 253
                 unfiltered:
-                  description: Whether the network lets it send with any address.
+                  description: Whether the network lets the NIC send from any address.
                   type: boolean
             status:
-              description: What it has got. While a new wish cannot be met, it keeps what it had.
+              description: The allocated addresses. While a new request cannot be met, the port keeps its previous addresses.
               type: object
               default: {}
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 hwaddr:
-                  description: The MAC address that it holds.
+                  description: The allocated MAC address.
                   type: string
                 ipv4Address:
-                  description: The IPv4 address that it holds.
+                  description: The allocated IPv4 address.
                   type: string
                 ipv6Address:
-                  description: The IPv6 address that it holds.
+                  description: The allocated IPv6 address.
                   type: string
                 routes:
-                  description: The subnets that it holds; one that overlaps another port's is left out.
+                  description: The allocated subnets; one that overlaps another port's is omitted.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
                     description: An IPv4 or IPv6 subnet.
                     type: string
                 conditions:
-                  description: Allocated is True when it has all that it asks for, and else says what is in the way.
+                  description: >-
+                    Allocated is True when the port has everything that it requests; otherwise the message gives the cause.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -194,7 +195,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

@@ -21,11 +21,11 @@ spec:
       additionalPrinterColumns:
         - name: Records
           type: integer
-          description: How many it has.
+          description: The number of records.
           jsonPath: .status.recordCount
         - name: Serial
           type: integer
-          description: Its version, as secondaries see it.
+          description: The SOA serial.
           jsonPath: .status.serial
         - name: Ready
           type: string
@@ -33,7 +33,7 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Message
           type: string
-          description: What keeps it from being ready.
+          description: Why it is not ready.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -41,8 +41,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            The names of instances for DNS servers outside the cluster. Every member is a hidden primary of the zone: it
-            tells the peers of each change and lets them transfer it, at the zonePort of the Cluster.
+            Publishes instance names to DNS servers outside the cluster. Every member is a hidden primary of the zone: it notifies
+            the peers of each change and serves zone transfers, on the Cluster's zonePort.
           type: object
           required: [spec]
           properties:
@@ -53,22 +53,23 @@ spec:
               description: Always NetworkZone.
               type: string
             metadata:
-              description: The name is the zone's domain. One that ends with in-addr.arpa or ip6.arpa has the reverse records.
+              description: >-
+                The name is the zone's domain. A zone that ends with in-addr.arpa or ip6.arpa contains the reverse records.
               type: object
               properties:
                 name:
-                  description: A domain, without a dot at its end.
+                  description: A domain, without a trailing dot.
                   type: string
                   maxLength: 180
                   pattern: ^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$
             spec:
-              description: What is in the zone, and who gets it.
+              description: The zone's content and its peers.
               type: object
               required: [nameservers, peers]
               properties:
                 networks:
                   description: >-
-                    The Networks whose instances are in it, as INSTANCE.NAMESPACE.ZONE. They have to span the members. LXD:
+                    The Networks whose instances are published, as INSTANCE.NAMESPACE.ZONE. They must span the members. LXD:
                     dns.zone.forward, dns.zone.reverse.ipv4 and dns.zone.reverse.ipv6 of a network.
                   type: array
                   maxItems: 100
@@ -83,18 +84,20 @@ spec:
                   maxLength: 63
                   pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 nameservers:
-                  description: 'The servers that the world asks; the first is named in the SOA. LXD: dns.nameservers.'
+                  description: >-
+                    The zone's public name servers; the first is named in the SOA. LXD: dns.nameservers.
                   type: array
                   minItems: 1
                   maxItems: 16
                   x-kubernetes-list-type: atomic
                   items:
-                    description: A whole name, without a dot at its end.
+                    description: A fully qualified name, without a trailing dot.
                     type: string
                     maxLength: 253
                     pattern: ^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$
                 peers:
-                  description: 'The servers that may ask for it. Nobody else gets an answer. LXD: peers.NAME.*.'
+                  description: >-
+                    The servers that may query and transfer the zone. Others get no response. LXD: peers.NAME.*.
                   type: array
                   minItems: 1
                   maxItems: 32
@@ -106,30 +109,30 @@ spec:
                     required: [name, address]
                     properties:
                       name:
-                        description: Any word.
+                        description: A name of your choice.
                         type: string
                         maxLength: 30
                         pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                       address:
-                        description: The IPv4 or IPv6 address from which it asks, and at which it is told of changes.
+                        description: The peer's IPv4 or IPv6 address, for both its queries and notifications.
                         type: string
                         maxLength: 39
                         x-kubernetes-validations:
                           - rule: isIP(self)
-                            message: has to be an IPv4 or IPv6 address
+                            message: must be an IPv4 or IPv6 address
                       port:
-                        description: Where it is told of changes. Default 53.
+                        description: The port for notifications. Default 53.
                         type: integer
                         format: int32
                         minimum: 1
                         maximum: 65535
                       signed:
                         description: >-
-                          Whether transfers need TSIG (hmac-sha256). The key is called ZONE_PEER, and stands under that name in
-                          the Secret zone-keys in muster-system, in base64. Default false.
+                          Requires TSIG (hmac-sha256) for transfers. The key is named ZONE_PEER, and is stored in base64 under
+                          that name in the Secret zone-keys in muster-system. Default false.
                         type: boolean
                 records:
-                  description: Records of your own. An instance with the name of one is left out.
+                  description: Custom records. An instance with the same name as a record is omitted.
                   type: array
                   maxItems: 2000
                   x-kubernetes-list-type: atomic
@@ -139,12 +142,12 @@ spec:
                     required: [name, type, value]
                     properties:
                       name:
-                        description: Within the zone, or @ for the zone itself.
+                        description: The name within the zone, or @ for the zone itself.
                         type: string
                         maxLength: 200
                         pattern: ^(@|(\*|[a-z0-9_-]{1,63})(\.[a-z0-9_-]{1,63})*)$
                       type:
-                        description: The kind of record.
+                        description: The record type.
                         type: string
                         enum: [A, AAAA, CAA, CNAME, MX, NS, PTR, SRV, SSHFP, TLSA, TXT]
                       value:
@@ -153,7 +156,7 @@ spec:
                         maxLength: 2048
                         pattern: ^[ -~]+$
                       ttlSeconds:
-                        description: For how long it may be cached. Default 300.
+                        description: The record's TTL. Default 300.
                         type: integer
                         format: int32
                         minimum: 0
@@ -165,20 +168,20 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 serial:
-                  description: Of the SOA. It rises with each change of the records.
+                  description: The SOA serial, which increases with each change of the records.
                   type: integer
                   format: int64
                 digest:
-                  description: Of the records that the serial stands for.
+                  description: A digest of the records at this serial.
                   type: string
                 recordCount:
-                  description: How many records it has.
+                  description: The number of records.
                   type: integer
                   format: int32
                 members:
@@ -187,7 +190,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
                   items:
-                    description: One member's part.
+                    description: The state on one member.
                     type: object
                     required: [name, state]
                     properties:
@@ -199,38 +202,39 @@ spec:
                         type: string
                         enum: [Created, Pending, Unavailable, Errored, Deleting]
                       observedGeneration:
-                        description: The metadata.generation that the member has carried out, or tried to.
+                        description: The metadata.generation that the member has applied, or tried to apply.
                         type: integer
                         format: int64
                       message:
                         description: What went wrong, in one sentence.
                         type: string
                 conditions:
-                  description: Published is True when its networks are there; Ready when every member that is online serves it.
+                  description: >-
+                    Published is True when the zone's networks exist. Ready is True when every online member serves the zone.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -238,7 +242,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

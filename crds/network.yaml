@@ -27,15 +27,15 @@ spec:
           jsonPath: .spec.type
         - name: Mode
           type: string
-          description: How the bridges of the members are joined, if they are.
+          description: How the members' bridges are connected, if at all.
           jsonPath: .spec.bridge.mode
         - name: IPv4
           type: string
-          description: The gateway's IPv4 address and the subnet's size.
+          description: The gateway's IPv4 address and prefix length.
           jsonPath: .status.ipv4Address
         - name: Ready
           type: string
-          description: Whether every member has its part.
+          description: Whether it exists on every member.
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: In-Use
           type: string
@@ -43,17 +43,17 @@ spec:
           jsonPath: .status.conditions[?(@.type=="InUse")].status
         - name: IPv6
           type: string
-          description: The gateway's IPv6 address and the subnet's size.
+          description: The gateway's IPv6 address and prefix length.
           jsonPath: .status.ipv6Address
           priority: 1
         - name: Members
           type: string
-          description: The members that have reported their part.
+          description: The members that have reported their state.
           jsonPath: .status.members[*].name
           priority: 1
         - name: Message
           type: string
-          description: What keeps the network from being ready.
+          description: Why the network is not ready.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -61,8 +61,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A network that instances are attached to, on every member under the same name. A bridge has the same subnet
-            and gateway everywhere; bridge.mode says whether it spans the members.
+            A network for instances, with the same name on every member. A bridge has the same subnet and gateway everywhere;
+            bridge.mode controls whether it spans the members.
           type: object
           required: [spec]
           properties:
@@ -73,22 +73,26 @@ spec:
               description: Always Network.
               type: string
             metadata:
-              description: The name is also the name of the interface on each member, hence at most 15 characters. A bridge named lo, all or default gets a generated interface name.
+              description: >-
+                The name is also the interface name on each member, so it has at most 15 characters. A bridge named lo, all or
+                default gets a generated interface name.
               type: object
               properties:
                 name:
-                  description: 2 to 15 small letters, digits, dots and dashes, beginning with a letter.
+                  description: 2 to 15 lower-case letters, digits, dots and dashes, beginning with a letter.
                   type: string
                   minLength: 2
                   maxLength: 15
                   pattern: ^[a-z]([a-z0-9.-]*[a-z0-9])?$
             spec:
-              description: The network that you want.
+              description: The desired network.
               type: object
               required: [type]
               x-kubernetes-validations:
                 - rule: self.type in ['bridge', 'ovn'] || !(has(self.bridge) || has(self.ipv4) || has(self.ipv6) || has(self.dns))
-                  message: bridge, ipv4, ipv6 and dns are for the types bridge and ovn; on a parent, addresses and names come from its own network
+                  message: >-
+                    bridge, ipv4, ipv6 and dns are for the types bridge and ovn; on a parent interface, addresses and names come
+                    from the parent's network
                 - rule: "!(self.type in ['bridge', 'ovn']) || !(has(self.parent) || has(self.vlan) || has(self.mtu) || (has(self.members) && self.members.exists(m, has(m.parent))))"
                   message: parent, vlan and mtu are not for the types bridge and ovn; a bridge has bridge.mtu and members[].externalInterfaces
                 - rule: self.type == 'bridge' || !has(self.members) || !self.members.exists(m, has(m.externalInterfaces))
@@ -96,7 +100,7 @@ spec:
                 - rule: self.type != 'ovn' || !has(self.bgp)
                   message: an OVN network is announced to the peers of its uplink; set bgp there
                 - rule: self.type != 'routed' || !has(self.vlan)
-                  message: a routed network has no vlan; name the member's own VLAN interface as its parent
+                  message: a routed network has no vlan; use the host's VLAN interface as its parent
                 - rule: self.type == 'ovn' || !has(self.ovn)
                   message: ovn is for the type ovn
                 - rule: self.type in ['bridge', 'host-bridge', 'physical'] || !has(self.uplink)
@@ -104,55 +108,59 @@ spec:
                 - rule: self.type != 'bridge' || !has(self.uplink) || !(has(self.uplink.ipv4Gateway) || has(self.uplink.ipv6Gateway))
                   message: a bridge is its own gateway; remove uplink.ipv4Gateway and uplink.ipv6Gateway
                 - rule: self.type != 'ovn' || !(has(self.members) || (has(self.bridge) && has(self.bridge.mode)))
-                  message: members and bridge.mode are not for the type ovn; where tunnels end is in spec.ovn of each Member
+                  message: members and bridge.mode are not for the type ovn; set tunnel endpoints in spec.ovn of each Member
                 - rule: "!has(self.acls) || self.type in ['bridge', 'ovn']"
-                  message: acls hold only on networks of type bridge and ovn
+                  message: acls work only on networks of type bridge and ovn
                 - rule: "!has(self.peers) || self.type in ['bridge', 'ovn']"
-                  message: peers are for the types bridge and ovn; on a parent, its own network decides who is reached
+                  message: >-
+                    peers are for the types bridge and ovn; on a parent interface, the parent's network decides what is reachable
                 - rule: self.type == 'bridge' || !has(self.members) || !self.members.exists(m, has(m.tunnelAddress))
                   message: tunnelAddress is for the type bridge
                 - rule: "!(self.type in ['bridge', 'ovn']) || !has(self.grants) || !self.grants.exists(g, has(g.vlans) && size(g.vlans) > 0)"
-                  message: the types bridge and ovn have no vlans to grant; take host-bridge or macvlan
+                  message: the types bridge and ovn have no vlans to grant; use host-bridge or macvlan
               properties:
                 type:
                   description: >-
-                    bridge: a bridge on each member. ovn: a virtual network over all members. The others put cards on a
-                    parent, an interface that the member has. host-bridge: as ports of it. macvlan: beside it, each with its
-                    own MAC address. ipvlan: beside it, with its MAC address. physical: one container gets the parent
-                    itself. routed: the member routes fixed addresses to them. Cannot be changed.
+                    bridge: a managed bridge on each member. ovn: a virtual network that spans all members. The other types attach
+                    NICs to a parent, an existing host interface. host-bridge: as ports of an existing bridge. macvlan: each with
+                    its own MAC address. ipvlan: with the parent's MAC address. physical: one container gets the parent itself.
+                    routed: the host routes fixed addresses to the NICs. Cannot be changed.
                   type: string
                   enum: [bridge, ovn, macvlan, sriov, physical, host-bridge, ipvlan, routed]
                   x-muster-served: [bridge, ovn, macvlan, physical, host-bridge, ipvlan, routed]
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: the type of a network cannot be changed; make a new network
+                      message: the type of a network cannot be changed; create a new network
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
                 parent:
-                  description: 'The parent on each member that has none of its own in members. LXD: parent.'
+                  description: >-
+                    The parent interface on members that have none in members. LXD: parent.
                   type: string
                   maxLength: 15
                   pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                 vlan:
-                  description: 'The VLAN of the parent that cards are in. Default: none, frames are untagged. LXD: vlan.'
+                  description: >-
+                    The VLAN on the parent interface. Default: none, so frames are untagged. LXD: vlan.
                   type: integer
                   format: int32
                   minimum: 1
                   maximum: 4094
                 mtu:
-                  description: "The largest packet of cards on a parent, in bytes. Default: the parent's. LXD: mtu."
+                  description: >-
+                    The MTU of NICs on a parent interface, in bytes. Default: the parent's. LXD: mtu.
                   type: integer
                   format: int32
                   minimum: 1280
                   maximum: 9216
                 bridge:
-                  description: Settings of type bridge.
+                  description: Settings for the type bridge.
                   type: object
                   x-kubernetes-validations:
                     - rule: "!has(self.hwaddr) || !has(self.mode) || self.mode == 'standard'"
-                      message: bridges that are joined have a MAC address each; remove hwaddr, or take the mode standard
+                      message: bridges that span members each have their own MAC address; remove hwaddr, or use the mode standard
                     - rule: "!has(self.tunnelId) || has(self.mode) && self.mode in ['vxlan', 'gre', 'fan']"
                       message: tunnelId is for the modes vxlan, gre and fan
                     - rule: "!has(self.tunnelPort) || has(self.mode) && self.mode in ['vxlan', 'fan']"
@@ -160,24 +168,23 @@ spec:
                   properties:
                     driver:
                       description: >-
-                        native: the kernel's own bridge. openvswitch: an Open vSwitch bridge. Default native. LXD:
-                        bridge.driver.
+                        native: a Linux kernel bridge. openvswitch: an Open vSwitch bridge. Default native. LXD: bridge.driver.
                       type: string
                       enum: [native, openvswitch]
                       x-muster-served: [native]
                     mode:
                       description: >-
-                        standard: each member has a bridge by itself, and its instances do not reach those of others.
-                        Every other mode makes one network of all, in which an instance keeps its addresses when it
-                        moves. vxlan, gre: joined by tunnels between all members. fan: as vxlan, and an instance gets an
-                        address that tells the member on which it began. external: joined by the externalInterfaces of
-                        the members. Default standard. LXD: bridge.mode, tunnel.NAME.protocol.
+                        standard: each member has a separate bridge, whose instances cannot reach those on other members. All
+                        other modes form one network across the members, in which an instance keeps its addresses when it moves.
+                        vxlan, gre: connected by tunnels between all members. fan: like vxlan, and an instance's address
+                        identifies the member on which it was created. external: connected through the members'
+                        externalInterfaces. Default standard. LXD: bridge.mode, tunnel.NAME.protocol.
                       type: string
                       enum: [standard, vxlan, gre, fan, external]
                     tunnelId:
                       description: >-
-                        What tells its packets from those of other networks: the VNI of VXLAN, the key of GRE. By default
-                        a free one is chosen, which is in status.tunnelId. LXD: tunnel.NAME.id.
+                        The VXLAN VNI or GRE key. By default a free one is chosen, and shown in status.tunnelId. LXD:
+                        tunnel.NAME.id.
                       type: integer
                       format: int32
                       minimum: 1
@@ -190,15 +197,15 @@ spec:
                       maximum: 65535
                     mtu:
                       description: >-
-                        The largest packet, in bytes; 1280 to 9216. Default 1500, less what a tunnel needs of that. LXD: bridge.mtu.
+                        The MTU, in bytes; 1280 to 9216. Default 1500, minus any tunnel overhead. LXD: bridge.mtu.
                       type: integer
                       format: int32
                       minimum: 1280
                       maximum: 9216
                     hwaddr:
                       description: >-
-                        The bridge's MAC address. By default worked out from the cluster and the network, so that it is
-                        the same on every member and survives a restart. Only in the mode standard. LXD: bridge.hwaddr.
+                        The bridge's MAC address. By default it is derived from the cluster and the network, so it is the same on
+                        every member and after a restart. Only in the mode standard. LXD: bridge.hwaddr.
                       type: string
                       pattern: ^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$
                 ipv4:
@@ -210,23 +217,25 @@ spec:
                   properties:
                     address:
                       description: >-
-                        The gateway's address and the subnet's size as in "10.5.0.1/24"; "auto" to have a free private
-                        /24 chosen (a /20 if it spans the members, 240.0.0.1/8 for a fan); "none" for no IPv4. Default auto.
-                        The choice made is in status.ipv4Address and stays. LXD: ipv4.address, fan.overlay_subnet.
+                        The gateway's address and prefix length, as in "10.5.0.1/24"; "auto" to choose a free private /24 (a /20
+                        if the network spans the members, 240.0.0.1/8 for a fan); or "none" for no IPv4. Default auto. The chosen
+                        subnet is in status.ipv4Address, and does not change. LXD: ipv4.address, fan.overlay_subnet.
                       type: string
                       pattern: ^(auto|none|((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])/([89]|[12][0-9]|30))$
                     nat:
                       description: >-
-                        Whether what leaves the subnet gets the member's own address, so that instances reach the world.
+                        Masquerades outbound traffic with the member's address, so that instances can reach external networks.
                         Default true. LXD: ipv4.nat.
                       type: boolean
                     natAddress:
-                      description: 'The address that it gets in place of the member’s. LXD: ipv4.nat.address.'
+                      description: >-
+                        The source address for NAT, instead of the member’s. LXD: ipv4.nat.address.
                       type: string
                       format: ipv4
                       pattern: ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])$
                     routing:
-                      description: 'Whether anything passes between the subnet and the world. Default true. LXD: ipv4.routing.'
+                      description: >-
+                        Routes traffic between the subnet and external networks. Default true. LXD: ipv4.routing.
                       type: boolean
                     dhcp:
                       description: >-
@@ -234,8 +243,7 @@ spec:
                       type: boolean
                     dhcpRanges:
                       description: >-
-                        The addresses to give out, each "FIRST-LAST". Default: all of the subnet but the gateway. LXD:
-                        ipv4.dhcp.ranges.
+                        The DHCP ranges, each "FIRST-LAST". Default: the whole subnet except the gateway. LXD: ipv4.dhcp.ranges.
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: set
@@ -245,7 +253,7 @@ spec:
                         pattern: ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])-((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])$
                     dhcpExpirySeconds:
                       description: >-
-                        For how long an address is lent, in seconds; at least 120, default 3600. LXD: ipv4.dhcp.expiry.
+                        The DHCP lease time, in seconds; at least 120, default 3600. LXD: ipv4.dhcp.expiry.
                       type: integer
                       format: int32
                       minimum: 120
@@ -259,56 +267,57 @@ spec:
                   properties:
                     address:
                       description: >-
-                        The gateway's address and the subnet's size as in "fd42:5::1/64"; "auto" to have a random
-                        unique-local /64 chosen; "none" for no IPv6. Default none. LXD: ipv6.address.
+                        The gateway's address and prefix length, as in "fd42:5::1/64"; "auto" to choose a random unique-local /64;
+                        or "none" for no IPv6. Default none. LXD: ipv6.address.
                       type: string
                       maxLength: 43
                       pattern: ^(auto|none|[0-9A-Fa-f:]*:[0-9A-Fa-f:.]*/([1-9][0-9]|1[01][0-9]|12[0-6]))$
                     nat:
                       description: >-
-                        Whether what leaves the subnet gets the member's own address. Default true with a unique-local
-                        subnet, else false. LXD: ipv6.nat.
+                        Masquerades outbound traffic with the member's address. Default true for a unique-local subnet, otherwise
+                        false. LXD: ipv6.nat.
                       type: boolean
                     natAddress:
-                      description: 'The address that it gets in place of the member’s. LXD: ipv6.nat.address.'
+                      description: >-
+                        The source address for NAT, instead of the member’s. LXD: ipv6.nat.address.
                       type: string
                       format: ipv6
                       pattern: ^[0-9a-f:]{3,39}$
                     routing:
-                      description: 'Whether anything passes between the subnet and the world. Default true. LXD: ipv6.routing.'
+                      description: >-
+                        Routes traffic between the subnet and external networks. Default true. LXD: ipv6.routing.
                       type: boolean
                     dhcpStateful:
                       description: >-
-                        Whether DHCPv6 hands out the addresses. Otherwise an instance makes its own from its MAC address, and
-                        one that is reserved for it has to be set inside. Default false. LXD: ipv6.dhcp.stateful.
+                        Assigns addresses by DHCPv6. Otherwise an instance derives its address from its MAC address (SLAAC), and a
+                        reserved address must be configured in the instance. Default false. LXD: ipv6.dhcp.stateful.
                       type: boolean
                     dhcp:
                       description: >-
-                        Whether router advertisements and DHCPv6 tell instances their address. Default true. LXD:
-                        ipv6.dhcp.
+                        Configures instances by router advertisements and DHCPv6. Default true. LXD: ipv6.dhcp.
                       type: boolean
                 dns:
                   description: >-
-                    Names for the instances on this network: NAME.NAMESPACE.DOMAIN, and NAME alone within a namespace.
+                    DNS names for the instances on this network: NAME.NAMESPACE.DOMAIN, and NAME alone within a namespace.
                   type: object
                   properties:
                     domain:
                       description: >-
-                        The domain in which instances are found by name. Default "muster". LXD:
-                        dns.domain.
+                        The DNS domain of the instances. Default "muster". LXD: dns.domain.
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
                     mode:
                       description: >-
-                        managed: a name for each instance, by its own name and namespace. dynamic: the name that the
-                        instance tells, which could be another's. none: no names. Default managed. LXD: dns.mode.
+                        managed: each instance gets a record from its name and namespace. dynamic: the name that the instance
+                        sends by DHCP, which it can spoof. none: no records. Default managed. LXD: dns.mode.
                       type: string
                       enum: [managed, dynamic, none]
                       x-muster-served: [managed, none]
                     search:
-                      description: 'Domains in which instances look for a name after that of their namespace. LXD: dns.search.'
+                      description: >-
+                        DNS search domains, after the domain of the instance's namespace. LXD: dns.search.
                       type: array
                       maxItems: 5
                       x-kubernetes-list-type: atomic
@@ -319,8 +328,8 @@ spec:
                         pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
                 namespaces:
                   description: >-
-                    The namespaces whose instances may be attached. With this list the network is private: nothing passes
-                    between it and other networks of the cluster, but for its peers and forwards. Default: all may. LXD:
+                    The namespaces whose instances may use the network. With this list the network is private: no traffic passes
+                    between it and the cluster's other networks, except for its peers and forwards. Default: all namespaces. LXD:
                     restricted.networks.access of a project.
                   type: array
                   minItems: 1
@@ -333,8 +342,8 @@ spec:
                     pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 peers:
                   description: >-
-                    Networks of the same type whose instances reach those of this one directly, and find them by name. It
-                    holds once each names the other. LXD: network peers.
+                    Networks of the same type whose instances can reach this network's instances directly, and resolve their
+                    names. A peering takes effect once each network lists the other. LXD: network peers.
                   type: array
                   maxItems: 100
                   x-kubernetes-list-type: set
@@ -345,17 +354,17 @@ spec:
                     pattern: ^[a-z]([a-z0-9.-]*[a-z0-9])?$
                 grants:
                   description: >-
-                    What network cards may ask for beyond addresses of their own. What is taken back ends at once. LXD:
+                    What NICs may request in addition to their own addresses. Revoking a grant takes effect immediately. LXD:
                     restricted.networks.subnets of a project.
                   type: array
                   maxItems: 500
                   items:
-                    description: What the cards of some instances may have.
+                    description: A grant for the NICs of some instances.
                     type: object
                     required: [instances]
                     properties:
                       instances:
-                        description: Which ones, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all.
+                        description: The instances that get the grant, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all.
                         type: array
                         minItems: 1
                         maxItems: 500
@@ -366,7 +375,7 @@ spec:
                           maxLength: 127
                           pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?/(\*|[a-z]([a-z0-9-]*[a-z0-9])?))$
                       routes:
-                        description: Subnets that may be routed to them, whole or in parts; also the addresses of routed cards.
+                        description: Subnets that may be routed to them, in whole or in part; also the addresses of routed NICs.
                         type: array
                         maxItems: 100
                         x-kubernetes-list-type: set
@@ -377,8 +386,8 @@ spec:
                           format: cidr
                       listenAddresses:
                         description: >-
-                          Subnets from which NetworkForwards may take their listen address. For these, NAME in instances
-                          is that of the forward.
+                          Subnets from which NetworkForwards may take their listen address. For this field, NAME in instances is
+                          the name of the forward.
                         type: array
                         maxItems: 100
                         x-kubernetes-list-type: set
@@ -388,24 +397,24 @@ spec:
                           maxLength: 43
                           format: cidr
                       vlans:
-                        description: The VLANs of the parent that they may ask for.
+                        description: The VLANs on the parent that they may request.
                         type: array
                         maxItems: 100
                         x-kubernetes-list-type: set
                         items:
-                          description: An id such as "10", or a range such as "100-199".
+                          description: An ID such as "10", or a range such as "100-199".
                           type: string
                           pattern: ^[1-9][0-9]{0,3}(-[1-9][0-9]{0,3})?$
                       maxPriority:
-                        description: The highest priority that they may give their packets. Default 0.
+                        description: The highest packet priority that they may set. Default 0.
                         type: integer
                         format: int32
                         minimum: 0
                         maximum: 65535
                 acls:
                   description: >-
-                    NetworkACLs of the namespace muster-system that guard every card on this network. No other ACL can allow
-                    what they forbid. While one is missing, nothing passes. LXD: security.acls.
+                    NetworkACLs in the namespace muster-system that apply to every NIC on this network. No other ACL can allow
+                    what they deny. While one is missing, all traffic is dropped. LXD: security.acls.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: set
@@ -415,24 +424,25 @@ spec:
                     maxLength: 253
                     pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 ovn:
-                  description: Settings of type ovn.
+                  description: Settings for the type ovn.
                   type: object
                   properties:
                     uplink:
                       description: >-
-                        The Network through which it reaches the world, which has a spec.uplink. Default: none, it is closed. LXD:
-                        network.
+                        The Network that connects it to external networks, which must have a spec.uplink. Default: none, so it is
+                        isolated. LXD: network.
                       type: string
                       maxLength: 15
                       pattern: ^[a-z]([a-z0-9.-]*[a-z0-9])?$
                 uplink:
-                  description: Makes it a way out for networks of type ovn. For the types bridge, host-bridge and physical.
+                  description: >-
+                    Makes this network an uplink for networks of type ovn. For the types bridge, host-bridge and physical.
                   type: object
                   properties:
                     ovnRanges:
                       description: >-
-                        IPv4 addresses for their routers, each "FIRST-LAST"; a bridge lends none of them. For IPv6 a router makes its
-                        own. LXD: ipv4.ovn.ranges.
+                        IPv4 addresses for OVN routers, each "FIRST-LAST"; a bridge does not lease them to instances. For IPv6, a
+                        router derives its own address. LXD: ipv4.ovn.ranges.
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: set
@@ -441,7 +451,9 @@ spec:
                         type: string
                         pattern: ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])-((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])$
                     ipv4Gateway:
-                      description: 'The next router and the size of its subnet, as in "192.0.2.1/24". A bridge is its own. LXD: ipv4.gateway.'
+                      description: >-
+                        The next-hop router and prefix length, as in "192.0.2.1/24". A bridge is its own gateway. LXD:
+                        ipv4.gateway.
                       type: string
                       pattern: ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])/([89]|[12][0-9]|30)$
                     ipv6Gateway:
@@ -451,7 +463,8 @@ spec:
                       format: cidr
                       pattern: ^[0-9a-f:]+/64$
                     nameservers:
-                      description: 'The DNS servers that their instances are told. Default: the gateway. LXD: dns.nameservers.'
+                      description: >-
+                        The DNS servers for instances on the OVN networks. Default: the gateway. LXD: dns.nameservers.
                       type: array
                       minItems: 1
                       maxItems: 6
@@ -462,11 +475,11 @@ spec:
                         maxLength: 39
                         x-kubernetes-validations:
                           - rule: isIP(self)
-                            message: has to be an IPv4 or IPv6 address
+                            message: must be an IPv4 or IPv6 address
                 bgp:
                   description: >-
-                    Each member tells routers what is reached through it: subnets without NAT, addresses of its instances,
-                    and listen addresses of forwards. What routers tell is ignored. An OVN network is announced by its uplink.
+                    Each member announces its routes by BGP: subnets without NAT, addresses of its instances, and listen addresses
+                    of forwards. Routes from peers are ignored. An OVN network is announced by its uplink.
                   type: object
                   required: [asn, peers]
                   properties:
@@ -478,8 +491,8 @@ spec:
                       maximum: 4294967294
                     routes:
                       description: >-
-                        Routes of cards that lie within these subnets are announced too. Default none. LXD:
-                        ipv4.routes.external and ipv6.routes.external of a card.
+                        NIC routes within these subnets are also announced. Default none. LXD: ipv4.routes.external and
+                        ipv6.routes.external of a NIC.
                       type: array
                       maxItems: 100
                       x-kubernetes-list-type: set
@@ -517,13 +530,15 @@ spec:
                             maxLength: 253
                             pattern: ^[A-Za-z0-9._-]+$
                           holdSeconds:
-                            description: After how many seconds of silence either side gives up the other. Default 90.
+                            description: >-
+                              The BGP hold time: how long either side waits for a message before it closes the session. Default
+                              90.
                             type: integer
                             format: int32
                             minimum: 3
                             maximum: 65535
                           members:
-                            description: The members that talk to it, such as those of one rack. Default all.
+                            description: The members that peer with it, such as those in one rack. Default all.
                             type: array
                             maxItems: 1000
                             x-kubernetes-list-type: set
@@ -533,11 +548,10 @@ spec:
                               maxLength: 253
                 unfilteredInstances:
                   description: >-
-                    Instances that may send with any MAC and IP address on this network and act as its router or DHCP
-                    server, such as gateways, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all. Every other one sends
-                    only with the addresses that are its own: its MAC address, the IP address that it was lent or that is
-                    reserved for it, and the IPv6 address that follows from its MAC address. Default none. LXD:
-                    security.mac_filtering, security.ipv4_filtering, security.ipv6_filtering, which are always on here.
+                    Instances that may send from any MAC and IP address on this network and act as its router or DHCP server, such
+                    as gateways; each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all. Every other instance may send only from its
+                    own MAC address, its leased or reserved IP address, and the IPv6 address derived from its MAC address. Default
+                    none. LXD: security.mac_filtering, security.ipv4_filtering, security.ipv6_filtering, which are always on here.
                   type: array
                   maxItems: 1000
                   x-kubernetes-list-type: set
@@ -556,14 +570,13 @@ spec:
                     type: string
                     maxLength: 65536
                 members:
-                  description: >-
-                    What differs from member to member. A member without an entry uses the defaults.
+                  description: Member-specific settings. A member without an entry uses the defaults.
                   type: array
                   maxItems: 1000
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
                   items:
-                    description: One member's part.
+                    description: The state on one member.
                     type: object
                     required: [name]
                     properties:
@@ -574,24 +587,24 @@ spec:
                         maxLength: 253
                       parent:
                         description: >-
-                          The interface of the member that cards are put on. A member without one takes no part in such a
-                          network. LXD: parent.
+                          The parent interface on this member. A member without a parent does not take part in such a network.
+                          LXD: parent.
                         type: string
                         maxLength: 15
                         pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                       tunnelAddress:
                         description: >-
-                          The address of the member at which its tunnels end. Default: the one by which other members reach
-                          it. LXD: tunnel.NAME.local.
+                          The member's tunnel endpoint. Default: the address at which other members reach it. LXD:
+                          tunnel.NAME.local.
                         type: string
                         maxLength: 39
                         x-kubernetes-validations:
                           - rule: isIP(self)
-                            message: has to be an IPv4 or IPv6 address
+                            message: must be an IPv4 or IPv6 address
                       bgp:
                         description: >-
-                          Where routers are to send what this member announces. Default: its end of the session, for
-                          prefixes of that family; those of the other family are then left out.
+                          The next hops that this member announces. Default: its local address in the session, for prefixes of
+                          that family; prefixes of the other family are then not announced.
                         type: object
                         properties:
                           ipv4NextHop:
@@ -604,7 +617,7 @@ spec:
                             format: ipv6
                       externalInterfaces:
                         description: >-
-                          Interfaces of the member that become ports of the bridge. They must have no address. LXD:
+                          Host interfaces to add to the bridge as ports. They must have no address. LXD:
                           bridge.external_interfaces.
                         type: array
                         maxItems: 32
@@ -622,37 +635,38 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 ipv4Address:
-                  description: The gateway's IPv4 address and the subnet's size; absent without IPv4.
+                  description: The gateway's IPv4 address and prefix length; absent without IPv4.
                   type: string
                 ipv6Address:
-                  description: The gateway's IPv6 address and the subnet's size; absent without IPv6.
+                  description: The gateway's IPv6 address and prefix length; absent without IPv6.
                   type: string
                 tunnelId:
                   description: The VNI or key of its tunnels.
                   type: integer
                   format: int32
                 ovn:
-                  description: Of type ovn, how it reaches the world.
+                  description: >-
+                    For the type ovn: its external connectivity.
                   type: object
                   required: [uplink]
                   properties:
                     uplink:
-                      description: The Network that it uses for it.
+                      description: The uplink Network.
                       type: string
                     ipv4Address:
-                      description: The IPv4 address of its router there.
+                      description: The IPv4 address of its router on the uplink.
                       type: string
                     ipv6Address:
-                      description: The IPv6 address of its router there.
+                      description: The IPv6 address of its router on the uplink.
                       type: string
                     gateways:
-                      description: The members over which it leaves. The first that is alive carries all.
+                      description: The gateway members. The first one that is alive carries all traffic.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
@@ -660,8 +674,8 @@ spec:
                         type: string
                 nodes:
                   description: >-
-                    Of bridges that are joined: what each member is called in the network. The gateway's address is that of
-                    all, and does not pass between them.
+                    For bridges that span the members: each member's own addresses on the network. All members share the gateway
+                    address, which is not forwarded between them.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
@@ -683,10 +697,10 @@ spec:
                         description: Its own IPv6 address.
                         type: string
                       tunnelAddress:
-                        description: Where its tunnels end.
+                        description: Its tunnel endpoint.
                         type: string
                 peers:
-                  description: Those of spec.peers that name this network too, and are of its type and reach.
+                  description: The entries of spec.peers that also list this network, and have the same type and scope.
                   type: array
                   x-kubernetes-list-type: set
                   items:
@@ -698,7 +712,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
                   items:
-                    description: One member's part.
+                    description: The state on one member.
                     type: object
                     required: [name, state]
                     properties:
@@ -707,19 +721,19 @@ spec:
                         type: string
                       state:
                         description: >-
-                          Pending: being made. Created: usable. Errored: it could not be made; tried again. Deleting:
-                          being taken down.
+                          Pending: being created. Created: usable. Errored: creation failed, and will be retried. Deleting: being
+                          removed.
                         type: string
                         enum: [Created, Pending, Errored, Deleting]
                       observedGeneration:
-                        description: The metadata.generation that the member has carried out, or tried to.
+                        description: The metadata.generation that the member has applied, or tried to apply.
                         type: integer
                         format: int64
                       message:
-                        description: What went wrong or is being waited for, in one sentence.
+                        description: What went wrong, or what the member is waiting for.
                         type: string
                       firewall:
-                        description: What a firewall of the host drops of this network's traffic, and what would help.
+                        description: Which of this network's traffic a host firewall drops, and how to fix that.
                         type: string
                       bgpPeers:
                         description: The sessions of this member with the routers of spec.bgp.
@@ -730,44 +744,45 @@ spec:
                           required: [address, state]
                           properties:
                             address:
-                              description: That of the router.
+                              description: The router's address.
                               type: string
                             state:
-                              description: 'Connecting: the router has not accepted it yet. Failed: it is not tried; see message.'
+                              description: >-
+                                The session's state. Connecting: the router has not accepted it yet. Failed: no connection is
+                                attempted; see message.
                               type: string
                               enum: [Established, Connecting, Failed]
                             message:
-                              description: Why it has failed.
+                              description: Why it failed.
                               type: string
                 conditions:
                   description: >-
-                    Allocated is True once the subnet is chosen; Peered when all peers answer; Ready when every member that is online has Created its part;
-                    InUse while an instance or a profile names the network. Each condition has one owner and says
-                    in its message what is missing and what would help.
+                    Allocated is True once the subnet is chosen; Peered when all peers list this network; Ready when every online
+                    member reports Created; InUse while an instance or a profile refers to the network.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -775,7 +790,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

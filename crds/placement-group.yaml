@@ -38,12 +38,12 @@ spec:
           priority: 1
         - name: Description
           type: string
-          description: The note for people.
+          description: The description.
           jsonPath: .spec.description
           priority: 1
         - name: Message
           type: string
-          description: What keeps the group once it is deleted.
+          description: What blocks the deletion of the group.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -51,8 +51,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A rule for how instances that belong together are distributed over the members. Instances name the group in
-            spec.placement.placementGroup. It decides where an instance starts; changing it moves nothing.
+            A policy for distributing related instances over the members. Instances refer to the group in
+            spec.placement.placementGroup. It applies when an instance is placed; changing it moves nothing.
           type: object
           required: [spec]
           properties:
@@ -63,10 +63,10 @@ spec:
               description: Always PlacementGroup.
               type: string
             metadata:
-              description: The name is what instances of the same namespace refer to.
+              description: Instances in the same namespace refer to the image by this name.
               type: object
             spec:
-              description: The rule.
+              description: The placement policy.
               type: object
               required: [policy, rigor]
               properties:
@@ -77,19 +77,19 @@ spec:
                   enum: [spread, compact]
                 rigor:
                   description: >-
-                    What happens when the policy cannot be kept. strict: the instance is not placed and says so in its
-                    Placed condition; with spread that means at most one instance a member. permissive: the next best
-                    member is taken. Stopped instances count as well. LXD: rigor.
+                    What happens when the policy cannot be met. strict: the instance is not placed, as its Placed condition
+                    reports; with spread, that means at most one instance per member. permissive: the next best member is used.
+                    Stopped instances also count. LXD: rigor.
                   type: string
                   enum: [strict, permissive]
                 scope:
                   description: >-
-                    What the policy keeps apart or together: member, the default, or failureDomain. Spreading
-                    over the one also prefers to spread over the other.
+                    The unit over which instances are spread or packed: member, the default, or failureDomain. Spreading over one
+                    also prefers to spread over the other.
                   type: string
                   enum: [member, failureDomain]
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
             status:
@@ -99,25 +99,25 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 usedBy:
-                  description: The names of the instances that name the group, in alphabetical order.
+                  description: The instances in the group, in alphabetical order.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
                     description: The name of an Instance in the same namespace.
                     type: string
                 memberCounts:
-                  description: How many instances of the group are on each member; members without one are left out.
+                  description: The number of the group's instances on each member; members without any are omitted.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [member]
                   items:
-                    description: One member's share.
+                    description: The count for one member.
                     type: object
                     required: [member, count]
                     properties:
@@ -125,37 +125,35 @@ spec:
                         description: The name of the Member.
                         type: string
                       count:
-                        description: How many instances of the group are placed there, running or not.
+                        description: The number of the group's instances on that member, running or not.
                         type: integer
                         format: int32
                 conditions:
-                  description: >-
-                    InUse is True while an instance or a profile names the group; it cannot go before that ends. Each
-                    condition has one owner and says in its message what is missing and what would help.
+                  description: InUse is True while an instance or a profile refers to the group; deletion waits until then.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -163,7 +161,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

@@ -21,25 +21,25 @@ spec:
       additionalPrinterColumns:
         - name: Used-By
           type: integer
-          description: How many instances build on it.
+          description: The number of instances that use it.
           jsonPath: .status.usedByCount
         - name: Description
           type: string
-          description: The note for people.
+          description: The description.
           jsonPath: .spec.description
         - name: CPUs
           type: integer
-          description: How many CPUs it grants.
+          description: Its CPU limit.
           jsonPath: .spec.resources.cpus
           priority: 1
         - name: Memory
           type: string
-          description: How much memory it grants.
+          description: Its memory limit.
           jsonPath: .spec.resources.memory
           priority: 1
         - name: Message
           type: string
-          description: What keeps the profile once it is deleted.
+          description: What blocks the deletion of the profile.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -47,8 +47,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            Settings that several instances share. A change reaches every instance that builds on it: at once where that
-            is possible, otherwise when the instance is started the next time.
+            Settings that several instances share. A change applies to every instance that uses the profile: immediately if
+            possible, otherwise at the instance's next start.
           type: object
           required: [spec]
           properties:
@@ -59,54 +59,54 @@ spec:
               description: Always Profile.
               type: string
             metadata:
-              description: The name is what instances of the same namespace list in spec.profiles.
+              description: Instances in the same namespace list this name in spec.profiles.
               type: object
             spec:
               description: The settings.
               type: object
               properties:
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
                 evacuation:
                   description: >-
-                    What happens to the instance when its member is evacuated. refresh-migrate: copied while it runs,
-                    and stopped only for the last changes. migrate: stopped, then moved. stop: shut down until the
-                    member is restored. force-stop: the same, but killed. auto, the default: refresh-migrate, or stop if
-                    it has devices of its member. What no other member can take is stopped. live-migrate: a virtual
-                    machine with migration.stateful keeps running, as with auto; others move as with refresh-migrate.
-                    stateful-stop: as stop, but a virtual machine keeps its memory. LXD: cluster.evacuate.
+                    What happens to the instance when its member is evacuated. auto, the default: refresh-migrate, or stop if it
+                    uses host devices. refresh-migrate: copied while it runs, and stopped only for the last changes. migrate:
+                    stopped, then moved. live-migrate: a virtual machine with migration.stateful keeps running, as with auto;
+                    others use refresh-migrate. stop: shut down until the member is restored. force-stop: the same, but killed.
+                    stateful-stop: like stop, but a virtual machine saves its memory state. An instance that no other member can
+                    take is stopped. LXD: cluster.evacuate.
                   type: string
                   enum: [auto, migrate, live-migrate, stop, stateful-stop, force-stop, refresh-migrate]
                 resources:
-                  description: How much of its member it may use.
+                  description: Resource limits.
                   type: object
                   properties:
                     cpus:
                       description: >-
-                        How many CPUs it may use, 1 to 4096. A container is pinned to that many. Default: all of the member's,
-                        and 1 for a VM. LXD: limits.cpu.
+                        The number of CPUs, 1 to 4096. A container is pinned to that many. Default: all of the host's, or 1 for a
+                        VM. LXD: limits.cpu.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 4096
                     cpuSet:
                       description: >-
-                        Which of its member's CPUs it may use, such as "0-3,7". Default: any. LXD: limits.cpu with a set.
+                        The host CPUs that the instance may use, such as "0-3,7". Default: any. LXD: limits.cpu with a set.
                       type: string
                       maxLength: 1024
                       pattern: ^[0-9]+(-[0-9]+)?(,[0-9]+(-[0-9]+)?)*$
                     cpuAllowance:
                       description: >-
-                        Its share of the CPUs. "50%" counts when others want them too: it gets half of what one without
-                        an allowance gets. "25ms/100ms" always holds: so much time in so much. Default 100%. LXD:
-                        limits.cpu.allowance.
+                        The instance's CPU share. A percentage applies only under contention: "50%" gets half as much as an
+                        instance without an allowance. "25ms/100ms" is a hard limit: that much CPU time in each period. Default
+                        100%. LXD: limits.cpu.allowance.
                       type: string
                       pattern: ^([1-9][0-9]{0,3}%|[1-9][0-9]{0,6}ms/([1-9][0-9]{0,2}|1000)ms)$
                     cpuPriority:
                       description: >-
-                        Who goes first among instances with the same allowance, 0 to 10; default 10. LXD:
+                        The scheduling priority among instances with the same allowance, 0 to 10; default 10. LXD:
                         limits.cpu.priority.
                       type: integer
                       format: int32
@@ -114,38 +114,38 @@ spec:
                       maximum: 10
                     memory:
                       description: >-
-                        How much memory it may use: a number with Ki, Mi, Gi, Ti (powers of 1024) or k, M, G, T (of
-                        1000), with or without a closing B: "512Mi", "512MiB", "2GB". Default: all of the member's, and
-                        1GiB for a virtual machine. LXD: limits.memory.
+                        The memory limit: a number with Ki, Mi, Gi, Ti (powers of 1024) or k, M, G, T (powers of 1000), and an
+                        optional B: "512Mi", "512MiB", "2GB". Default: all of the host's memory, or 1GiB for a virtual machine.
+                        LXD: limits.memory.
                       type: string
                       maxLength: 32
                       pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                       x-kubernetes-validations:
                         - rule: "!self.matches('^[0-9]{1,6}([.][0-9]+)?B?$')"
-                          message: that is a number of bytes, too few to run in; give it a unit, as in 512MiB
+                          message: a number without a unit is in bytes, which is too little; add a unit, as in 512MiB
                     softMemory:
                       description: >-
-                        From how much memory on it is slowed down and has to give back what it can do without, written as
-                        memory is. Default: none. LXD: limits.memory with limits.memory.enforce=soft.
+                        A soft memory limit, in the same format as memory. Above it, the instance is throttled and its memory is
+                        reclaimed. Default: none. LXD: limits.memory with limits.memory.enforce=soft.
                       type: string
                       maxLength: 32
                       pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                     hugePages:
                       description: >-
-                        Whether the memory of a virtual machine is taken from the huge pages of its member. Default false;
-                        containers take no notice. The hostAccess of the Cluster has to allow it. LXD: limits.memory.hugepages.
+                        Backs a virtual machine's memory with the host's huge pages. Default false; no effect on containers.
+                        Requires a grant in hostAccess of the Cluster. LXD: limits.memory.hugepages.
                       type: boolean
                     swap:
                       description: >-
-                        How much swap it may use besides its memory, written as that is; 0 for none. Default: as much as
-                        its member has. It takes a limit of the memory as well. LXD: limits.memory.swap, where false is 0.
+                        The swap limit, in addition to memory and in the same format; 0 for none. Default: all of the host's swap.
+                        Requires a memory limit. LXD: limits.memory.swap, where false is 0.
                       type: string
                       maxLength: 32
                       pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                     processes:
                       description: >-
-                        How many processes and threads it may have at a time. Default: a quarter of what all instances of
-                        its member may have together, at most 16384. LXD: limits.processes.
+                        The maximum number of processes and threads. Default: a quarter of the limit for all instances on the
+                        member, at most 16384. LXD: limits.processes.
                       type: integer
                       format: int32
                       minimum: 1
@@ -159,12 +159,12 @@ spec:
                   properties:
                     userData:
                       description: >-
-                        For the one who owns the instance, such as a text that begins with "#cloud-config". LXD:
-                        cloud-init.user-data.
+                        The user data, such as a document that begins with "#cloud-config". LXD: cloud-init.user-data.
                       type: string
                       maxLength: 65536
                     vendorData:
-                      description: 'The same from whoever runs the cluster; user data wins. LXD: cloud-init.vendor-data.'
+                      description: >-
+                        The vendor data, usually from the cluster's operator; user data overrides it. LXD: cloud-init.vendor-data.
                       type: string
                       maxLength: 65536
                     networkConfig:
@@ -175,13 +175,13 @@ spec:
                       maxLength: 65536
                 readiness:
                   description: >-
-                    When what runs inside is ready. The instance is Ready only then; it is started and stopped regardless.
+                    A readiness probe. The instance is Ready only when it succeeds; it does not affect starting or stopping.
                   type: object
                   properties:
                     command:
                       description: >-
-                        A program inside with its arguments, run as root, that has to end with 0 within 10 seconds. It is run
-                        again every second or less often until it does, and then twice a minute.
+                        A program with its arguments, run as root in the instance, that must exit with 0 within 10 seconds. It is
+                        retried at most once a second until it succeeds, and then runs twice a minute.
                       type: array
                       minItems: 1
                       maxItems: 100
@@ -190,26 +190,26 @@ spec:
                         type: string
                         maxLength: 4096
                     port:
-                      description: Something inside has to listen at this TCP port.
+                      description: A TCP port on which something in the instance must be listening.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 65535
                 boot:
-                  description: In which order a namespace's instances start with their member, and how long one may take to stop.
+                  description: The start order of a namespace's instances on a member, and the shutdown timeout.
                   type: object
                   properties:
                     priority:
                       description: >-
-                        When the member starts, those with a higher number start first; default 0. Those of one number
-                        start together. LXD: boot.autostart.priority.
+                        When several instances start, move or stop together, those with a higher priority start first and stop
+                        last; default 0. Instances with the same priority run in parallel. LXD: boot.autostart.priority.
                       type: integer
                       format: int32
                       minimum: -1000000
                       maximum: 1000000
                     delaySeconds:
                       description: >-
-                        How long those of a lower priority wait after this one was started, 0 to 3600; default 0. LXD:
+                        How long instances with a lower priority wait after this one has started, 0 to 3600; default 0. LXD:
                         boot.autostart.delay.
                       type: integer
                       format: int32
@@ -217,25 +217,26 @@ spec:
                       maximum: 3600
                     stopSeconds:
                       description: >-
-                        How long it may take to shut down before it is killed, 0 to 3600; default 30. LXD:
+                        How long the instance may take to shut down before it is killed, 0 to 3600; default 30. LXD:
                         boot.host_shutdown_timeout.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 3600
                 security:
-                  description: What it may do to the member, and what may be done to it.
+                  description: Privileges and protections.
                   type: object
                   properties:
                     nesting:
                       description: >-
-                        Whether containers can run inside it, also those of Docker. The hostAccess of the Cluster has to
-                        allow it. Default false. LXD: security.nesting.
+                        Allows nested containers, including Docker. Requires a grant in hostAccess of the Cluster. Default false.
+                        LXD: security.nesting.
                       type: boolean
                     privileged:
                       description: >-
-                        Whether root inside is root on the member, who may well get out. The hostAccess of the Cluster has to
-                        allow it. Default false: inside, root has the id of a nobody. LXD: security.privileged.
+                        Runs the container with the host's root as its root, which can escape to the host. Requires a grant in
+                        hostAccess of the Cluster. Default false: the container's root is an unprivileged user on the host. LXD:
+                        security.privileged.
                       type: boolean
                     idmapSize:
                       description: >-
@@ -247,48 +248,47 @@ spec:
                       maximum: 16777216
                     secureBoot:
                       description: >-
-                        Whether a virtual machine boots only what is signed with Microsoft's keys, as the boot loaders of the
-                        large distributions are. Default false; containers take no notice. LXD: security.secureboot.
+                        Enables UEFI Secure Boot with Microsoft's keys, which sign the boot loaders of the major distributions.
+                        Default false; no effect on containers. LXD: security.secureboot.
                       type: boolean
                     protectedFromDeletion:
                       description: >-
-                        Whether deleting it is refused, and deleting its namespace with it. Default false. LXD:
+                        Refuses the deletion of the instance, and of its namespace. Default false. LXD:
                         security.protection.delete.
                       type: boolean
                     protectedFromStart:
                       description: >-
-                        Whether it stays stopped whatever running says. What runs already runs on. Default false. LXD:
-                        security.protection.start.
+                        Prevents the instance from starting, regardless of running. A running instance is not stopped. Default
+                        false. LXD: security.protection.start.
                       type: boolean
                 migration:
-                  description: How it moves from member to member.
+                  description: Settings for moves between members.
                   type: object
                   properties:
                     stateful:
                       description: >-
-                        Whether a virtual machine keeps running while it moves. Default false; containers take no notice.
-                        LXD: migration.stateful.
+                        Moves a virtual machine live. Default false; no effect on containers. LXD: migration.stateful.
                       type: boolean
                     bandwidth:
                       description: >-
-                        How fast a live move may send disk and memory together while the machine runs, such as "500Mbit"
-                        or "2Gbit". Default: no limit.
+                        The bandwidth limit of a live move, for disk and memory together while the VM runs, such as "500Mbit" or
+                        "2Gbit". Default: no limit.
                       type: string
                       maxLength: 16
                       pattern: ^[1-9][0-9]*[MG]bit$
                     maxPauseMilliseconds:
                       description: >-
-                        How long a live move may pause the machine before the hand-over, 100 to 600000; default 10000. After
-                        that the move fails, and the machine goes on where it was.
+                        How long a live move may pause the VM before the handover, 100 to 600000; default 10000. After that the
+                        move fails, and the VM resumes on the source.
                       type: integer
                       format: int32
                       minimum: 100
                       maximum: 600000
                 config:
                   description: >-
-                    Further settings by key: "environment." and the name of a variable that everything inside sees,
-                    "user." and a name for your own use. Other keys are refused: those of LXD are fields here, or not
-                    served. The instance's own value wins over its profiles', a later profile's over an earlier one's.
+                    Additional settings: "environment.NAME" sets an environment variable in the instance, and "user.NAME" is for
+                    your own use. Other keys are refused: LXD's keys are either fields here, or not supported. The instance's own
+                    value overrides its profiles', and a later profile overrides an earlier one.
                   type: object
                   maxProperties: 500
                   x-muster-served: [environment., user.]
@@ -298,18 +298,17 @@ spec:
                     maxLength: 1048576
                 devices:
                   description: >-
-                    Disks, network cards and so on, by a name of your choice. A device of the same name in a later
-                    profile, or in the instance itself, takes the place of the earlier one as a whole.
+                    Disks, NICs and other devices, by a name of your choice. A device with the same name in a later profile, or in
+                    the instance, replaces the earlier one completely.
                   type: object
                   maxProperties: 100
                   additionalProperties:
-                    description: One device. What its type needs stands under the field of that name.
+                    description: One device. Its settings are in the field named after its type.
                     type: object
                     required: [type]
                     properties:
                       type:
-                        description: >-
-                          What it is. none leaves out the device of that name that a profile brings.
+                        description: The device type. none masks a profile's device with the same name.
                         type: string
                         enum:
                           [
@@ -334,95 +333,101 @@ spec:
                           - rule: has(self.path) || has(self.volume)
                             message: a disk needs a path, unless it is a volume of the content type block or iso
                           - rule: "self.?path.orValue('') == '/' ? !has(self.source) && !has(self.volume) : has(self.source) != has(self.volume)"
-                            message: every disk but the root disk, whose path is "/", needs a source or a volume; the root disk has neither
+                            message: >-
+                              every disk except the root disk, whose path is "/", needs a source or a volume; the root disk has
+                              neither
                           - rule: "has(self.source) && self.source == 'tmpfs:' ? has(self.size) : !has(self.size) || self.?path.orValue('') == '/'"
                             message: a tmpfs needs a size, the root disk can have one, and other disks have none
                           - rule: "self.?propagation.orValue('private') == 'private' || self.?source.orValue('').startsWith('/') && !self.?readOnly.orValue(false) && !self.?shifted.orValue(false)"
-                            message: rslave needs a folder of the member that is neither readOnly nor shifted, because later mounts would be neither
+                            message: >-
+                              rslave needs a host directory that is neither readOnly nor shifted, because later mounts would be
+                              neither
                           - rule: self.?path.orValue('') == '/' || !(has(self.readLimit) || has(self.writeLimit))
-                            message: only the root disk has limits for reading and writing
+                            message: only the root disk supports read and write limits
                         properties:
                           path:
                             description: >-
-                              Where it is mounted inside. "/" is the root disk. A block or iso volume has none. LXD: path.
+                              The mount path in the instance. "/" is the root disk. A block or iso volume has none. LXD: path.
                             type: string
                             maxLength: 4096
                             pattern: ^/
                           source:
                             description: >-
-                              A folder of its member, as far as the hostAccess of the Cluster allows it, or "tmpfs:" for
-                              one in memory that is empty at each start. Every disk but the root disk needs one. LXD:
+                              A host directory that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system
+                              that is empty at each start. Every disk except the root disk needs a source or a volume. LXD:
                               source.
                             type: string
                             maxLength: 4096
                             pattern: ^(tmpfs:$|/)
                           volume:
                             description: >-
-                              The StorageVolume of the same namespace that is there. Several instances of its member may have
-                              it at the same time. LXD: source, with pool.
+                              The StorageVolume in the same namespace to attach. Several instances on its member may use it at the
+                              same time. LXD: source, with pool.
                             type: string
                             minLength: 1
                             maxLength: 253
                           size:
                             description: >-
-                              How much it may hold, written as the memory of an instance is, also while it runs. A tmpfs needs
-                              one, which counts as memory. The root disk can have one on btrfs or with project quotas, and the
-                              image counts as well; default as much as there is. That of a virtual machine can have one in any
-                              pool, default 10GiB, and only grows. LXD: size.
+                              The size limit, in the same format as an instance's memory; it can be changed while the instance
+                              runs. A tmpfs requires a size, which counts as memory. A container's root disk can have one on btrfs
+                              or with project quotas, and the image counts towards it; default unlimited. A virtual machine's root
+                              disk can have one in any pool, default 10GiB, and can only grow. LXD: size.
                             type: string
                             maxLength: 32
                             pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                           bootPriority:
                             description: >-
-                              A virtual machine tries its root disk and its block and iso volumes from the highest down, and among
-                              equals the root disk first. Default 0; containers take no notice. LXD: boot.priority.
+                              The boot order of a virtual machine's root disk and its block and iso volumes: highest first, and
+                              the root disk first among equals. Default 0; no effect on containers. LXD: boot.priority.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 1000
                           readLimit:
                             description: >-
-                              How much the instance may read from the root disk in a second: bytes, written as its memory, or
-                              "200iops". LXD: limits.read.
+                              The read limit of the root disk per second: bytes, in the same format as memory, or "200iops". LXD:
+                              limits.read.
                             type: string
                             pattern: ^[1-9][0-9]{0,8}([KMG]iB?|[kKMG]B?|B|iops)$
                           writeLimit:
-                            description: 'How much it may write there, written in the same way. LXD: limits.write.'
+                            description: >-
+                              The write limit of the root disk, in the same format. LXD: limits.write.
                             type: string
                             pattern: ^[1-9][0-9]{0,8}([KMG]iB?|[kKMG]B?|B|iops)$
                           readOnly:
-                            description: 'Whether nothing can be written there. Default false. LXD: readonly.'
+                            description: >-
+                              Mounts the disk read-only. Default false. LXD: readonly.
                             type: boolean
                           propagation:
                             description: >-
-                              With rslave, what the member mounts below its folder later appears inside too. Nothing ever passes
-                              the other way. Default private. LXD: propagation.
+                              With rslave, later mounts below the host directory also appear in the instance. Mounts never
+                              propagate to the host. Default private. LXD: propagation.
                             type: string
                             enum: [private, rslave]
                           recursive:
                             description: >-
-                              Whether what is mounted below the member's folder is shown too. Default false. LXD: recursive.
+                              Includes the mounts below the host directory. Default false. LXD: recursive.
                             type: boolean
                           required:
                             description: >-
-                              With false the instance starts without a folder that its member lacks, and gets it at a later
-                              start. Default true. LXD: required.
+                              With false, the instance starts even if the host directory is missing, and gets it at a later start.
+                              Default true. LXD: required.
                             type: boolean
                           shifted:
                             description: >-
-                              Whether files of the member's folder belong inside to the same users as on the member, so
-                              that root inside writes files of root. Default false: they belong to nobody, and inside may do
-                              what everybody may. LXD: shift.
+                              Maps file owners so that they are the same in the instance as on the host; root in the instance then
+                              creates files owned by the host's root. Default false: the files appear owned by nobody, and the
+                              instance has only the permissions of "other". LXD: shift.
                             type: boolean
                           pool:
                             description: >-
-                              The StoragePool that keeps it. Needed for the root disk. LXD: pool.
+                              The StoragePool of the disk. Required for the root disk. LXD: pool.
                             type: string
                             minLength: 1
                             maxLength: 253
                       proxy:
                         description: >-
-                          For type proxy: passes connections on between the member and the instance.
+                          For type proxy: forwards connections between the host and the instance.
                         type: object
                         required: [listen, connect]
                         x-kubernetes-validations:
@@ -431,45 +436,47 @@ spec:
                           - rule: "!self.?nat.orValue(false) || self.?bind.orValue('host') == 'host' && !self.?proxyProtocol.orValue(false)"
                             message: nat needs a proxy that listens on the member, without proxyProtocol
                           - rule: "!has(self.mode) || self.listen.startsWith('unix:/')"
-                            message: only a proxy that listens at a path has a mode
+                            message: only a proxy that listens on a path has a mode
                         properties:
                           listen:
                             description: >-
-                              Where it listens: tcp:ADDRESS:PORT, udp:ADDRESS:PORT, unix:PATH or unix:@NAME, an IPv6
+                              The listen address: tcp:ADDRESS:PORT, udp:ADDRESS:PORT, unix:PATH or unix:@NAME, with an IPv6
                               address in brackets. PORT may be FIRST-LAST, up to 256 ports. LXD: listen.
                             type: string
                             maxLength: 100
                             pattern: ^((tcp|udp):([0-9.]+|\[[0-9a-f:]+\]):[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?|unix:[/@][^\s]+)$
                           connect:
-                            description: 'Where each connection goes, written in the same way. LXD: connect.'
+                            description: >-
+                              The address to connect to, in the same format. LXD: connect.
                             type: string
                             maxLength: 100
                             pattern: ^((tcp|udp):([0-9.]+|\[[0-9a-f:]+\]):[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?|unix:[/@][^\s]+)$
                           nat:
                             description: >-
-                              Whether the kernel forwards what comes from other machines, so that the instance sees the client's
-                              address. It has to connect to the ipv4Address or ipv6Address of one of the instance's cards. Default
-                              false. LXD: nat.
+                              Forwards traffic from other hosts with kernel NAT, so that the instance sees the client's address.
+                              connect must be the ipv4Address or ipv6Address of one of the instance's NICs. Default false. LXD:
+                              nat.
                             type: boolean
                           proxyProtocol:
                             description: >-
-                              Whether each connection begins with a line that names the client (PROXY protocol, version 1).
-                              Default false. LXD: proxy_protocol.
+                              Sends the client's address at the start of each connection (PROXY protocol, version 1). Default
+                              false. LXD: proxy_protocol.
                             type: boolean
                           mode:
-                            description: 'Who may use the socket that it listens at, in octal digits. Default 0755. LXD: mode.'
+                            description: >-
+                              The mode of the listening socket, in octal. Default 0755. LXD: mode.
                             type: string
                             pattern: ^0?[0-7]{3}$
                           bind:
                             description: >-
-                              On which side it listens; it connects on the other. Default host, the member. The hostAccess of
-                              the Cluster has to name the address that is the member's. LXD: bind.
+                              The side on which the proxy listens; it connects on the other. Default host. The host-side address
+                              requires a grant in hostAccess of the Cluster. LXD: bind.
                             type: string
                             enum: [host, instance]
                       gpu:
                         description: >-
-                          For type gpu: every graphics card of its member that matches all that is given here and that the
-                          hostAccess of the Cluster allows. There has to be one.
+                          For type gpu: every GPU of the host that matches all fields here and that hostAccess of the Cluster
+                          grants. At least one must match.
                         type: object
                         properties:
                           pci:
@@ -477,41 +484,48 @@ spec:
                             type: string
                             pattern: ^[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$
                           vendorId:
-                            description: 'The id of the vendor, four hexadecimal digits in small letters. LXD: vendorid.'
+                            description: >-
+                              The vendor ID: four lower-case hexadecimal digits. LXD: vendorid.
                             type: string
                             pattern: ^[0-9a-f]{4}$
                           productId:
-                            description: 'The id of the product, four hexadecimal digits in small letters. LXD: productid.'
+                            description: >-
+                              The product ID: four lower-case hexadecimal digits. LXD: productid.
                             type: string
                             pattern: ^[0-9a-f]{4}$
                           mode:
-                            description: 'Who may do what with its nodes, in octal digits. Default 0660. LXD: mode.'
+                            description: >-
+                              The mode of the device nodes, in octal. Default 0660. LXD: mode.
                             type: string
                             pattern: ^0?[0-7]{3}$
                           uid:
-                            description: 'The user that its nodes belong to inside. Default 0. LXD: uid.'
+                            description: >-
+                              The owner of the device nodes in the instance. Default 0. LXD: uid.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 65535
                           gid:
-                            description: 'The group that its nodes belong to inside. Default 0. LXD: gid.'
+                            description: >-
+                              The group of the device nodes in the instance. Default 0. LXD: gid.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 65535
                       usb:
                         description: >-
-                          For type usb: every USB device of its member that matches all that is given here and that the
-                          hostAccess of the Cluster allows, also one that is plugged in later.
+                          For type usb: every USB device of the host that matches all fields here and that hostAccess of the
+                          Cluster grants, including devices that are plugged in later.
                         type: object
                         properties:
                           vendorId:
-                            description: 'The id of the vendor, four hexadecimal digits in small letters. LXD: vendorid.'
+                            description: >-
+                              The vendor ID: four lower-case hexadecimal digits. LXD: vendorid.
                             type: string
                             pattern: ^[0-9a-f]{4}$
                           productId:
-                            description: 'The id of the product, four hexadecimal digits in small letters. LXD: productid.'
+                            description: >-
+                              The product ID: four lower-case hexadecimal digits. LXD: productid.
                             type: string
                             pattern: ^[0-9a-f]{4}$
                           serial:
@@ -519,28 +533,32 @@ spec:
                             type: string
                             maxLength: 255
                           required:
-                            description: 'Whether the instance waits with its start until there is one. Default false. LXD: required.'
+                            description: >-
+                              Delays the start of the instance until a matching device is present. Default false. LXD: required.
                             type: boolean
                           mode:
-                            description: 'Who may do what with its nodes, in octal digits. Default 0660. LXD: mode.'
+                            description: >-
+                              The mode of the device nodes, in octal. Default 0660. LXD: mode.
                             type: string
                             pattern: ^0?[0-7]{3}$
                           uid:
-                            description: 'The user that its nodes belong to inside. Default 0. LXD: uid.'
+                            description: >-
+                              The owner of the device nodes in the instance. Default 0. LXD: uid.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 65535
                           gid:
-                            description: 'The group that its nodes belong to inside. Default 0. LXD: gid.'
+                            description: >-
+                              The group of the device nodes in the instance. Default 0. LXD: gid.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 65535
                       pci:
                         description: >-
-                          For type pci: a device of its member that is bound to vfio-pci, for a virtual machine alone. The
-                          hostAccess of the Cluster has to allow it.
+                          For type pci: passes a host device that is bound to vfio-pci through to a virtual machine. Requires a
+                          grant in hostAccess of the Cluster.
                         type: object
                         required: [address]
                         properties:
@@ -550,17 +568,19 @@ spec:
                             pattern: ^[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$
                       tpm:
                         description: >-
-                          For type tpm: an emulated TPM 2.0, whose state is kept with the root disk. For a container the
-                          hostAccess of the Cluster has to allow it.
+                          For type tpm: an emulated TPM 2.0, whose state is stored with the root disk. For a container, it
+                          requires a grant in hostAccess of the Cluster.
                         type: object
                         properties:
                           path:
-                            description: 'Where it is in a container. Default /dev/tpm0. LXD: path.'
+                            description: >-
+                              The device path in a container. Default /dev/tpm0. LXD: path.
                             type: string
                             maxLength: 4096
                             pattern: ^/
                           resourceManagerPath:
-                            description: 'Where its resource manager is in a container. Default /dev/tpmrm0. LXD: pathrm.'
+                            description: >-
+                              The resource manager's path in a container. Default /dev/tpmrm0. LXD: pathrm.
                             type: string
                             maxLength: 4096
                             pattern: ^/
@@ -574,40 +594,43 @@ spec:
                         properties:
                           dataset:
                             description: >-
-                              With the source /dev/zfs: a ZFS dataset of its member, in which root inside may make, mount and
-                              snapshot datasets. The hostAccess of the Cluster has to name it. LXD: zfs.delegate.
+                              With the source /dev/zfs: a ZFS dataset on the host, in which the container's root may create, mount
+                              and snapshot datasets. Requires a grant in hostAccess of the Cluster. LXD: zfs.delegate.
                             type: string
                             maxLength: 255
                             pattern: ^[A-Za-z][A-Za-z0-9_./-]*$
                           source:
                             description: >-
-                              The device of its member, such as /dev/ttyUSB0. The hostAccess of the Cluster has to name it.
-                              LXD: source.
+                              The host device, such as /dev/ttyUSB0. Requires a grant in hostAccess of the Cluster. LXD: source.
                             type: string
                             maxLength: 4096
                             pattern: ^/dev/.
                           path:
-                            description: 'Where it is inside. Default: as on the member. LXD: path.'
+                            description: >-
+                              The path in the instance. Default: the same as on the host. LXD: path.
                             type: string
                             maxLength: 4096
                             pattern: ^/
                           required:
                             description: >-
-                              With false the instance starts without it, and the node comes and goes with the member's.
-                              Default true. LXD: required.
+                              With false, the instance starts without the device, and the node is added and removed together with
+                              the host's. Default true. LXD: required.
                             type: boolean
                           mode:
-                            description: 'Who may do what with it, in octal digits. Default 0660. LXD: mode.'
+                            description: >-
+                              The mode of the node, in octal. Default 0660. LXD: mode.
                             type: string
                             pattern: ^0?[0-7]{3}$
                           uid:
-                            description: 'The user that it belongs to inside. Default 0. LXD: uid.'
+                            description: >-
+                              The owner of the node in the instance. Default 0. LXD: uid.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 65535
                           gid:
-                            description: 'The group that it belongs to inside. Default 0. LXD: gid.'
+                            description: >-
+                              The group of the node in the instance. Default 0. LXD: gid.
                             type: integer
                             format: int32
                             minimum: 0
@@ -625,33 +648,32 @@ spec:
                             maxLength: 15
                           name:
                             description: >-
-                              The interface's name inside, at most 15 characters. Default: the device's name. LXD: name.
+                              The interface name in the instance, at most 15 characters. Default: the device's name. LXD: name.
                             type: string
                             minLength: 1
                             maxLength: 15
                             pattern: ^[^/\s:]+$
                           hwaddr:
                             description: >-
-                              Its MAC address, in small letters. By default worked out from the instance, so that it
-                              stays the same. LXD: hwaddr.
+                              The MAC address, in lower case. Default: a stable address derived from the instance. LXD: hwaddr.
                             type: string
                             pattern: ^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$
                           mtu:
                             description: >-
-                              The largest packet, in bytes. Default: the network's. LXD: mtu.
+                              The MTU, in bytes. Default: the network's. LXD: mtu.
                             type: integer
                             format: int32
                             minimum: 68
                             maximum: 9216
                           isolated:
                             description: >-
-                              Whether the bridge passes nothing between it and other cards that are isolated too. Default false. LXD:
+                              Blocks traffic on the bridge between this NIC and other isolated NICs. Default false. LXD:
                               security.port_isolation.
                             type: boolean
                           acls:
                             description: >-
-                              NetworkACLs of the same namespace that guard it, besides those that select the instance.
-                              While one is missing, nothing passes. LXD: security.acls.
+                              NetworkACLs in the same namespace that apply to this NIC, in addition to those that select the
+                              instance. While one is missing, all traffic is dropped. LXD: security.acls.
                             type: array
                             maxItems: 16
                             x-kubernetes-list-type: set
@@ -662,49 +684,50 @@ spec:
                               pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                           vlan:
                             description: >-
-                              The VLAN of the Network's parent that it is in, which the grants of the Network have to allow.
-                              Default: the Network's. LXD: vlan.
+                              The VLAN on the Network's parent interface. Requires a grant in the Network. Default: the Network's
+                              VLAN. LXD: vlan.
                             type: integer
                             format: int32
                             minimum: 1
                             maximum: 4094
                           taggedVlans:
                             description: >-
-                              Further VLANs, whose frames it sends and receives with their tags, on a Network of the type
-                              host-bridge. The grants have to allow them. LXD: vlan.tagged.
+                              Additional VLANs, whose frames are sent and received tagged, on a Network of type host-bridge.
+                              Requires grants in the Network. LXD: vlan.tagged.
                             type: array
                             maxItems: 64
                             x-kubernetes-list-type: set
                             items:
-                              description: The id of a VLAN.
+                              description: The ID of a VLAN.
                               type: integer
                               format: int32
                               minimum: 1
                               maximum: 4094
                           queueLength:
-                            description: 'How many packets may wait to be sent. Default 1000. LXD: queue.tx.length.'
+                            description: >-
+                              The length of the transmit queue, in packets. Default 1000. LXD: queue.tx.length.
                             type: integer
                             format: int32
                             minimum: 1
                             maximum: 10000
                           hostName:
                             description: >-
-                              An alternative name for the member's end of a container's card. It begins with "veth-", so that it
-                              cannot stand for an interface of the member. LXD: host_name.
+                              An alternative name for the host side of a container's NIC. It must begin with "veth-", so that it
+                              cannot be confused with a host interface. LXD: host_name.
                             type: string
                             pattern: ^veth-[a-z0-9-]{1,10}$
                           priority:
                             description: >-
-                              The priority that its packets have in the queues of its member. The grants of the Network have to
-                              allow it. LXD: limits.priority.
+                              The priority of the NIC's packets in the host's queues. Requires a grant in the Network. LXD:
+                              limits.priority.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 65535
                           ipv4Routes:
                             description: >-
-                              IPv4 subnets that its member routes to it, and from which it may send. The grants of the Network have
-                              to allow them. LXD: ipv4.routes.
+                              IPv4 subnets that the host routes to the NIC, and that it may use as source addresses. Requires
+                              grants in the Network. LXD: ipv4.routes.
                             type: array
                             maxItems: 16
                             x-kubernetes-list-type: set
@@ -716,8 +739,8 @@ spec:
                               pattern: ^[0-9.]+/[1-9][0-9]{0,2}$
                           ipv6Routes:
                             description: >-
-                              IPv6 subnets that its member routes to it, and from which it may send. The grants of the Network have
-                              to allow them. LXD: ipv6.routes.
+                              IPv6 subnets that the host routes to the NIC, and that it may use as source addresses. Requires
+                              grants in the Network. LXD: ipv6.routes.
                             type: array
                             maxItems: 16
                             x-kubernetes-list-type: set
@@ -729,25 +752,24 @@ spec:
                               pattern: ^[0-9a-f:]+/[1-9][0-9]{0,2}$
                           ingressLimit:
                             description: >-
-                              How fast it may receive, in bits a second, such as 100Mbit. More is dropped. Default: no limit.
-                              LXD: limits.ingress.
+                              The ingress rate limit in bits per second, such as 100Mbit. Excess traffic is dropped. Default: no
+                              limit. LXD: limits.ingress.
                             type: string
                             pattern: ^[1-9][0-9]{0,5}[kMGT]bit$
                           egressLimit:
-                            description: 'How fast it may send, written in the same way. LXD: limits.egress.'
+                            description: >-
+                              The egress rate limit, in the same format. LXD: limits.egress.
                             type: string
                             pattern: ^[1-9][0-9]{0,5}[kMGT]bit$
                           ipv4Address:
                             description: >-
-                              The IPv4 address that DHCP always gives to it, within the network's subnet. LXD:
-                              ipv4.address.
+                              A reserved IPv4 address in the network's subnet, assigned by DHCP. LXD: ipv4.address.
                             type: string
                             format: ipv4
                             pattern: ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])$
                           ipv6Address:
                             description: >-
-                              The IPv6 address that DHCPv6 always gives to it, within the network's subnet. LXD:
-                              ipv6.address.
+                              A reserved IPv6 address in the network's subnet, assigned by DHCPv6. LXD: ipv6.address.
                             type: string
                             format: ipv6
             status:
@@ -757,43 +779,42 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 usedByCount:
-                  description: How many instances build on it.
+                  description: The number of instances that use it.
                   type: integer
                   format: int32
                 conditions:
                   description: >-
-                    Resolved is True when the pools and networks that it names exist; InUse while an instance builds on
-                    it. Each condition has one owner and says in its message what is missing and what would help.
+                    Resolved is True when the pools and networks that it refers to exist. InUse is True while an instance uses it.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -801,7 +822,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

@@ -25,32 +25,32 @@ spec:
           jsonPath: .spec.cluster
         - name: Schedule
           type: string
-          description: When it runs by itself.
+          description: The cron schedule.
           jsonPath: .spec.schedule
         - name: Status
           type: string
-          description: How the last run stands.
+          description: The state of the last run.
           jsonPath: .status.lastRunStatus
         - name: Last-Run
           type: date
-          description: When that began.
+          description: When the last run began.
           jsonPath: .status.lastRunAt
         - name: Lag
           type: date
-          description: How old the oldest copy is.
+          description: Age of the oldest copy.
           jsonPath: .status.copiedAt
         - name: Fresh
           type: string
-          description: Whether that is young enough.
+          description: Whether the copies are recent enough.
           jsonPath: .status.conditions[?(@.type=="Fresh")].status
         - name: Description
           type: string
-          description: The note for people.
+          description: The description.
           jsonPath: .spec.description
           priority: 1
         - name: Message
           type: string
-          description: What keeps it from being ready.
+          description: Why it is not ready.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -58,8 +58,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            Keeps copies of all instances and volumes of its namespace, which has to be the leader, in the standby namespace of the
-            same name in a linked cluster. It makes a Transfer for each of them, and deletes nothing there.
+            Replicates all instances and volumes of its namespace, which must be the leader, to the standby namespace with the
+            same name in a linked cluster. It creates a Transfer for each of them, and deletes nothing in the other cluster.
           type: object
           required: [spec]
           properties:
@@ -70,64 +70,63 @@ spec:
               description: Always Replicator.
               type: string
             metadata:
-              description: Its name begins those of its Transfers.
+              description: The name is the prefix of its Transfers' names.
               type: object
               properties:
                 name:
-                  description: Small letters, digits and dashes, beginning with a letter; at most 63.
+                  description: Lower-case letters, digits and dashes, beginning with a letter; at most 63.
                   type: string
                   maxLength: 63
                   pattern: ^[a-z]([a-z0-9-]*[a-z0-9])?$
             spec:
-              description: Where to, and when.
+              description: The target and schedule.
               type: object
               required: [cluster]
               properties:
                 cluster:
                   description: >-
-                    The ClusterLink to the other cluster; one replicator for each in a namespace. It takes the right "use" on that
-                    link. LXD: cluster.
+                    The ClusterLink to the other cluster; a namespace can have one replicator for each link. Requires the
+                    permission "use" on that link. LXD: cluster.
                   type: string
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 schedule:
                   description: >-
-                    When it runs, in UTC: five fields as cron has them, or @hourly, @daily, @midnight, @weekly, @monthly, @annually,
-                    @yearly; several separated by ", ". Default only by hand. LXD: schedule.
+                    The schedule in UTC: five cron fields, or @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly;
+                    separate several with ", ". Default: only on request. LXD: schedule.
                   type: string
                   maxLength: 256
                 run:
                   description: >-
-                    Runs it by hand, once whenever the request changes. LXD: lxc replicator run.
+                    Starts a run each time request changes. LXD: lxc replicator run.
                   type: object
                   required: [request]
                   properties:
                     request:
-                      description: >-
-                        Any text, such as the time.
+                      description: Any string, such as the time.
                       type: string
                       minLength: 1
                       maxLength: 64
                     restore:
                       description: >-
-                        Whether it runs the other way, into this namespace, which has to be a standby. Default false. LXD: --restore.
+                        Copies in reverse, into this namespace, which must be a standby. Default false. LXD: --restore.
                       type: boolean
                 pool:
                   description: >-
-                    The StoragePool there for disks that are new. Default: what their devices and the profiles there say.
+                    The StoragePool for new disks in the other cluster. Default: the one in their devices and that cluster's
+                    profiles.
                   type: string
                   minLength: 1
                   maxLength: 253
                 maxLagSeconds:
                   description: >-
-                    How old the oldest copy may be before Fresh is False. Default: since the last run but one that was due, and five
-                    minutes; without a schedule there is no limit.
+                    The maximum age of the oldest copy before Fresh is False. Default: the time since the second-last scheduled
+                    run, plus five minutes; without a schedule there is no limit.
                   type: integer
                   format: int32
                   minimum: 1
                 description:
-                  description: >-
-                    A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
                 config:
@@ -146,15 +145,15 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 lastRunStatus:
                   description: >-
-                    Pending: it never ran. Failed: it was refused, or one of its Transfers has failed or meets an error; the others go
-                    on. LXD: last_run_status.
+                    The state of the last run. Pending: it has never run. Failed: the run was refused, or one of its Transfers
+                    failed or has an error; the others continue. LXD: last_run_status.
                   type: string
                   enum: [Pending, Running, Completed, Failed]
                 lastRunAt:
@@ -163,8 +162,7 @@ spec:
                   type: string
                   format: date-time
                 nextRunAt:
-                  description: >-
-                    When the next one is due, if that is within a year.
+                  description: When the next run is due, if that is within a year.
                   type: string
                   format: date-time
                 run:
@@ -178,12 +176,10 @@ spec:
                         The spec.request of its Transfers.
                       type: string
                     restore:
-                      description: >-
-                        Whether it goes the other way.
+                      description: Whether it copies in reverse.
                       type: boolean
                     count:
-                      description: >-
-                        How many Transfers it has.
+                      description: The number of its Transfers.
                       type: integer
                       format: int32
                     refusal:
@@ -191,41 +187,39 @@ spec:
                         Why it did not begin.
                       type: string
                 request:
-                  description: >-
-                    The spec.run.request that was last taken up.
+                  description: The last spec.run.request that was handled.
                   type: string
                 copiedAt:
-                  description: >-
-                    The moment that the oldest copy holds. Absent while something has none yet.
+                  description: The point in time of the oldest copy. Absent while something has no copy yet.
                   type: string
                   format: date-time
                 conditions:
                   description: >-
-                    Ready: its last run has not failed and is not under way. Fresh: no copy is older than it may be.
+                    Ready: the last run has finished without failure. Fresh: no copy is older than allowed.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -233,7 +227,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

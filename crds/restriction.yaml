@@ -21,11 +21,11 @@ spec:
       additionalPrinterColumns:
         - name: Violations
           type: integer
-          description: How much of what was there before it does not allow.
+          description: The number of violations by existing objects.
           jsonPath: .status.violationCount
         - name: Message
           type: string
-          description: Which objects those are.
+          description: The objects that violate it.
           jsonPath: .status.conditions[?(@.type=="Compliant")].message
         - name: Age
           type: date
@@ -33,14 +33,14 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            What the objects of a namespace may ask for. It only forbids: what belongs to a member still takes the
-            hostAccess of the Cluster. No right that ends at the namespace can change or delete it. The annotation
-            muster.dev/contact says whom those who are refused should ask. LXD: restricted=true of a project.
+            Limits what the objects in a namespace may request. It only forbids: host resources still need a grant in hostAccess
+            of the Cluster. Permissions within the namespace are not enough to change or delete it. The annotation
+            muster.dev/contact tells refused users whom to ask. LXD: restricted=true of a project.
           type: object
           required: [spec]
           x-kubernetes-validations:
             - rule: self.metadata.name == 'default'
-              message: a namespace has one Restriction, which is called "default"
+              message: a namespace has one Restriction, which is named "default"
           properties:
             apiVersion:
               description: The version of this schema, muster.dev/v1alpha1.
@@ -52,7 +52,7 @@ spec:
               description: The name is always "default".
               type: object
             spec:
-              description: What is allowed. An empty one is as strict as a restricted project of LXD.
+              description: What is allowed. An empty spec is as strict as a restricted LXD project.
               type: object
               properties:
                 privileged:
@@ -68,12 +68,12 @@ spec:
                   type: boolean
                 hostPaths:
                   description: >-
-                    Whether disks may show folders of the member; the hostAccess of the Cluster says which. Default
-                    false. LXD: restricted.devices.disk=allow.
+                    Whether disks may mount host directories; hostAccess of the Cluster specifies which. Default false. LXD:
+                    restricted.devices.disk=allow.
                   type: boolean
                 devices:
                   description: >-
-                    The types of devices that may be used. The root disk always may. Default: disk, nic and tpm. LXD:
+                    The allowed device types. The root disk is always allowed. Default: disk, nic and tpm. LXD:
                     restricted.devices.*.
                   type: array
                   maxItems: 16
@@ -84,7 +84,7 @@ spec:
                     enum: [disk, nic, unix-char, unix-block, usb, gpu, proxy, tpm, pci]
                 networks:
                   description: >-
-                    The Networks that cards and NetworkForwards may name. Default: all; an empty list is none. LXD:
+                    The Networks that NICs and NetworkForwards may use. Default: all; an empty list allows none. LXD:
                     restricted.networks.access.
                   type: array
                   maxItems: 100
@@ -96,7 +96,7 @@ spec:
                     maxLength: 253
                 pools:
                   description: >-
-                    The StoragePools that root disks and volumes may name. Default: all; an empty list is none. Incus:
+                    The StoragePools that root disks and volumes may use. Default: all; an empty list allows none. Incus:
                     restricted.storage-pools.access.
                   type: array
                   maxItems: 100
@@ -108,8 +108,8 @@ spec:
                     maxLength: 253
                 clusterGroups:
                   description: >-
-                    Instances are placed, moved, evacuated and healed only to members of these ClusterGroups, also to
-                    those that take instances only by group. Default: all members; an empty list is none. LXD:
+                    Instances are placed, moved, evacuated and healed only on members of these ClusterGroups, including members
+                    that accept instances only by group. Default: all members; an empty list allows none. LXD:
                     restricted.cluster.groups.
                   type: array
                   maxItems: 100
@@ -121,18 +121,18 @@ spec:
                     maxLength: 253
                 targets:
                   description: >-
-                    Whether instances and volumes may choose members, by name, by group or by their labels. Who may
-                    change the Restriction always can. Default false. LXD: restricted.cluster.target.
+                    Whether instances and volumes may target members by name, group or label. Users who may change the Restriction
+                    are exempt. Default false. LXD: restricted.cluster.target.
                   type: boolean
                 snapshots:
                   description: >-
-                    Whether snapshots may be taken, by hand or by a schedule. A copy and an export begin with one. Who
-                    may change the Restriction can always take one. Default false. LXD: restricted.snapshots.
+                    Whether snapshots may be taken, manually or on a schedule. Copies and exports also need a snapshot. Users who
+                    may change the Restriction are exempt. Default false. LXD: restricted.snapshots.
                   type: boolean
                 backups:
                   description: >-
-                    Whether the content of snapshots may be fetched, or made an Image of. Who may change the Restriction
-                    always can. Default false. LXD: restricted.backups.
+                    Whether the content of snapshots may be downloaded, or published as an Image. Users who may change the
+                    Restriction are exempt. Default false. LXD: restricted.backups.
                   type: boolean
             status:
               description: What the controllers report.
@@ -141,22 +141,22 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 violationCount:
-                  description: How many violations there are.
+                  description: The number of violations.
                   type: integer
                   format: int32
                 violations:
                   description: >-
-                    The first hundred. Such objects run on, and can be started, stopped, mended and deleted.
+                    The first hundred violations. Such objects keep running, and can be started, stopped, fixed and deleted.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
-                    description: One thing that an object has and may not have.
+                    description: One setting of an object that is not allowed.
                     type: object
                     required: [kind, name, rule, message]
                     properties:
@@ -167,10 +167,10 @@ spec:
                         description: Its name.
                         type: string
                       rule:
-                        description: The field of this spec that does not allow it.
+                        description: The field of this spec that forbids it.
                         type: string
                       message:
-                        description: What it has.
+                        description: The forbidden setting.
                         type: string
                 conditions:
                   description: Compliant is True while nothing violates it.
@@ -178,26 +178,26 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -205,7 +205,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

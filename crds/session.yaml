@@ -21,19 +21,19 @@ spec:
       additionalPrinterColumns:
         - name: User
           type: string
-          description: Who has signed in.
+          description: The signed-in user.
           jsonPath: .spec.user
         - name: By
           type: string
-          description: With what.
+          description: The credential that was used.
           jsonPath: .spec.by
         - name: Address
           type: string
-          description: From where.
+          description: The client's address.
           jsonPath: .spec.address
         - name: Expires
           type: string
-          description: When it ends unless it is used.
+          description: When it expires unless it is used.
           jsonPath: .spec.expiresAt
         - name: Age
           type: date
@@ -41,8 +41,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A browser that is signed in to the web page. Members write it when somebody signs in, and nobody else can.
-            Deleting it signs the browser out, on every member.
+            A browser session of the web page. Only members can create one, when a user signs in. Deleting it signs the browser
+            out on every member.
           type: object
           required: [spec]
           properties:
@@ -56,7 +56,7 @@ spec:
               description: The name is a hash of the cookie.
               type: object
             spec:
-              description: Who has signed in, and how.
+              description: Who signed in, and how.
               type: object
               required: [user, by, expiresAt, seal]
               properties:
@@ -65,7 +65,9 @@ spec:
                   type: string
                   maxLength: 4096
                 by:
-                  description: The credential that it has come from. It ends with that, and has no other rights.
+                  description: >-
+                    The credential that the session was created from. The session ends with that credential, and has the same
+                    permissions.
                   type: string
                   enum: [Certificate, Token, SingleSignOn]
                 address:
@@ -73,18 +75,18 @@ spec:
                   type: string
                   maxLength: 64
                 userAgent:
-                  description: What the browser has called itself.
+                  description: The browser's User-Agent.
                   type: string
                   maxLength: 256
                 expiresAt:
-                  description: When it ends. Use puts that off.
+                  description: When the session expires. Using the session extends this.
                   type: string
                   format: date-time
                 isCode:
-                  description: True for a link of "muster ui --link" that nobody has opened yet.
+                  description: True for a link from "muster ui --link" that has not been opened yet.
                   type: boolean
                 seal:
-                  description: The credential, encrypted for the members. It is of no use without the cookie.
+                  description: The credential, encrypted for the members. It is useless without the cookie.
                   type: string
                   maxLength: 65536
             status:
@@ -93,36 +95,36 @@ spec:
               default: {}
               properties:
                 observedGeneration:
-                  description: The metadata.generation that this was worked out for.
+                  description: The metadata.generation that this status describes.
                   type: integer
                   format: int64
                   default: -1
                 conditions:
-                  description: Ready is True for as long as it is there.
+                  description: Ready is True for as long as the session exists.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -130,7 +132,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

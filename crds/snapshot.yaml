@@ -24,15 +24,15 @@ spec:
       additionalPrinterColumns:
         - name: Of
           type: string
-          description: What it was taken of.
+          description: The instance or volume.
           jsonPath: .spec.of.name
         - name: Ready
           type: string
-          description: Whether it is taken and there.
+          description: Whether it has been taken and is available.
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Expires
           type: string
-          description: When it is deleted by itself.
+          description: When it is deleted automatically.
           jsonPath: .spec.expiresAt
         - name: Member
           type: string
@@ -41,12 +41,12 @@ spec:
           priority: 1
         - name: Description
           type: string
-          description: The note for people.
+          description: The description.
           jsonPath: .spec.description
           priority: 1
         - name: Message
           type: string
-          description: What keeps it from being ready.
+          description: Why it is not ready.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -54,9 +54,9 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            The root disk of an instance, or a StorageVolume, as it was at one moment. It is taken when the object is made,
-            also while instances write to it, and goes with the object or with what it is of. To go back to it, name it in
-            spec.restore of that; to begin another instance or volume with it, in spec.from of the new one.
+            A point-in-time copy of an instance's root disk or of a StorageVolume. It is taken when the object is created, even
+            while instances are writing, and is deleted with the object or with its instance or volume. To restore it, name it in
+            spec.restore of the instance or volume; to create a new one from it, name it in spec.from.
           type: object
           required: [spec]
           properties:
@@ -68,30 +68,30 @@ spec:
               type: string
             metadata:
               description: >-
-                "muster snapshot web before" names it web.before; any other name does as well.
+                "muster snapshot web before" names it web.before, but any name is allowed.
               type: object
             spec:
-              description: The snapshot that you want.
+              description: The desired snapshot.
               type: object
               required: [of]
               x-kubernetes-validations:
                 - rule: has(self.renamedFrom) == has(oldSelf.renamedFrom) && (!has(self.renamedFrom) || self.renamedFrom == oldSelf.renamedFrom)
                   fieldPath: .renamedFrom
-                  message: what a snapshot was taken as cannot be changed
+                  message: the renamedFrom of a snapshot cannot be changed
                 - rule: has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from)
                   fieldPath: .from
-                  message: where a snapshot comes from cannot be changed
+                  message: the origin of a snapshot cannot be changed
                 - rule: '!has(self.from) || !has(self.image)'
                   fieldPath: .from
-                  message: a snapshot holds an image or one of another cluster, not both
+                  message: a snapshot comes from an image or from another cluster, not from both
               properties:
                 of:
-                  description: What is to be kept as it is now. Cannot be changed.
+                  description: The instance or volume to snapshot. Cannot be changed.
                   type: object
                   required: [kind, name]
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: a snapshot stays one of what it was taken of; make another one
+                      message: the instance or volume of a snapshot cannot be changed; create another snapshot
                   properties:
                     kind:
                       description: The kind of that object.
@@ -104,50 +104,46 @@ spec:
                       maxLength: 253
                 image:
                   description: >-
-                    The name of an Image of the same namespace, which it holds in place of the disk as it is now. So an
-                    instance that is imported gets its snapshots back. The Image may go once the snapshot is taken.
+                    The name of an Image in the same namespace to use as the content, instead of the current disk. Imports use
+                    this to recreate snapshots. The Image may be deleted once the snapshot is taken.
                   type: string
                   minLength: 1
                   maxLength: 253
                 from:
                   description: >-
-                    Set by a Transfer: a Snapshot in the namespace of the same name in a linked cluster, which it holds in place of the
-                    disk as it is now. It takes the right "use" on that link. Cannot be changed.
+                    Set by a Transfer: a Snapshot in the namespace with the same name in a linked cluster, used as the content
+                    instead of the current disk. Requires the permission "use" on that link. Cannot be changed.
                   type: object
                   required: [name, uid]
                   properties:
                     cluster:
-                      description: >-
-                        The ClusterLink. For a linked cluster that writes this, always its own.
+                      description: The ClusterLink. A linked cluster that writes this field always gets its own link.
                       type: string
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                     namespace:
                       description: >-
-                        Instead of cluster: the namespace of this cluster that has it.
+                        Instead of cluster: the namespace in this cluster that has the snapshot.
                       type: string
                       maxLength: 63
                       pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                     name:
-                      description: >-
-                        Its name there.
+                      description: The name of the source snapshot.
                       type: string
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                     uid:
-                      description: >-
-                        Its uid there.
+                      description: The uid of the source snapshot.
                       type: string
                       maxLength: 64
                     takenAt:
-                      description: >-
-                        When it was taken there.
+                      description: When the source snapshot was taken.
                       type: string
                       format: date-time
                 renamedFrom:
                   description: >-
-                    Set by the controller when an instance is renamed: the Snapshot as which this one was taken. Nothing is taken
-                    anew.
+                    Set by the controller when an instance is renamed: the Snapshot that this one replaces. No new snapshot is
+                    taken.
                   type: object
                   required: [name, uid, takenAt]
                   properties:
@@ -166,16 +162,16 @@ spec:
                       format: date-time
                 stateful:
                   description: >-
-                    Whether it holds the memory of a running virtual machine too, which goes on from that moment when the snapshot
-                    is restored. Default false. LXD: lxc snapshot --stateful.
+                    Includes the memory state of a running virtual machine, which resumes from that point when the snapshot is
+                    restored. Default false. LXD: lxc snapshot --stateful.
                   type: boolean
                 expiresAt:
                   description: >-
-                    When it is deleted by itself, such as 2027-01-31T12:00:00Z. Default never. LXD: expires_at.
+                    When the snapshot is deleted automatically, such as 2027-01-31T12:00:00Z. Default never. LXD: expires_at.
                   type: string
                   format: date-time
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
             status:
@@ -185,46 +181,45 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 member:
-                  description: The member that has it, beside the disk that it was taken of. Set by the controller.
+                  description: The member that stores the snapshot, together with its disk. Set by the controller.
                   type: string
                 takenAt:
-                  description: When it was taken. Absent until then; what is written to the disk later is not in it.
+                  description: When the snapshot was taken; absent until then. It does not contain later writes.
                   type: string
                   format: date-time
                 conditions:
                   description: >-
-                    Placed: it has a member. Ready: it is taken and there. Each condition says in its message what is missing and
-                    what would help.
+                    Placed: it has a member. Ready: it has been taken and is available.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -232,7 +227,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

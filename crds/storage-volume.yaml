@@ -25,11 +25,11 @@ spec:
       additionalPrinterColumns:
         - name: Pool
           type: string
-          description: The storage pool that keeps it.
+          description: Its storage pool.
           jsonPath: .spec.pool
         - name: Size
           type: string
-          description: How much it may hold.
+          description: Its size limit.
           jsonPath: .spec.size
         - name: Member
           type: string
@@ -41,16 +41,16 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: In-Use
           type: string
-          description: Whether an instance names it.
+          description: Whether an instance refers to it.
           jsonPath: .status.conditions[?(@.type=="InUse")].status
         - name: Description
           type: string
-          description: The note for people.
+          description: The description.
           jsonPath: .spec.description
           priority: 1
         - name: Message
           type: string
-          description: What keeps it from being ready.
+          description: Why it is not ready.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -58,8 +58,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A disk of its own, which outlives the instances that use it: they name it in disk.volume of a device. It is on one
-            member, and so are they. Files belong inside each of them to the same users.
+            A custom volume, which outlives the instances that use it. Instances attach it with disk.volume in a device, and run
+            on the volume's member. Its files have the same owners in each of those instances.
           type: object
           required: [spec]
           properties:
@@ -70,80 +70,80 @@ spec:
               description: Always StorageVolume.
               type: string
             metadata:
-              description: The name is what the devices of instances and profiles refer to.
+              description: Devices of instances and profiles refer to the volume by this name.
               type: object
               properties:
                 name:
-                  description: Small letters, digits and dashes, beginning with a letter; at most 63.
+                  description: Lower-case letters, digits and dashes, beginning with a letter; at most 63.
                   type: string
                   maxLength: 63
                   pattern: ^[a-z]([a-z0-9-]*[a-z0-9])?$
             spec:
-              description: The volume that you want.
+              description: The desired volume.
               type: object
               required: [pool]
               x-kubernetes-validations:
                 - rule: self.?contentType.orValue('filesystem') == oldSelf.?contentType.orValue('filesystem')
                   fieldPath: .contentType
-                  message: the content type of a volume cannot be changed; make another volume
+                  message: the content type of a volume cannot be changed; create another volume
                 - rule: self.?contentType.orValue('') != 'block' || has(self.size)
                   fieldPath: .size
                   message: a block volume needs a size
                 - rule: self.?contentType.orValue('') != 'iso' || has(self.from) && !has(self.size)
                   fieldPath: .contentType
-                  message: an iso volume begins with something and has no size; "muster volume import" makes one
+                  message: an iso volume needs spec.from and has no size; "muster volume import" creates one
               properties:
                 pool:
-                  description: The StoragePool that keeps it. Cannot be changed.
+                  description: The volume's StoragePool. Cannot be changed.
                   type: string
                   minLength: 1
                   maxLength: 253
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: the pool of a volume cannot be changed; make another volume, from a snapshot of this one
+                      message: the pool of a volume cannot be changed; create another volume from a snapshot of this one
                 member:
                   description: >-
-                    The Member on which it is made. Default: that of the snapshot that it begins with, or of the first instance that uses
-                    it. A change moves it there with its snapshots, once no instance uses it. It also moves with an instance that is its only user.
-                    LXD: --target.
+                    The Member on which the volume is created. Default: the member of its source snapshot, or of the first
+                    instance that uses it. Changing it moves the volume with its snapshots, once no instance uses it. The volume
+                    also moves with an instance that is its only user. LXD: --target.
                   type: string
                   minLength: 1
                   maxLength: 253
                 volumeName:
                   description: >-
-                    What it is called in its pool on its member, and in "muster storage volume". Volumes on different members or
-                    in different pools may have the same. Default: the name of the object, which is what devices refer to.
+                    The volume's name in its pool on its member, and in "muster storage volume". Volumes on different members or
+                    in different pools may have the same one. Default: the name of the object, which is what devices refer to.
                   type: string
                   maxLength: 63
                   pattern: ^[a-z]([a-z0-9-]*[a-z0-9])?$
                 contentType:
                   description: >-
-                    filesystem: files, for any instance. block: a disk, and iso: a CD, both for virtual machines. Default
+                    filesystem: files, for any instance. block: a disk, and iso: a CD-ROM, both for virtual machines. Default
                     filesystem. Cannot be changed. LXD: --type.
                   type: string
                   enum: [filesystem, block, iso]
                 shared:
                   description: >-
-                    Whether several machines may have a block volume while one of them can write to it, which ruins an ordinary
-                    file system. It counts when a machine gets the volume. Default false. LXD: security.shared.
+                    Allows several VMs to attach a block volume while one of them can write to it, which corrupts an ordinary file
+                    system. It is checked when a VM attaches the volume. Default false. LXD: security.shared.
                   type: boolean
                 size:
                   description: >-
-                    How much it may hold, such as 20GiB, on btrfs or with project quotas. It can be changed while it is used. Default as much as
-                    the pool has. A block volume needs one, in any pool, and only grows. LXD: size.
+                    The size limit, such as 20GiB, on btrfs or with project quotas. It can be changed while the volume is in use.
+                    Default: unlimited. A block volume requires a size in any pool, and can only grow. LXD: size.
                   type: string
                   maxLength: 32
                   pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                 from:
                   description: >-
-                    What it begins with: a Snapshot of another volume in the same namespace, in any pool of any member, or the
-                    files of an Image; with a Transfer it begins empty, and gets its files from another cluster; with an Adoption from "muster adopt".
-                    Used once, and cannot be changed. Default nothing. LXD: lxc storage volume copy.
+                    The volume's initial content: a Snapshot of another volume in the same namespace, in any pool on any member,
+                    or the files of an Image. With a Transfer or an Adoption, it starts empty and is filled from another cluster
+                    or by "muster adopt". Used once, and cannot be changed. Default: empty. LXD: lxc storage volume copy.
                   type: object
                   required: [kind, name]
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: a volume begins only once
+                      message: the origin of a volume cannot be changed
                   properties:
                     kind:
                       description: The kind of that object.
@@ -156,16 +156,15 @@ spec:
                       maxLength: 253
                 hold:
                   description: >-
-                    Set by a Transfer or by "muster adopt": no instance runs with it, because its files have not arrived from another cluster or are
-                    leaving for one.
+                    Set by a Transfer or by "muster adopt": no instance may run with the volume while its files are transferred to
+                    or from another cluster.
                   type: string
                   minLength: 1
                   maxLength: 64
                 restore:
                   description: >-
-                    Goes back to a Snapshot of this volume, once whenever this changes and no running instance uses it. What was
-                    written since is lost. Leave it there or take it away, neither does anything. LXD: lxc storage volume
-                    restore.
+                    Restores a Snapshot of this volume, once for each change of this field, when no running instance uses the
+                    volume. Later changes are lost. Keeping or removing the field has no effect. LXD: lxc storage volume restore.
                   type: object
                   required: [snapshot]
                   properties:
@@ -175,30 +174,29 @@ spec:
                       minLength: 1
                       maxLength: 253
                     request:
-                      description: >-
-                        Any text, such as the time: another one restores the same snapshot once more.
+                      description: Any string, such as the time. A new value restores the same snapshot again.
                       type: string
                       maxLength: 64
                 snapshots:
-                  description: Snapshots that are taken of it on a schedule, whether it is in use or not.
+                  description: Scheduled snapshots, which are taken whether or not the volume is in use.
                   type: object
                   properties:
                     schedule:
                       description: >-
-                        When, in UTC: five fields as cron has them (minute, hour, day of the month, month, day of the
-                        week), or @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; several separated by ", ". LXD:
+                        The schedule in UTC: five cron fields (minute, hour, day of the month, month, day of the week), or
+                        @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; separate several with ", ". LXD:
                         snapshots.schedule.
                       type: string
                       maxLength: 256
                     expiry:
                       description: >-
-                        How long each is kept, such as "7d" or "1w 12H"; the units are S, M, H, d, w, m, y. Default for ever.
-                        LXD: snapshots.expiry.
+                        How long each snapshot is kept, such as "7d" or "1w 12H"; the units are S, M, H, d, w, m, y. Default:
+                        forever. LXD: snapshots.expiry.
                       type: string
                       maxLength: 64
                       pattern: ^([0-9]{1,9}[SMHdwmy]( +|$))*$
                 description:
-                  description: A note for people.
+                  description: A free-form description.
                   type: string
                   maxLength: 1024
             status:
@@ -208,8 +206,8 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
@@ -218,68 +216,74 @@ spec:
                   type: string
                 scope:
                   description: >-
-                    Cluster: it is on CephFS, and instances on all members can use it at once. Its member only looks after it.
-                    Absent for other volumes.
+                    Cluster: the volume is on CephFS, so instances on all members can use it at the same time, and its member only
+                    manages it. Absent for other volumes.
                   type: string
                   enum: [Cluster]
                 epoch:
-                  description: How often it has moved. Members tell by it which of two copies is the older one.
+                  description: The number of moves so far. Members use it to tell which of two copies is older.
                   type: integer
                   format: int64
                 move:
-                  description: Present while it is copied to another member, alone or with the only instance that uses it.
+                  description: Present while the volume is copied to another member, alone or with the only instance that uses it.
                   type: object
                   required: [to]
                   properties:
                     instance:
-                      description: The name of that Instance, if any. No other one can begin to use the volume meanwhile.
+                      description: >-
+                        The name of that Instance, if any. No other instance can start to use the volume during the move.
                       type: string
                     to:
-                      description: The member that it goes to.
+                      description: The target member.
                       type: string
                     phase:
                       description: >-
-                        Without an instance. Stopping: its member ends all work on it. Copying and Copied: the target fetches it.
+                        For a move without an instance. Stopping: the source ends all work on the volume. Copying and Copied: the
+                        target fetches it.
                       type: string
                       enum: [Stopping, Copying, Copied, Failed]
                     attempt:
-                      description: Without an instance. Tells this move from an earlier one.
+                      description: For a move without an instance. Distinguishes this move from an earlier one.
                       type: string
                     message:
-                      description: Why it has failed.
+                      description: Why it failed.
                       type: string
                 requestedMember:
-                  description: The value of spec.member that was last carried out. Only another value moves the volume.
+                  description: The last spec.member that was applied. Only a different value moves the volume.
                   type: string
                 formerMembers:
-                  description: In a shared pool, until its member has attached it, those that may still hold it.
+                  description: >-
+                    In a shared pool: the members that may still have the volume attached, until its current member has attached
+                    it.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
                     description: The name of a Member.
                     type: string
                 healed:
-                  description: The last time that it went on from the standby copy of its user.
+                  description: The last time that the volume was restored from its instance's standby copy.
                   type: object
                   required: [instance, serial, epoch]
                   properties:
                     instance:
-                      description: The name of that Instance. The failed member keeps its files as long as the stray of that one.
+                      description: >-
+                        The name of that Instance. The failed member keeps the volume's files for as long as that instance's
+                        stray.
                       type: string
                     serial:
-                      description: Which copy it was.
+                      description: The sequence number of the copy.
                       type: integer
                       format: int64
                     epoch:
-                      description: The epoch that began with it.
+                      description: The epoch that began with the healing.
                       type: integer
                       format: int64
                 diskBytes:
-                  description: The size that a block volume has been given.
+                  description: The actual size of a block volume.
                   type: integer
                   format: int64
                 restored:
-                  description: What spec.restore said when that was last carried out.
+                  description: The value of spec.restore at the last restore.
                   type: object
                   required: [snapshot]
                   properties:
@@ -287,53 +291,53 @@ spec:
                       description: The name of the Snapshot.
                       type: string
                     request:
-                      description: The text that was given with it.
+                      description: The value of spec.restore.request at that time.
                       type: string
                 recovery:
                   description: >-
-                    Set by "muster backup restore": if its content is gone, it is made from this one. One that is there is never touched. Its member
-                    takes this away once it has one.
+                    Set by "muster backup restore": if the volume's content is missing, it is recreated from this backup. Existing
+                    content is never changed. The member removes this field once it has the content.
                   type: object
                   required: [backup, digest]
                   properties:
                     backup:
-                      description: The name of the backup, for people.
+                      description: The name of the backup, for display.
                       type: string
                     digest:
-                      description: That of the disk in it, which is brought to the member as the content of an Image.
+                      description: >-
+                        The digest of the disk in the backup, which is transferred to the member like the content of an Image.
                       type: string
                       pattern: ^sha256:[0-9a-f]{64}$
                 path:
-                  description: Where its files are on that member. Absent until it is made.
+                  description: The path of its files on that member. Absent until the volume is created.
                   type: string
                 conditions:
                   description: >-
-                    Placed: it has a member. InUse: an instance names it. Ready: it is there and can be used. Each condition says in
-                    its message what is missing and what would help.
+                    Placed: it has a member. InUse: an instance refers to it. Ready: it exists and can be used.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -341,7 +345,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

@@ -21,15 +21,15 @@ spec:
       additionalPrinterColumns:
         - name: Of
           type: string
-          description: What travels.
+          description: The instance or volume.
           jsonPath: .spec.of.name
         - name: From
           type: string
-          description: The linked cluster that it comes from.
+          description: The source cluster.
           jsonPath: .spec.from
         - name: To
           type: string
-          description: The linked cluster that it goes to.
+          description: The target cluster.
           jsonPath: .spec.to
         - name: Mode
           type: string
@@ -37,15 +37,15 @@ spec:
           jsonPath: .spec.mode
         - name: Phase
           type: string
-          description: How far it is.
+          description: The progress.
           jsonPath: .status.phase
         - name: Lag
           type: date
-          description: How old the last whole copy is.
+          description: Age of the last complete copy.
           jsonPath: .status.copiedAt
         - name: Message
           type: string
-          description: What it does or waits for.
+          description: What it is doing or waiting for.
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Age
           type: date
@@ -53,8 +53,9 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            Copies or moves an instance with its volumes, or one volume, between this namespace and that of the same name in a
-            linked cluster, or to a namespace of this cluster. It is done once, and again whenever spec.request changes. Deleting it calls off what is not done.
+            Copies or moves an instance with its volumes, or one volume, between this namespace and the one with the same name in
+            a linked cluster, or to another namespace in this cluster. It runs once, and again each time spec.request changes.
+            Deleting it cancels the remaining work.
           type: object
           required: [spec]
           properties:
@@ -68,15 +69,15 @@ spec:
               description: Any name.
               type: object
             spec:
-              description: What is to travel, and where.
+              description: What to transfer, and where.
               type: object
               required: [of]
               x-kubernetes-validations:
                 - rule: '[has(self.from), has(self.to), has(self.targetNamespace)].exists_one(given, given)'
-                  message: name the linked cluster in either from or to, or a namespace of this cluster in targetNamespace
+                  message: set a linked cluster in either from or to, or a namespace of this cluster in targetNamespace
                 - rule: "!has(self.targetNamespace) || self.?mode.orValue('Copy') in ['Copy', 'Move'] && !self.?live.orValue(false)"
                   fieldPath: .targetNamespace
-                  message: within a cluster the mode is Copy or Move, and a move is not live
+                  message: within a cluster the mode must be Copy or Move, and a move cannot be live
                 - rule: >-
                     self.of == oldSelf.of &&
                     self.?from == oldSelf.?from &&
@@ -86,13 +87,13 @@ spec:
                     self.?mode == oldSelf.?mode &&
                     self.?live == oldSelf.?live &&
                     self.?withoutSnapshots == oldSelf.?withoutSnapshots
-                  message: only request, pool, member and withoutVolumes of a transfer can be changed; make another one
+                  message: only request, pool, member and withoutVolumes of a transfer can be changed; create another transfer
                 - rule: "!has(self.name) || self.?mode.orValue('') != 'Replicate'"
                   fieldPath: .name
                   message: a replica has the name of its original
                 - rule: "!has(self.withoutVolumes) || self.?mode.orValue('') == 'Replicate'"
                   fieldPath: .withoutVolumes
-                  message: a copy or a move takes all volumes along
+                  message: a copy or a move includes all volumes
                 - rule: "!self.?live.orValue(false) || self.?mode.orValue('') == 'Move' && self.of.kind == 'Instance'"
                   fieldPath: .live
                   message: only the move of an instance can be live
@@ -115,63 +116,60 @@ spec:
                       maxLength: 63
                       pattern: ^[a-z]([a-z0-9-]*[a-z0-9])?$
                 from:
-                  description: >-
-                    The ClusterLink to the cluster that has the original. It takes the right "use" on that link.
+                  description: The ClusterLink to the cluster that has the original. Requires the permission "use" on that link.
                   type: string
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 to:
                   description: >-
-                    The ClusterLink to the cluster that gets it, which has to be able to log in here too. It takes the right "use"
+                    The ClusterLink to the target cluster, which must also be able to log in here. Requires the permission "use"
                     on that link.
                   type: string
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 targetNamespace:
                   description: >-
-                    The namespace of this cluster that gets it. It takes the rights to create instances, volumes and profiles
-                    there. LXD: --target-project.
+                    The target namespace in this cluster. Requires permission to create instances, volumes and profiles there.
+                    LXD: --target-project.
                   type: string
                   maxLength: 63
                   pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 mode:
                   description: >-
-                    Copy: a new one, stopped. Refresh: the same, or else the stopped one of that name gets the disks and settings of
-                    the original. Move: the original is shut down, goes on there, and is deleted. Replicate: what a Replicator does for each
-                    instance. Default Copy.
+                    Copy: creates a stopped copy. Refresh: the same, but an existing stopped copy gets the original's disks and
+                    settings. Move: the original is shut down, started on the target, and deleted. Replicate: what a Replicator
+                    does for each instance. Default Copy.
                   type: string
                   enum: [Copy, Refresh, Move, Replicate]
                 name:
                   description: >-
-                    What it is called there. Default the same. Volumes that go along keep their names.
+                    The name on the target. Default: the same. Attached volumes keep their names.
                   type: string
                   maxLength: 63
                   pattern: ^[a-z]([a-z0-9-]*[a-z0-9])?$
                 pool:
                   description: >-
-                    The StoragePool there for all disks that are new. Default: what its devices and the profiles there say.
+                    The StoragePool for all new disks on the target. Default: the one in the devices and the target's profiles.
                   type: string
                   minLength: 1
                   maxLength: 253
                 member:
                   description: >-
-                    The Member there on which it is made. Default: where placement puts it.
+                    The target Member. Default: chosen by the scheduler.
                   type: string
                   minLength: 1
                   maxLength: 253
                 live:
                   description: >-
-                    Whether a virtual machine keeps running while it moves. It takes spec.liveMoves in the ClusterLink on both sides.
-                    Default false.
+                    Moves a virtual machine live. Requires spec.liveMoves in the ClusterLink on both sides. Default false.
                   type: boolean
                 withoutSnapshots:
                   description: >-
-                    Whether its snapshots stay behind; after a move they are lost. Default false. LXD: --instance-only.
+                    Omits the snapshots; after a move they are lost. Default false. LXD: --instance-only.
                   type: boolean
                 withoutVolumes:
                   description: >-
-                    For Replicate: volumes that the instance names and that do not go along. A Replicator lists those that have a
-                    Transfer of their own.
+                    For Replicate: attached volumes to omit. A Replicator lists those that have their own Transfer.
                   type: array
                   maxItems: 2000
                   x-kubernetes-list-type: set
@@ -180,8 +178,7 @@ spec:
                     type: string
                     maxLength: 253
                 request:
-                  description: >-
-                    Any text, such as the time. With another one, a transfer that has ended is done again.
+                  description: Any string, such as the time. A new value repeats a finished transfer.
                   type: string
                   maxLength: 64
             status:
@@ -191,17 +188,17 @@ spec:
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older
-                    than the object's means that the status is not about what the spec says now.
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
                   default: -1
                 phase:
                   description: >-
-                    Pending: it is checked. Preparing: objects are made there. Copying: disks are fetched beside those that are there.
-                    Applying: they take their place. Snapshots: those are fetched. Stopping: the original of a move is shut down.
-                    MovingLive: instead, it is fetched while it runs.
-                    HandingOver: it starts there, and can no longer be called off. Tidying: what only the transfer needed is removed.
+                    Pending: being validated. Preparing: objects are created on the target. Copying: disks are fetched alongside
+                    the existing ones. Applying: they replace those. Snapshots: the snapshots are fetched. Stopping: the original
+                    of a move is shut down. MovingLive: instead, it is fetched while it runs. HandingOver: it starts on the
+                    target, and the transfer can no longer be cancelled. Tidying: temporary objects are removed.
                   type: string
                   enum:
                     [
@@ -218,16 +215,13 @@ spec:
                       Failed,
                     ]
                 request:
-                  description: >-
-                    The spec.request that the phase is about.
+                  description: The spec.request that the phase refers to.
                   type: string
                 run:
-                  description: >-
-                    Tells what this run has made, on both sides, from what others have.
+                  description: Identifies the objects that this run created, on both sides.
                   type: string
                 final:
-                  description: >-
-                    Whether the original stands still for this pass, so that the copy lacks nothing.
+                  description: Whether the original is stopped for this pass, so that the copy is complete.
                   type: boolean
                 disks:
                   description: >-
@@ -256,55 +250,50 @@ spec:
                         maxLength: 64
                 targetSince:
                   description: >-
-                    Of a replica, since when the namespace that gets it has been a standby.
+                    For a replica: since when the target namespace has been a standby.
                   type: string
                   maxLength: 64
                 sourceSince:
-                  description: >-
-                    The same of the namespace that it comes from, if that is a standby too.
+                  description: The same for the source namespace, if that is also a standby.
                   type: string
                   maxLength: 64
                 passAt:
-                  description: >-
-                    When the present pass asked for its snapshots, by the clock of this cluster.
+                  description: When the current pass requested its snapshots, by this cluster's clock.
                   type: string
                   format: date-time
                 copiedAt:
-                  description: >-
-                    The moment that the last whole copy holds; what was written before it is there.
+                  description: The point in time of the last complete copy, which contains all earlier writes.
                   type: string
                   format: date-time
                 failure:
-                  description: >-
-                    Why it was given up.
+                  description: Why the transfer failed.
                   type: string
                 conditions:
-                  description: >-
-                    Ready is True once it is completed, and says until then what it does or waits for.
+                  description: Ready is True once the transfer is complete; until then, its message shows the progress.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One statement about this object, with the reason for it.
+                    description: One aspect of the object's state, with its reason.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: What the condition is about, in CamelCase. Unique within the list.
+                        description: The type of the condition, in CamelCase. Unique within the list.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds. Unknown means that nobody could tell.
+                        description: True, False, or Unknown if it could not be determined.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
-                        description: The cause of the last change in one CamelCase word, for programs.
+                        description: Machine-readable reason for the last change, in CamelCase.
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The cause in one sentence, for people. May be empty.
+                        description: Human-readable explanation. May be empty.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
@@ -312,7 +301,9 @@ spec:
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The metadata.generation that this condition was worked out for. Older than the object's means out of date.
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
                         type: integer
                         format: int64
                         minimum: 0

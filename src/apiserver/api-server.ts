@@ -163,7 +163,7 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
   return {
     handleConnection(socket, { address }) {
       socket.on('error', (error) => {
-        logger.debug({ address, error: describeError(error) }, 'a connection broke');
+        logger.debug({ address, error: describeError(error) }, 'a connection failed');
       });
       addresses.remember(address, () => server.emit('connection', socket));
     },

@@ -102,7 +102,7 @@ async function authenticateRequest(exchange: Exchange, deps: RequestDeps): Promi
 function refuseWhileBlocked(info: RequestInfo, user: User, { findBlock }: RequestDeps): void {
   const block = info.isResource && levelOf(user, info) !== 'cluster' ? findBlock() : undefined;
   if (block === undefined) return;
-  throw apiError('ServiceUnavailable', `this member is blocked, ask another one: ${block}`);
+  throw apiError('ServiceUnavailable', `this member is blocked, use another one: ${block}`);
 }
 
 interface Checked<T extends RequestInfo> {

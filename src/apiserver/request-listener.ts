@@ -22,7 +22,7 @@ const readMethods = new Set(['GET', 'HEAD']);
 /** What logs say of a request whose client did not wait for the answer; nobody receives it. */
 const clientClosedRequest = 499;
 // Made once: every request's signal aborts when its connection or stream ends, also after the answer.
-const clientGone = new Error('the client has gone away');
+const clientGone = new Error('the client disconnected');
 
 export interface ListenerDeps extends RequestDeps {
   readonly logger: Logger;
@@ -55,7 +55,7 @@ export function createRequestListener(
     audit.record(exchange, code, answered, receivedMs);
     if (readMethods.has(exchange.method)) return;
     const fields = { ...exchange.log, verb: exchange.method, path: exchange.url.pathname, code, ms };
-    logger.debug({ ...fields, auditId: exchange.auditId }, 'answered a change');
+    logger.debug({ ...fields, auditId: exchange.auditId }, 'handled a write request');
   };
 
   const handle = async (exchange: Exchange): Promise<Handled> => {
@@ -84,7 +84,7 @@ export function createRequestListener(
     } catch (error) {
       const level = exchange.isClientGone() ? 'debug' : 'warn';
       const fields = { auditId: exchange.auditId, error: describeError(error) };
-      logger[level](fields, 'an answer could not be sent');
+      logger[level](fields, 'cannot send a response');
       response.destroy();
     } finally {
       if (isCounted) inFlightCount -= 1;
@@ -97,7 +97,7 @@ export function createRequestListener(
     response.on('error', () => undefined); // The client is gone; "close" follows and ends the work.
     const done = serve(request, response)
       .catch((error: unknown) => {
-        logger.error({ error: describeStack(error) }, 'a request could not even be read');
+        logger.error({ error: describeStack(error) }, 'cannot read a request');
         response.destroy();
       })
       .finally(() => working.delete(done));
@@ -123,7 +123,10 @@ function createRefuser(logger: Logger): Refuser {
   return async (exchange, error) => {
     // Whatever went wrong then, most likely because of it: there is nobody to tell, and nothing to look into.
     if (exchange.isClientGone()) {
-      logger.debug({ auditId: exchange.auditId, error: describeError(error) }, 'a client did not wait');
+      logger.debug(
+        { auditId: exchange.auditId, error: describeError(error) },
+        'a client disconnected before the response',
+      );
       return { code: clientClosedRequest };
     }
     if (exchange.response.headersSent || exchange.response.destroyed) {

@@ -52,9 +52,7 @@ export class BackupFolder {
       yield chunk;
     }
     if (`sha256:${hash.digest('hex')}` !== digest)
-      throw new Error(
-        `${this.#id}/${this.#nameOf(file)} is damaged: it does not have the checksum that it was written with`,
-      );
+      throw new Error(`${this.#id}/${this.#nameOf(file)} is damaged: checksum mismatch`);
   }
 
   async check(stored: StoredFile, signal: AbortSignal, onChunk?: () => void): Promise<void> {

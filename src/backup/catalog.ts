@@ -37,11 +37,11 @@ export async function listBackups(shelf: Shelf, signal: AbortSignal): Promise<re
 export function chooseBackup(labels: readonly BackupLabel[], id: string | undefined): BackupLabel {
   const usable = labels.filter((one) => one.state !== 'Unfinished' && (id ?? one.id) === one.id);
   const chosen = usable.find(({ state }) => state === 'Complete') ?? usable[0];
-  const advice = '"muster backup list PLACE" shows what is there';
+  const advice = '"muster backup list PLACE" lists the backups';
   if (chosen === undefined)
-    throw new Error(`there is no finished backup${id === undefined ? '' : ` ${id}`}; ${advice}`);
+    throw new Error(`no completed backup found${id === undefined ? '' : ` ${id}`}; ${advice}`);
   if (usable.some(({ clusterId }) => clusterId !== chosen.clusterId))
-    throw new Error(`there are backups of several clusters, so name one with --id; ${advice}`);
+    throw new Error(`there are backups of several clusters, so choose one with --id; ${advice}`);
   return chosen;
 }
 

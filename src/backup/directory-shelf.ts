@@ -22,7 +22,7 @@ export function openDirectoryShelf(directory: string): Shelf {
     async listFolders() {
       const entries = await readdir(directory, { withFileTypes: true }).catch((cause: unknown) => {
         throw hasCode(cause, 'ENOENT')
-          ? new Error(`there is no directory ${directory}: make it, or mount it`)
+          ? new Error(`directory ${directory} does not exist: create or mount it`)
           : cause;
       });
       return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);

@@ -19,7 +19,7 @@ export async function parseKey(text: string, what: string): Promise<BackupKey> {
   const identity = /^AGE-SECRET-KEY-\S+/m.exec(text)?.[0] ?? '';
   // Without its cause: the library repeats what it cannot read.
   const recipient = await identityToRecipient(identity).catch(() => {
-    throw new Error(`${what} holds no key: a line AGE-SECRET-KEY-1… is wanted, as age-keygen writes it`);
+    throw new Error(`${what} contains no key: expected a line AGE-SECRET-KEY-1…, as age-keygen writes it`);
   });
   return {
     encrypt(chunks) {

@@ -15,5 +15,8 @@ export function explainAbsence(
     ({ metadata, status }) =>
       metadata.namespace === namespace && status?.renamedFrom !== undefined && !known.has(metadata.uid ?? ''),
   );
-  return heir && `it may have been renamed to ${heir.metadata.name} meanwhile; the next backup has that`;
+  return (
+    heir &&
+    `it may have been renamed to ${heir.metadata.name} during the backup; the next backup will include it`
+  );
 }

@@ -114,7 +114,12 @@ async function run(
   const taken = await takeBackup(deps, { shelf, key, label, tell }, signal);
   await whileMoving(clock, (_, until) => removeExpired(shelf, taken.label, keep, until), signal).catch(
     (error: unknown) =>
-      events.record(stored, 'Warning', 'RemovalFailed', `older backups stay: ${describeError(error)}`),
+      events.record(
+        stored,
+        'Warning',
+        'RemovalFailed',
+        `cannot prune older backups: ${describeError(error)}`,
+      ),
   );
   return taken;
 }
@@ -131,7 +136,7 @@ async function report(
     try {
       const stored = await clusterApi.get(resource, { name }, signal);
       if (stored?.status?.running?.id !== id)
-        throw new Error(`schedule ${name} was deleted, or given to another member`);
+        throw new Error(`schedule ${name} was deleted, or assigned to another member`);
       const status = change(stored);
       await commit(clusterApi, { resource, stored, draft: { ...stored, status }, fieldManager }, signal);
       if (status.lastRun?.id !== id) return;
@@ -160,7 +165,7 @@ async function readSecret(
   const need = (key: string): string => {
     const text = find(key);
     if (text !== '') return text;
-    throw new Error(`there is no Secret ${name} in ${systemNamespace} with the key "${key}"`);
+    throw new Error(`no Secret ${name} in ${systemNamespace} has the key "${key}"`);
   };
   return { find, need };
 }

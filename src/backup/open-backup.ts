@@ -25,7 +25,7 @@ export async function openBackup(
   signal: AbortSignal,
 ): Promise<OpenedBackup> {
   const { place, id } = splitBackupFolder(given) ?? { place: given, id: chosen };
-  if ((chosen ?? id) !== id) throw new Error(`${given} is another backup than that of --id; leave out one`);
+  if ((chosen ?? id) !== id) throw new Error(`${given} and --id name different backups; pass only one`);
   const shelf = await openShelf(place, () => readBucketAccess(environment));
   const labels = await listBackups(shelf, signal);
   const label = chooseBackup(labels, id);
@@ -39,7 +39,7 @@ export async function openBackup(
     throw new Error(`${label.id} is encrypted: pass --key-file`);
   // Whoever can write to the place could put one of their own there.
   if (!label.isEncrypted && keyFile !== undefined)
-    throw new Error(`${label.id} is not encrypted; if that is as you expect it, leave out --key-file`);
+    throw new Error(`${label.id} is not encrypted; if you expected that, omit --key-file`);
   const key = keyFile === undefined ? undefined : await parseKey(await readKeyFile(keyFile), keyFile);
   const folder = new BackupFolder(shelf, label.id, key);
   const index = await folder.readIndex(signal);

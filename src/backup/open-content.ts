@@ -85,7 +85,7 @@ export async function takeSnapshot(
   for (;;) {
     await clock.sleep(lookEveryMs, signal);
     const seen = await clusterApi.get(snapshots, { namespace, name }, signal);
-    if (seen === undefined) throw new Error('its snapshot was deleted meanwhile');
+    if (seen === undefined) throw new Error('its snapshot was deleted during the backup');
     if (judgeTaking(seen, clock.monotonicMs() - startMs) === 'taken') return seen;
     if (seen.status?.member !== undefined) await reach(deps, seen.status.member, signal);
   }
@@ -96,7 +96,7 @@ function judgeTaking({ status }: Snapshot, waitedMs: number): 'taken' | 'underWa
   if (ready?.status === 'True') return 'taken';
   const limitMs = ready?.reason === 'Taking' ? longestTakingMs : patienceMs;
   if (ready?.reason !== 'Failed' && waitedMs < limitMs) return 'underWay';
-  throw new Error(`no snapshot was taken: ${ready?.message ?? 'its member has not looked at it'}`);
+  throw new Error(`no snapshot was taken: ${ready?.message ?? 'its member has not processed it'}`);
 }
 
 export async function openSnapshot(

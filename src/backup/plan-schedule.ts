@@ -45,7 +45,7 @@ export function reportRun(
     index,
   } = outcome;
   const missing = listMissing(index);
-  const held = `the store and ${index.items.length} disks and images, ${sayBytes(sizeBytes)}, read back and checked`;
+  const held = `the store and ${index.items.length} disks and images, ${sayBytes(sizeBytes)}, read back and verified`;
   if (missing.length === 0) {
     status.lastRun = endRun(running, 'Complete', held, nowMs);
     status.lastComplete = {
@@ -55,7 +55,7 @@ export function reportRun(
       sizeBytes,
     };
   } else {
-    const message = `it lacks ${missing.length}, first ${missing[0] ?? ''}; it has ${held}`;
+    const message = `${missing.length} missing, starting with ${missing[0] ?? ''}; it contains ${held}`;
     status.lastRun = { ...endRun(running, 'Partial', message, nowMs), missing: missing.slice(0, mostNamed) };
   }
   return complete(stored, status, nowMs);
@@ -108,8 +108,7 @@ function complete(
 }
 
 function sayReady({ lastRun }: BackupScheduleStatus): Saying {
-  if (lastRun === undefined)
-    return { status: 'True', reason: 'Pending', message: 'it has made no backup yet' };
+  if (lastRun === undefined) return { status: 'True', reason: 'Pending', message: 'no backup has run yet' };
   const { id, state, message } = lastRun;
   return { status: state === 'Complete' ? 'True' : 'False', reason: state, message: `${id}: ${message}` };
 }

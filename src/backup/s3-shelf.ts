@@ -24,7 +24,7 @@ export function openS3Shelf(place: string, access: BucketAccess): Shelf {
     throw new Error('the session token has spaces or characters outside ASCII');
   const { origin, pathname } = new URL(place);
   const [bucket, ...folders] = pathname.split('/').filter((part) => part !== '');
-  if (bucket === undefined) throw new Error(`${place} names no bucket: write https://HOST/BUCKET`);
+  if (bucket === undefined) throw new Error(`${place} has no bucket name: write https://HOST/BUCKET`);
   const root = folders.map((folder) => `${decodeURIComponent(folder)}/`).join('');
   const connect = (signal: AbortSignal): S3mini =>
     new S3mini({
@@ -36,7 +36,7 @@ export function openS3Shelf(place: string, access: BucketAccess): Shelf {
       () => connect(signal).listObjects('/', prefix, undefined, { delimiter: '/' }),
       signal,
     );
-    if (found === null) throw new Error(`${origin} has no bucket ${bucket ?? ''}: make it there`);
+    if (found === null) throw new Error(`${origin} has no bucket ${bucket ?? ''}: create it first`);
     return found.map(({ Key }) => Key.slice(prefix.length));
   }
   return {

@@ -116,7 +116,7 @@ async function save(
   const snapshot =
     kind === 'Image' ? undefined : await takeSnapshot(deps, { kind, namespace, name }, schedule, signal);
   if (snapshot !== undefined && findSource(snapshot)?.uid !== uid)
-    throw new Error('another one has its name by now');
+    throw new Error('it was replaced by another object with the same name');
   const open = (until: AbortSignal): Promise<Content> =>
     snapshot === undefined ? openImage(deps, wanted, until) : openSnapshot(deps, snapshot, until);
   return whileMoving(

@@ -19,7 +19,7 @@ export async function whileMoving<T>(
   const count = (): (() => void) =>
     clock.after(minuteMs, () => {
       minutes += 1;
-      if (minutes > stillMinutes) ending.abort(new Error(`nothing has moved for ${stillMinutes} minutes`));
+      if (minutes > stillMinutes) ending.abort(new Error(`no data transferred for ${stillMinutes} minutes`));
       else cancel = count();
     });
   let cancel = count();

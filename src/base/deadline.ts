@@ -18,7 +18,7 @@ export function createDeadline(clock: Clock, ms: number, doing: string, parent?:
   const follow = (): void => controller.abort(parent?.reason);
   const cancel = clock.after(ms, () => {
     parent?.removeEventListener('abort', follow);
-    controller.abort(new DeadlineError(`gave up after ${ms} ms while ${doing}`));
+    controller.abort(new DeadlineError(`timed out after ${ms} ms while ${doing}`));
   });
   if (parent?.aborted === true) follow();
   else parent?.addEventListener('abort', follow, { once: true });

@@ -23,8 +23,8 @@ export async function openEditor(
         : `${chosen} "$1"`;
     const child = spawn('sh', ['-c', script, 'sh', file], { stdio: 'inherit' });
     const [code] = (await once(child, 'exit')) as [number | null];
-    if (code === 127) throw new Error('no editor was found: set EDITOR to the one that you use');
-    if (code !== 0) throw new Error(`the editor ended with exit code ${String(code)}; nothing was changed`);
+    if (code === 127) throw new Error('no editor was found: set EDITOR');
+    if (code !== 0) throw new Error(`the editor exited with code ${String(code)}; nothing was changed`);
     return await readFile(file, 'utf8');
   } finally {
     await rm(directory, { recursive: true, force: true });

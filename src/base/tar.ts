@@ -63,13 +63,13 @@ export function parseTar<Bytes extends Uint8Array>(archive: Bytes): ReadonlyMap<
   let offset = 0;
   for (;;) {
     const header = archive.subarray(offset, offset + blockBytes);
-    if (header.length < blockBytes) throw new Error(`it ends after ${archive.length} bytes, in the middle`);
+    if (header.length < blockBytes) throw new Error(`it is truncated after ${archive.length} bytes`);
     const entry = readTarHeader(header);
     if (entry === undefined) return files;
     const { name, sizeBytes } = entry;
     offset += blockBytes;
     if (offset + sizeBytes > archive.length) {
-      throw new Error(`it ends after ${archive.length} bytes, in the middle of ${name}`);
+      throw new Error(`it is truncated after ${archive.length} bytes, in the middle of ${name}`);
     }
     files.set(name, archive.subarray(offset, offset + sizeBytes) as Bytes); // a part is of the same class
     offset += paddedBytes(sizeBytes);

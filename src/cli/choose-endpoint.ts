@@ -17,7 +17,7 @@ export async function chooseEndpoint(
 ): Promise<ApiEndpoint> {
   const [first] = endpoints;
   if (endpoints.length < 2) return first;
-  using deadline = createDeadline(clock, patienceMs, 'looking for a member that answers', signal);
+  using deadline = createDeadline(clock, patienceMs, 'looking for a reachable member', signal);
   const chosen = new AbortController();
   const either = AbortSignal.any([deadline.signal, chosen.signal]);
   const answering: ApiEndpoint[] = [];

@@ -22,12 +22,12 @@ export function findKubeconfigFiles(
   if (listed.length > 0) {
     const found = listed.filter(canRead);
     if (found.length > 0) return found;
-    throw new UsageError(`no file that KUBECONFIG names can be read: ${listed.join(', ')}`);
+    throw new UsageError(`none of the files in KUBECONFIG can be read: ${listed.join(', ')}`);
   }
   const found = [path.join(env['HOME'] ?? homedir(), '.kube', 'config'), ownFile].find(canRead);
   if (found !== undefined) return [found];
   throw new NoClusterNamed(
-    'no cluster is named: pass --kubeconfig FILE, set KUBECONFIG or write ~/.kube/config; "muster init" makes this host a member',
+    'no cluster is configured: pass --kubeconfig FILE, set KUBECONFIG or write ~/.kube/config; "muster init" makes this host a member',
   );
 }
 

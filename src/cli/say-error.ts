@@ -39,7 +39,7 @@ function sayRefusal({
     field === 'metadata.name' ? nameRules.find(([mark]) => message.includes(mark)) : undefined;
   const [, rule] = nameRules.find((one) => causes.some((cause) => ruleOf(cause) === one)) ?? [];
   const lines = [
-    ...(rule === undefined ? [] : [`for its name, take lower-case letters, ${rule}`]),
+    ...(rule === undefined ? [] : [`its name must consist of lower-case letters, ${rule}`]),
     ...new Set(causes.filter((cause) => ruleOf(cause) === undefined).map(sayCause)),
   ];
   return [`${kind} "${name}" is invalid:`, ...lines].join(lines.length === 1 ? ' ' : '\n  ');

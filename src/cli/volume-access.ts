@@ -26,7 +26,7 @@ export async function makeVolume(
     member === undefined || (memberOf(other) ?? member) === member;
   if (items.some((other) => nameInPool(other) === name && other.spec.pool === spec.pool && mayMeet(other))) {
     throw new UsageError(
-      `pool ${spec.pool} has a volume "${name}" already; only another member can have a second one`,
+      `pool ${spec.pool} already has a volume "${name}"; a second one must be on another member`,
     );
   }
   const { apiVersion, kind } = storageVolumes;
@@ -53,7 +53,7 @@ export async function getVolume(
   );
   if (fitting.length > 1) {
     throw new UsageError(
-      `volume "${name}" is on the members ${fitting.map(memberOf).join(', ')}; --target says which is meant`,
+      `volume "${name}" is on the members ${fitting.map(memberOf).join(', ')}; choose one with --target`,
     );
   }
   if (fitting[0] !== undefined) return fitting[0];
@@ -89,7 +89,7 @@ export function requireMade(volume: StorageVolume): void {
   const why =
     status?.member === undefined ? 'no instance has used it' : findCondition(status, 'Ready')?.message;
   throw new UsageError(
-    `volume "${nameInPool(volume)}" is not made yet${why === undefined ? '' : `: ${why}`}`,
+    `volume "${nameInPool(volume)}" has not been created yet${why === undefined ? '' : `: ${why}`}`,
   );
 }
 

@@ -16,6 +16,6 @@ export async function waitAtMost<C extends { readonly signal: AbortSignal }>(
   using deadline = createDeadline(clock, minutes * 60_000, `waiting for ${what}`, connection.signal);
   await wait({ ...connection, signal: deadline.signal }).catch((error: unknown) => {
     if (!(deadline.signal.reason instanceof DeadlineError)) throw error;
-    throw new Error(`gave up waiting for ${what} after ${minutes} minutes; "muster doctor" may say why`);
+    throw new Error(`timed out waiting for ${what} after ${minutes} minutes; "muster doctor" may show why`);
   });
 }

@@ -36,7 +36,7 @@ export async function waitUntilMade<T extends HasConditions>(
   );
   if (isTrue(seen.status, 'Ready')) return seen;
   throw new Error(
-    `${resource.kind} ${seen.metadata.name}: ${explainUnready(seen)}; it goes on once that is mended, "${wayOut}" gives up`,
+    `${resource.kind} ${seen.metadata.name}: ${explainUnready(seen)}; it continues once that is fixed, or cancel with "${wayOut}"`,
   );
 }
 
@@ -54,7 +54,8 @@ export async function waitUntil<T extends HasConditions>(
   for (;;) {
     const named = { name, ...(namespace === undefined ? {} : { namespace }) };
     const seen = await clusterApi.get(resource, named, signal);
-    if (seen === undefined || seen.metadata.uid !== uid) throw new Error(`${what} was deleted meanwhile`);
+    if (seen === undefined || seen.metadata.uid !== uid)
+      throw new Error(`${what} was deleted during the import`);
     if (isDone(seen)) return seen;
     if (isHopeless(seen)) throw new Error(`${what}: ${explainUnready(seen)}`);
     const { status, message = '' } = findCondition(seen.status, 'Ready') ?? {};
@@ -73,5 +74,5 @@ function isStalled({ metadata: { generation }, status }: HasConditions): boolean
 }
 
 function explainUnready({ status }: HasConditions): string {
-  return findCondition(status, 'Ready')?.message ?? 'its member has not looked at it yet';
+  return findCondition(status, 'Ready')?.message ?? 'its member has not processed it yet';
 }

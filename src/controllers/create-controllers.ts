@@ -159,7 +159,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     async run(signal) {
       try {
         if (!(await haveSynced(informers, signal))) return;
-        logger.info({ controllers: controllers.length }, 'caches are filled, controllers work');
+        logger.info({ controllers: controllers.length }, 'caches synced, controllers started');
         await Promise.all([events.run(signal), ...controllers.map((controller) => controller.run(signal))]);
       } finally {
         world.close();

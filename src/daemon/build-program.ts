@@ -17,20 +17,20 @@ const logLevels: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'silen
 
 const examples = `
 Examples:
-  The first member, and what it needs to start again later:
+  Create the first member, and start it again later:
     musterd init --data-dir /var/lib/muster --name n1 --address 192.0.2.1:8443 --manifests /etc/muster/manifests
     musterd run  --data-dir /var/lib/muster --manifests /etc/muster/manifests
 
-  A token for the second one (printed alone on standard output), and its way in:
+  Print a token for a second member on standard output, and join with it:
     musterd token n2 --data-dir /var/lib/muster
     musterd join --data-dir /var/lib/muster --token TOKEN --address 192.0.2.2:8443
 
-  init and join go on to run, unless --no-run is given. They log JSON lines on standard output; a member that
-  serves answers 200 on https://ADDRESS/readyz. SIGTERM or SIGINT stops it; instances keep running, unless systemd
-  says that the host shuts down. SIGPWR stops them, too: those that started last first, each as its spec.boot allows.
+  init and join then run the member, unless --no-run is given. They log JSON lines on standard output; a ready
+  member returns 200 on https://ADDRESS/readyz. SIGTERM or SIGINT stops it; instances keep running, unless systemd
+  reports a host shutdown. SIGPWR also stops the instances, in reverse boot order and as their spec.boot allows.
   On a host with the package, muster-shutdown.service stops them at shutdown, whether or not musterd is running.
 
-Exit codes: 0 done, 1 failed, 2 wrong usage, 3 the cluster goes on without this member.`;
+Exit codes: 0 success, 1 failure, 2 usage error, 3 this member is no longer part of the cluster.`;
 
 /** Prepares a member, and then runs it unless `--no-run` was given. */
 type Preparing<Flags> = Flags & RunFlags & { readonly run: boolean };
@@ -44,17 +44,17 @@ interface JoinCommandFlags extends Preparing<Omit<JoinFlags, 'token'> & TrustFla
 }
 
 const dataDirOption = (): Option =>
-  new Option('--data-dir <dir>', 'where this member keeps everything').default(defaultDataDir);
+  new Option('--data-dir <dir>', "this member's data directory").default(defaultDataDir);
 
 const logLevelOption = (): Option =>
-  new Option('--log-level <level>', 'what to log').choices(logLevels).default('info');
+  new Option('--log-level <level>', 'log level').choices(logLevels).default('info');
 
 function addRunOptions(command: Command): Command {
   return command
     .addOption(dataDirOption())
     .option(
       '--manifests <dir>',
-      'keep the YAML files of this directory applied; may be repeated',
+      'continuously apply the YAML files in this directory; may be repeated',
       collect,
       [],
     )
@@ -62,7 +62,7 @@ function addRunOptions(command: Command): Command {
     .addOption(
       new Option(
         '--drivers <family>',
-        'real, or sim: no instance, network or disk is made (for tests of scale)',
+        'real, or sim to simulate instances, networks and disks (for scale tests)',
       )
         .choices(['real', 'sim'])
         .default('real')
@@ -75,13 +75,13 @@ function addPrepareOptions(command: Command): Command {
     command
       .requiredOption(
         '--address <host:port>',
-        'where the other members and clients reach this one',
+        'address at which other members and clients reach this one',
         checkAddress,
       )
-      .option('--listen <host:port>', 'where to listen, when that differs from the address', checkAddress)
+      .option('--listen <host:port>', 'listen address, if it differs from the address', checkAddress)
       .option(
         '--client-address <host:port>',
-        'serve clients there too, apart from the other members; 0.0.0.0 or [::] for every address; may be repeated',
+        'additional listen address for clients only; 0.0.0.0 or [::] for all addresses; may be repeated',
         collectAddress,
         [],
       )
@@ -95,7 +95,7 @@ export function buildProgram(): Command {
     .description('A member of a Muster cluster: database replica, API server, controllers and host agent.')
     .version(readVersion())
     .addHelpText('after', examples)
-    .showHelpAfterError('How it is used: musterd COMMAND --help')
+    .showHelpAfterError('Usage: musterd COMMAND --help')
     .exitOverride();
 
   // Copied by every subcommand, so it has to be set before the first one.
@@ -103,20 +103,18 @@ export function buildProgram(): Command {
     outputError: (text, write) => write(`musterd: ${text.replace(/^error: /, '')}`),
   });
 
-  addPrepareOptions(program.command('init').description('create a cluster of which this is the first member'))
+  addPrepareOptions(
+    program.command('init').description('create a cluster with this host as its first member'),
+  )
     .addHelpText(
       'after',
-      '\n"muster init" asks for what it needs, founds or joins a cluster, and starts the member.',
+      '\n"muster init" asks for the settings, creates or joins a cluster, and starts the member.',
     )
     .requiredOption('--name <name>', 'name of this member')
-    .option(
-      '--pool-source <dir>',
-      'where the pool "local" keeps its disks; else in the data directory',
-      checkPath,
-    )
+    .option('--pool-source <dir>', 'directory of the pool "local"; default: in the data directory', checkPath)
     .option(
       '--pool-spec <json>',
-      'the spec of the pool "local", where that is to be no plain folder',
+      'spec of the pool "local", if it should not be a plain directory',
       readPoolSpec,
     )
     .action(async (flags: Preparing<InitFlags>) => {
@@ -126,13 +124,10 @@ export function buildProgram(): Command {
     });
 
   addPrepareOptions(
-    program.command('join').description('join a cluster with a token of it, or with its trust password'),
+    program.command('join').description('join a cluster with a join token or its trust password'),
   )
-    .option('--token <token>', 'what "musterd token NAME" printed; "-" reads it from standard input')
-    .option(
-      '--trust-password-stdin',
-      'join with the trust password, read from standard input, and not a token',
-    )
+    .option('--token <token>', 'the token from "musterd token NAME"; "-" reads it from standard input')
+    .option('--trust-password-stdin', 'join with the trust password from standard input, instead of a token')
     .option('--name <name>', 'with the trust password: name of this member')
     .option(
       '--address-of-member <host:port>',
@@ -141,16 +136,16 @@ export function buildProgram(): Command {
     )
     .option(
       '--fingerprint <sha256>',
-      'with the trust password: of the cluster certificate, instead of being asked',
+      'with the trust password: fingerprint of the cluster certificate, instead of a prompt',
     )
     .option(
       '--member-config <entity/name/key=value>',
-      'own part of a pool or network, such as storage-pool/local/source=/srv/muster; may be repeated',
+      'member-specific setting of a pool or network, such as storage-pool/local/source=/srv/muster; may be repeated',
       collectMemberConfig,
       [],
     )
     // Hidden: "muster join" replaces these, but scripts written for the first release use them.
-    .addOption(new Option('--questions', 'print as JSON what --member-config can answer').hideHelp())
+    .addOption(new Option('--questions', 'print the keys that --member-config accepts, as JSON').hideHelp())
     .addOption(new Option('--show-fingerprint', 'print the fingerprint of --address-of-member').hideHelp())
     .addOption(new Option('--show-token', 'print the token obtained with the trust password').hideHelp())
     .action(join);
@@ -160,8 +155,8 @@ export function buildProgram(): Command {
   addRunOptions(
     program
       .command('reset')
-      .description('make the host of a removed member clean, so that it can join again')
-      .option('--yes', 'remove the member with all that it holds'),
+      .description('clean the host of a removed member, so that it can join again')
+      .option('--yes', 'remove the member with all its data'),
   ).action(async (flags: RunFlags & { readonly yes?: true }) => {
     const { resetMember } = await import('./commands/reset.ts');
     await resetMember(flags);
@@ -169,7 +164,7 @@ export function buildProgram(): Command {
 
   program
     .command('token <name>')
-    .description('print a token with which a new member of this name can join, once')
+    .description('print a single-use join token for a new member with this name')
     .addOption(dataDirOption())
     .action(async (name: string, { dataDir }: { readonly dataDir: string }) => {
       const { printToken } = await import('./commands/token.ts');
@@ -180,11 +175,9 @@ export function buildProgram(): Command {
 
   program
     .command('status')
-    .description('show whether this member runs, and how it sees the cluster')
+    .description('show whether this member is running, and its view of the cluster')
     .addOption(dataDirOption())
-    .addOption(
-      new Option('-o, --output <form>', 'form of the answer').choices(['text', 'json']).default('text'),
-    )
+    .addOption(new Option('-o, --output <form>', 'output format').choices(['text', 'json']).default('text'))
     .action(async (flags: { readonly dataDir: string; readonly output: 'json' | 'text' }) => {
       const { printStatus } = await import('./commands/status.ts');
       process.exitCode = await printStatus(flags);
@@ -201,7 +194,10 @@ function addStopInstancesCommand(program: Command): void {
     .addHelpText('after', '\nThe instances start again when musterd does. No quorum is needed.')
     .addOption(dataDirOption())
     .addOption(logLevelOption())
-    .option('--force', 'proceed even if a musterd holds the data directory; one that works restarts them')
+    .option(
+      '--force',
+      'proceed even if a musterd has locked the data directory; a working one restarts the instances',
+    )
     .action(async (flags: StopInstancesFlags) => {
       const { stopHostInstances } = await import('./commands/stop-instances.ts');
       await stopHostInstances(flags);
@@ -279,7 +275,7 @@ function readPoolSpec(text: string): object {
 
 function checkPath(value: string): string {
   if (value.startsWith('/')) return value;
-  throw new InvalidArgumentError('name it from the root, such as /srv/muster');
+  throw new InvalidArgumentError('write an absolute path, such as /srv/muster');
 }
 
 function collectAddress(value: string, previous: readonly string[]): readonly string[] {

@@ -69,7 +69,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
     for (const network of informers.networks.list()) loops.networks.queue.add(keyOf(network));
   });
   signal.addEventListener('abort', () => unsubscribe?.(), { once: true });
-  logger.info({ member: memberName }, 'the host agent works');
+  logger.info({ member: memberName }, 'the host agent started');
   // Only the instances' passes wait for it: run leases, for one, must be renewed at once.
   const verified = correctStaleReports(
     { ...deps, driver: host.instances },
@@ -114,7 +114,7 @@ async function addLeftovers(
       return;
     } catch (error) {
       if (!isAborted(signal))
-        logger.error({ err: error }, 'looking for what is on this host failed, trying again');
+        logger.error({ err: error }, "discovering this host's instances failed, retrying");
     }
   } while (await pause(clock, leftoversRetryMs, signal));
 }

@@ -25,8 +25,8 @@ export function parseIdMap(subuid: string, subgid: string): IdMap {
   if (both === undefined || count < fewestIds) {
     throw new HostError(
       'NotSupported',
-      `finding ids for unprivileged containers: root needs the same range of at least ${fewestIds} ids in ` +
-        '/etc/subuid and /etc/subgid; the line "root:1000000:1000000000" in both gives one',
+      `finding IDs for unprivileged containers: root needs the same range of at least ${fewestIds} IDs ` +
+        'in /etc/subuid and /etc/subgid; add the line "root:1000000:1000000000" to both',
     );
   }
   return { base: both.base, count };

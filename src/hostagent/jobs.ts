@@ -119,13 +119,13 @@ export function createJobs({ mostAtOnce, clock, signal: stop }: JobsOptions): Jo
       const known = jobs.get(on);
       if (known === undefined || known.failure !== undefined) return begin(request, work);
       known.wakers.set(doing, wake);
-      return progress ?? `${doing}: waits for the end of ${known.doing}`;
+      return progress ?? `${doing}: waiting for this to finish: ${known.doing}`;
     },
 
     async cancel(on) {
       const job = jobs.get(on);
       if (job === undefined) return;
-      job.controller.abort(new Error(`${job.doing} is not wanted any more`));
+      job.controller.abort(new Error(`${job.doing} was cancelled`));
       await job.ended;
       jobs.delete(on);
     },

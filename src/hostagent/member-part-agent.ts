@@ -80,8 +80,7 @@ export function createMemberPartAgent<T extends Parted<Part>, Part extends Membe
 
 /** Without the record nobody knows where the part is, or whether it was made: only a person can see that its disk is there. */
 function unreadable({ kind, metadata: { name } }: Reconcilable, cause: unknown): HostError {
-  const advice =
-    'while all its disks are mounted, remove that file: it is written anew, and what is there is kept';
+  const advice = 'with all its disks mounted, remove that file: it is rewritten, and existing data is kept';
   return new HostError('NotSupported', `looking for ${kind} ${name} on this host: ${advice}`, { cause });
 }
 
@@ -195,7 +194,7 @@ async function replace<T extends Parted<Part>, Part extends MemberPart, Rec exte
     return await removeUnknown(tools, kind, name, record, signal);
   } catch (cause) {
     if (isApiError(cause)) throw cause;
-    const before = `one of before with the uid ${record?.uid ?? ''}, which the cluster does not know any more, is still here`;
+    const before = `an earlier one with the uid ${record?.uid ?? ''}, which the cluster no longer knows, is still on this host`;
     const error = new HostError('InUse', `making ${kind.resource.kind} ${name}: ${before}`, { cause });
     return sayFailed(tools, kind, stored, 'Errored', error, signal);
   }
@@ -217,13 +216,13 @@ async function removeUnknown<T extends Parted<Part>, Part extends MemberPart, Re
     if (current === undefined) return { recheckMs: resyncMs };
     throw carrying();
   }
-  logger.info({ kind: kind.resource.kind, name }, 'removing what an object that is gone left here');
+  logger.info({ kind: kind.resource.kind, name }, 'removing the leftovers of a deleted object');
   await tearDown(kind, name, record, signal);
   return current === undefined ? undefined : { recheckMs: 0 };
 }
 
 function carrying(): HostError {
-  return new HostError('InUse', 'instances that run are on it');
+  return new HostError('InUse', 'running instances are using it');
 }
 
 async function tearDown<Part extends MemberPart, Rec extends Recorded>(

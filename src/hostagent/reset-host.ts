@@ -60,7 +60,7 @@ async function removeInstances(
   const deps = { clock, disks, driver, records };
   const names = new Set([...(await driver.list(signal)), ...(await disks.listOwners(signal))]);
   if (names.size > 0 && !mayRemoveInstances) {
-    throw new HostError('InUse', `making this host clean: it still holds ${[...names].join(', ')}`);
+    throw new HostError('InUse', `cleaning this host: it still has ${[...names].join(', ')}`);
   }
   for (const name of [...names, ...(await records.listHostNames())]) {
     for (const id of await listInstanceIds(deps, name, signal)) {

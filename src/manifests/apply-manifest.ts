@@ -44,7 +44,7 @@ export async function applyManifest(
   const isLeaving = live?.metadata.deletionTimestamp !== undefined;
   if ((live === undefined || isLeaving) && policy === 'seed' && isKnown) return 'deleted-by-user';
   if (isLeaving) {
-    throw new Error('it is being deleted; it is made again afterwards');
+    throw new Error('it is being deleted, and will be recreated afterwards');
   }
   if (policy === 'seed' && live !== undefined && isSown(desired, live)) return 'unchanged';
   const applied = await apply(clusterApi, { ...target, object: desired }, signal);

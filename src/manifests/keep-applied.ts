@@ -89,7 +89,7 @@ async function trySync(
     if (isAborted(signal)) return true;
     // While the member starts, or has no quorum, a few failures are normal.
     const log = failures === 4 ? 'warn' : 'debug';
-    logger[log]({ reason: describeError(error) }, 'the manifests cannot be applied now, trying again');
+    logger[log]({ reason: describeError(error) }, 'cannot apply the manifests, retrying');
     return false;
   }
 }
@@ -108,7 +108,7 @@ function watchDirectory(directory: string, { clock, logger }: KeepAppliedDeps): 
       state.waiting.abort();
     })
     .on('error', (error) => {
-      logger.warn({ reason: describeError(error) }, 'watching the manifests failed; looking once a minute');
+      logger.warn({ reason: describeError(error) }, 'watching the manifests failed; polling once a minute');
     });
   return {
     async wait(ms, signal) {
@@ -142,7 +142,7 @@ function createReporter(
       const message = describeProblem(found);
       now.add(message);
       if (told.has(message)) continue;
-      logger.warn({ ...found }, 'a manifest is not applied');
+      logger.warn({ ...found }, 'a manifest was not applied');
       events.record(about, 'Warning', 'ManifestNotApplied', message);
     }
     if (told.size > 0 && now.size === 0) logger.info({}, 'all manifests are applied again');

@@ -70,15 +70,15 @@ function expandList(document: unknown): readonly unknown[] {
 }
 
 function findProblem(value: unknown): string | undefined {
-  if (!isJsonObject(value)) return 'a manifest has to be a mapping with apiVersion, kind and metadata';
+  if (!isJsonObject(value)) return 'a manifest must be a mapping with apiVersion, kind and metadata';
   const { apiVersion, kind, metadata } = value;
   if (!isText(apiVersion)) return 'apiVersion is missing';
   if (!isText(kind)) return 'kind is missing';
   if (!isJsonObject(metadata) || !isText(metadata['name'])) return `${kind}: metadata.name is missing`;
   const { namespace, labels, annotations } = metadata;
   if (![labels, annotations].every((marks) => isJsonObject(marks ?? {})))
-    return `${kind}: metadata.labels and metadata.annotations have to be mappings`;
-  if (namespace !== undefined && !isText(namespace)) return `${kind}: metadata.namespace is no text`;
+    return `${kind}: metadata.labels and metadata.annotations must be mappings`;
+  if (namespace !== undefined && !isText(namespace)) return `${kind}: metadata.namespace is not a string`;
   return undefined;
 }
 

@@ -64,7 +64,7 @@ export function planDirectory(
       const ref = refOf(object);
       const owner = owners.get(formatRef(ref));
       if (owner !== undefined) {
-        const text = `${describeRef(ref)} is already in ${owner}; this one is left out`;
+        const text = `${describeRef(ref)} is already in ${owner}; this duplicate is skipped`;
         problems.push({ file: file.file, line, problem: text });
         continue;
       }

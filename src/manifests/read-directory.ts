@@ -42,7 +42,7 @@ async function readManifest(
     const found = await stat(full);
     if (!found.isFile()) return undefined;
     if (found.size > maxBytes)
-      return { file, problem: `it has ${found.size} bytes; ${maxBytes} are allowed` };
+      return { file, problem: `it has ${found.size} bytes; the limit is ${maxBytes}` };
     return { file, text: await readFile(full, 'utf8') };
   } catch (error) {
     return { file, problem: describeError(error) };

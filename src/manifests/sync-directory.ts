@@ -66,7 +66,10 @@ export async function syncDirectory(
   );
   const pruning = await pruneObjects({ clusterApi, kinds, source: source.id }, plan.prune, signal);
   for (const ref of pruning.deleted) {
-    logger.info({ object: describeRef(ref), source: source.id }, 'deleted what vanished from the manifests');
+    logger.info(
+      { object: describeRef(ref), source: source.id },
+      'deleted an object that was removed from the manifests',
+    );
   }
   const after = withVanished(new Map(listed), pruning.remaining);
   const inventory = await writeInventory(clusterApi, source, covering, after, signal);

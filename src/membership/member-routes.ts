@@ -15,7 +15,7 @@ export interface LedDeps {
 
 /** What was posted; undefined where it is no JSON, which the caller refuses: the parser's text could quote a secret. */
 export async function readPosted(exchange: Exchange): Promise<unknown> {
-  if (exchange.method !== 'POST') throw apiError('MethodNotAllowed', 'this is asked with POST');
+  if (exchange.method !== 'POST') throw apiError('MethodNotAllowed', 'this path requires POST');
   const body = await readBody(exchange);
   try {
     return JSON.parse(body.toString());

@@ -214,7 +214,7 @@ class PinningAgent extends Agent {
     return stream.once('secureConnect', () => {
       const certificate = readPeerCertificate(stream);
       if (certificate === undefined || !this.#isServer(certificate))
-        stream.destroy(new Error('the certificate that it presents is not the one expected'));
+        stream.destroy(new Error('it presented an unexpected certificate'));
     });
   }
 }

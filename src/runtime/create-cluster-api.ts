@@ -56,7 +56,8 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
       const path = resourcePath(resource, namespaceOf(listOptions));
       const query = selectors(listOptions);
       const { metadata, items } = await send<ListBody<T>>({ method: 'GET', path, query }, signal);
-      if (!items.every(isJsonObject)) throw new Error(`the list at ${path} has an item that is no object`);
+      if (!items.every(isJsonObject))
+        throw new Error(`the list at ${path} has an item that is not an object`);
       // The items of a list carry no type of their own.
       const { apiVersion, kind } = resource;
       return {

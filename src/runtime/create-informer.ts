@@ -107,7 +107,7 @@ class Reflector<T extends KubernetesObject> implements Informer<T> {
     // Without an answer the place in history still holds; after a refusal only a new list helps.
     if (!isApiError(error, 'ServiceUnavailable', 'TooManyRequests')) this.#resourceVersion = undefined;
     const fields = { reason: describeError(error), failures: this.#failures };
-    const message = 'following the API failed, trying again';
+    const message = 'watching the API failed, retrying';
     // History that is gone is normal after a long absence, as is a kind that a new cluster has not defined yet; and
     // one line tells an outage.
     const isUsual = isApiError(error, 'Expired') || this.#isKindMissing(error);

@@ -44,7 +44,7 @@ export async function runWhileLeading(options: LeaderRunOptions, signal: AbortSi
         await terms.changed();
         continue;
       }
-      logger.info({ term }, 'this member leads: controllers start');
+      logger.info({ term }, 'this member is the leader: starting the controllers');
       await runTerm(options, term, AbortSignal.any([signal, terms.endOf(term)]));
       logger.info({ term }, 'controllers have stopped');
     }
@@ -68,7 +68,7 @@ async function runTerm(
       if (!isAborted(signal)) {
         logger.error(
           { term, err: error, reason: describeError(error) },
-          'the controllers failed, starting them again',
+          'the controllers failed, restarting them',
         );
       }
     }

@@ -13,7 +13,7 @@ export function noticeSilence(socket: WebSocket, clock: Clock, giveUp: (why: Err
   for (const sign of ['message', 'ping', 'pong']) socket.on(sign, () => (unanswered = 0));
   let cancel = clock.after(askMs, function ask() {
     if (unanswered === mostUnanswered) {
-      giveUp(new Error(`no sign of life within ${(mostUnanswered * askMs) / 1_000} s`));
+      giveUp(new Error(`no response within ${(mostUnanswered * askMs) / 1_000} s`));
       return;
     }
     cancel = clock.after(askMs, ask);

@@ -35,7 +35,7 @@ export function createRequester(options: RequesterOptions): Requester {
     using deadline = createDeadline(clock, deadlineMs, doing, signal);
     const answer = await exchange(options, apiRequest, deadline.signal).catch((error: unknown) => {
       signal.throwIfAborted();
-      if (deadline.signal.aborted) throw apiError('Timeout', `${doing}: no answer in ${deadlineMs} ms`);
+      if (deadline.signal.aborted) throw apiError('Timeout', `${doing}: no response in ${deadlineMs} ms`);
       throw unreachable(doing, error);
     });
     if (answer.code >= 300) throw refusalFrom(answer.code, answer.body, doing);
@@ -108,7 +108,7 @@ const bytesPerValue = 16;
 function checkValues(json: string, most: number): void {
   const opening = /[,[{]/g;
   for (let count = 0; opening.test(json); count += 1)
-    if (count >= most) throw new Error(`the answer has more than ${most} values`);
+    if (count >= most) throw new Error(`the response has more than ${most} values`);
 }
 
 /** An answer that is longer is an error: its sender may be another party. */
@@ -117,7 +117,7 @@ export async function readText(answer: AsyncIterable<Buffer>, mostBytes: number)
   let bytes = 0;
   for await (const chunk of answer) {
     bytes += chunk.length;
-    if (bytes > mostBytes) throw new Error(`the answer is longer than ${mostBytes} bytes`);
+    if (bytes > mostBytes) throw new Error(`the response is longer than ${mostBytes} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString();

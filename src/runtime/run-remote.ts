@@ -91,7 +91,7 @@ function follow(socket: WebSocket, { stdout, stderr }: RemoteStreams, doing: str
     socket.once('open', () => {
       noticeSilence(socket, systemClock, (why) => {
         outcome.error ??= unreachable(
-          `${doing}: the member stands still or is cut off, and the program may run on`,
+          `${doing}: the member is hung or unreachable, and the program may still be running`,
           why,
         );
         socket.terminate();
@@ -104,7 +104,7 @@ function follow(socket: WebSocket, { stdout, stderr }: RemoteStreams, doing: str
       else
         reject(
           unreachable(
-            `${doing}: the connection was lost, and its member ends the program as soon as it notices`,
+            `${doing}: the connection was lost; the member will kill the program when it notices`,
             outcome.error,
           ),
         );
@@ -114,8 +114,7 @@ function follow(socket: WebSocket, { stdout, stderr }: RemoteStreams, doing: str
 
 function readOutcome(content: Buffer): { readonly error: Error } | { readonly exitCode: number } {
   const status: unknown = JSON.parse(content.toString());
-  if (!isStatus(status))
-    return { error: new Error('the server ended the session with something that is no Status') };
+  if (!isStatus(status)) return { error: new Error('the server ended the session without a Status') };
   const exitCode = readExit(status);
   return exitCode === undefined ? { error: new ApiError(status) } : { exitCode };
 }

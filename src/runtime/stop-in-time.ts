@@ -13,7 +13,7 @@ export async function stopInTime(
   let cancel = (): void => undefined;
   const begin = (): void => {
     cancel = clock.after(stopMs, () => {
-      logger.warn({ part }, 'a part of the member did not stop in time and is left behind');
+      logger.warn({ part }, 'a component of the member did not stop in time and was abandoned');
       late.resolve(undefined);
     });
   };

@@ -71,7 +71,7 @@ function endWhenSilent(response: IncomingMessage, progress: Progress, clock: Clo
   let cancel: () => void;
   const look = (): void => {
     if (progress.isReading && !progress.hasHeard) {
-      response.destroy(new Error(`nothing came for ${silenceLimitMs / 1_000} s`));
+      response.destroy(new Error(`no data for ${silenceLimitMs / 1_000} s`));
       return;
     }
     progress.hasHeard = false;
@@ -108,5 +108,5 @@ function parseEvent<T extends KubernetesObject>(line: string, doing: string): Wa
 
 function errorEvent(object: unknown, doing: string): ApiError {
   if (isStatus(object)) return new ApiError(object);
-  return apiError('InternalError', `${doing} ended with an error that says nothing`);
+  return apiError('InternalError', `${doing} failed without a message`);
 }

@@ -110,7 +110,7 @@ class KeyQueue implements WorkQueue {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    if (this.#signal !== undefined) throw new Error(`work queue ${this.#options.name} runs already`);
+    if (this.#signal !== undefined) throw new Error(`work queue ${this.#options.name} is already running`);
     this.#signal = signal;
     const { promise, resolve } = Promise.withResolvers<undefined>();
     this.#idle = () => {
@@ -175,7 +175,7 @@ class KeyQueue implements WorkQueue {
     if (isApiError(error, 'Conflict')) this.#totals.conflicts += 1;
     else {
       this.#totals.failed += 1;
-      logger.warn({ err: error, queue: name, key, failures, retryMs }, 'handling a key failed, trying again');
+      logger.warn({ err: error, queue: name, key, failures, retryMs }, 'handling a key failed, retrying');
     }
     this.addAfter(key, retryMs);
   }

@@ -18,7 +18,7 @@ export function createAskMember({ clock, find }: AskMemberDeps): OtherMembers['a
     const found = find();
     const address = found?.peers.findByName(member)?.address;
     if (found === undefined || address === undefined)
-      throw apiError('ServiceUnavailable', `member ${member} cannot be asked yet`, { retryAfterSeconds: 1 });
+      throw apiError('ServiceUnavailable', `member ${member} is not reachable yet`, { retryAfterSeconds: 1 });
     const connection = found.connections.to(address);
     const request = createRequester({ connection, server: address, clock, deadlineMs });
     return request<object>({ method: 'GET', path }, signal).catch((error: unknown) => {

@@ -50,7 +50,7 @@ export async function forwardRequest(
   const { request, response, signal } = asked;
   const peer = peers.findByName(member);
   if (request.headers[forwardedHeader] !== undefined || peer === undefined) {
-    const message = `the ${what} is on its way between members: ${memberName} does not have it, nor knows who does`;
+    const message = `the ${what} is moving between members: ${memberName} does not have it, and does not know where it is`;
     throw apiError('ServiceUnavailable', message, { retryAfterSeconds: 1 });
   }
   const doing = `asking member ${member}, which has the ${what}`;
@@ -157,7 +157,7 @@ const travels = /^[\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?$/;
 
 function describeUser({ name, groups }: User): Record<string, string> {
   if (!travels.test(name)) {
-    const message = `user "${name}" can only ask the member that the instance is on: the name has unusual characters`;
+    const message = `user "${name}" must connect to the instance's own member, because the user name has unusual characters`;
     throw apiError('BadRequest', message);
   }
   // A comma would make two groups of one. Who is in fewer groups has fewer rights, never more.

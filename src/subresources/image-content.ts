@@ -79,10 +79,10 @@ async function receive(deps: ImageContentDeps, image: Image, asked: SubresourceR
   const surroundings = find();
   if (image.spec.source.file === undefined)
     throw apiError('Conflict', `image ${name} does not come from a file`);
-  if (member === undefined) throw apiError('Conflict', `no member is chosen for image ${name} yet`);
+  if (member === undefined) throw apiError('Conflict', `no member has been chosen for image ${name} yet`);
   // What has this very digest is what is being sent.
   if (image.status?.digest !== undefined && image.spec.digest === undefined) {
-    throw apiError('Conflict', `image ${name} has its content already`);
+    throw apiError('Conflict', `image ${name} already has its content`);
   }
   if (surroundings === undefined) {
     throw apiError('ServiceUnavailable', `member ${memberName} has just started`, { retryAfterSeconds: 1 });

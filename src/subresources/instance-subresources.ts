@@ -99,7 +99,7 @@ async function serveWhereItIs(
 ): Promise<void> {
   const { metadata, status } = asked.object as unknown as Instance; // the API server has validated it
   if (status?.member !== undefined) return serveAt(status.member, asked, serve, deps);
-  const message = `instance ${metadata.name} is not on any member yet: "muster info ${metadata.name}" says why`;
+  const message = `instance ${metadata.name} is not on any member yet: "muster info ${metadata.name}" shows why`;
   throw apiError('Conflict', message);
 }
 
@@ -111,7 +111,7 @@ async function serveAt(
 ): Promise<void> {
   const found = find();
   if (found === undefined) {
-    const message = `member ${memberName} has just started, and does not know its instances yet`;
+    const message = `member ${memberName} has just started, and has not loaded its instances yet`;
     throw apiError('ServiceUnavailable', message, { retryAfterSeconds: 1 });
   }
   if (member === memberName) await serve(asked, found.driver);

@@ -37,7 +37,7 @@ export function createMemberResources(deps: MemberResourcesDeps): StreamedSubres
   const looking: { now?: Promise<object> | undefined } = {};
   /** All who ask at the same time get the same look. */
   async function look(host: Host): Promise<object> {
-    using deadline = createDeadline(clock, lookMs, 'looking at the disks', new AbortController().signal);
+    using deadline = createDeadline(clock, lookMs, 'listing the disks', new AbortController().signal);
     return await readResources(host, deadline.signal);
   }
   return {
@@ -66,15 +66,15 @@ async function wipe(
   const path = query.get('disk') ?? '';
   const disk = (await listDisks(host, signal)).find((one) => one.path === path);
   if (disk === undefined) throw apiError('BadRequest', `this member has no disk "${path}"`);
-  if (disk.inUse !== undefined) throw apiError('Conflict', `${path} is not wiped: ${disk.inUse}`);
+  if (disk.inUse !== undefined) throw apiError('Conflict', `${path} was not wiped: ${disk.inUse}`);
   // Another member may run it, over a SAN.
   if (disk.osd !== undefined && (await isCephDisk(disk.osd, signal)))
-    throw apiError('Conflict', `${path} is not wiped: it holds the OSD of a CephDisk`);
+    throw apiError('Conflict', `${path} was not wiped: it contains the OSD of a CephDisk`);
   if (!isDeepStrictEqual(Object.fromEntries(query), describeWipe(disk))) {
     const now = new URLSearchParams(describeWipe(disk)).toString();
     throw apiError(
       'Conflict',
-      `${path} is not wiped: the query has to describe it as it is, which is ${now}`,
+      `${path} was not wiped: the query must match its current state, which is ${now}`,
     );
   }
   await wipeDisk(host.commands, path, signal).catch((error: unknown) => {

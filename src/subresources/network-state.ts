@@ -27,7 +27,7 @@ export function createNetworkState({ clock, find, memberName }: NetworkStateDeps
       const { metadata, spec, status } = asked.object as unknown as Network; // the API server has validated it
       const member = asked.query.get('member') ?? memberName;
       if (status?.members?.some(({ name }) => name === member) !== true)
-        throw apiError('NotFound', `no member "${member}" has a part of network ${metadata.name}`);
+        throw apiError('NotFound', `network ${metadata.name} is not on a member "${member}"`);
       const found = find();
       if (found === undefined)
         throw apiError('ServiceUnavailable', `member ${memberName} has just started`, {
@@ -38,9 +38,9 @@ export function createNetworkState({ clock, find, memberName }: NetworkStateDeps
       if (spec.type !== 'bridge')
         throw apiError(
           'BadRequest',
-          `members keep no state of a network of type ${spec.type}; each instance has that of its cards`,
+          `members have no state for a network of type ${spec.type}; see the NICs of each instance`,
         );
-      using deadline = createDeadline(clock, lookMs, `looking at network ${metadata.name}`, asked.signal);
+      using deadline = createDeadline(clock, lookMs, `inspecting network ${metadata.name}`, asked.signal);
       const network = { name: metadata.name, interface: networkInterfaceName(metadata.name) };
       sendState(asked, await found.networks.bridge.readState?.(network, deadline.signal));
     },

@@ -14,7 +14,7 @@ export async function openInstance<T>(
 ): Promise<T> {
   const hostName = instanceHostName(namespace, name);
   const notRunning = (): Error =>
-    apiError('Conflict', `instance ${name} does not run: "muster start ${name}" starts it`);
+    apiError('Conflict', `instance ${name} is not running: "muster start ${name}" starts it`);
   // What is written to its disk now would stay behind.
   if (isHeldStill({ status }) && when !== 'in any state')
     throw apiError('Conflict', `instance ${name} is being moved or renamed; try again when that is done`);
@@ -23,7 +23,7 @@ export async function openInstance<T>(
   if (observed === undefined || observed.uid !== uid) throw notRunning();
   if (when === 'only running' && observed.state !== 'Running') throw notRunning();
   if (observed.isFrozen && when !== 'in any state') {
-    throw apiError('Conflict', `instance ${name} is frozen: "muster unfreeze ${name}" lets it go on`);
+    throw apiError('Conflict', `instance ${name} is frozen: "muster unfreeze ${name}" resumes it`);
   }
   try {
     return await open(hostName, observed);
@@ -31,7 +31,8 @@ export async function openInstance<T>(
     if (isHostError(error, 'Busy', 'NotFound')) throw notRunning();
     if (isHostError(error, 'NotSupported', 'Unavailable'))
       throw apiError('Conflict', `instance ${name}: ${error.message.replace(/^\[\w+\] /, '')}`);
-    if (isHostError(error, 'InUse')) throw apiError('Conflict', `somebody else is at the console of ${name}`);
+    if (isHostError(error, 'InUse'))
+      throw apiError('Conflict', `the console of ${name} is in use by another client`);
     throw error;
   }
 }

@@ -91,7 +91,7 @@ export async function keepHistory(
       const usage = await orAborted(readOwn(), deadline.signal);
       if (usage !== undefined) history.add(usage);
     } catch (error) {
-      if (!signal.aborted) logger.warn({ error: describeError(error) }, 'no sample of what is used');
+      if (!signal.aborted) logger.warn({ error: describeError(error) }, 'no usage sample');
     }
   }
 }

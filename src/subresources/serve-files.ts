@@ -34,7 +34,7 @@ const archiveType = 'application/x-tar';
  */
 export async function serveFiles(asked: SubresourceRequest, driver: InstanceDriver): Promise<void> {
   const { files } = driver;
-  if (files === undefined) throw apiError('BadRequest', 'instances of this member have no files');
+  if (files === undefined) throw apiError('BadRequest', 'instances on this member have no files');
   const work = readWork(asked);
   const over = new AbortController();
   const signal = AbortSignal.any([asked.signal, over.signal]);
@@ -51,7 +51,7 @@ export async function serveFiles(asked: SubresourceRequest, driver: InstanceDriv
     else if (work.action === 'pack') await sendArchive(session, work, asked.response);
     else await receive(session, work, asked);
   } finally {
-    over.abort(new Error('the client has all of it'));
+    over.abort(new Error('the client has received everything'));
   }
 }
 
@@ -60,7 +60,7 @@ function requireMounts(instance: Instance, { state, spec }: InstanceObservation,
   const { name } = instance.metadata;
   const unresolved = work.action === 'put' || work.action === 'unpack' ? findUnresolved(instance) : undefined;
   if (unresolved !== undefined) {
-    const message = `instance ${name} is stopped, and it is not known what will be mounted over ${work.path}: ${unresolved}`;
+    const message = `instance ${name} is stopped, and the mounts over ${work.path} are unknown: ${unresolved}`;
     throw apiError('Conflict', message);
   }
   const mount = findAbsentMount(spec?.devices ?? [], work);
@@ -150,7 +150,7 @@ async function* cutOff(chunks: AsyncIterable<Buffer>, sizeBytes: number): AsyncG
     if (left > 0) yield chunk.subarray(0, left);
     left -= chunk.length;
   }
-  if (left > 0) throw new Error('the file has become shorter while it was read');
+  if (left > 0) throw new Error('the file was truncated while it was read');
 }
 
 async function sendArchive(session: Session, work: FileWork, response: ServerResponse): Promise<void> {
@@ -194,7 +194,7 @@ async function requireSameDisk(
   if (!isHeldStill(now) && now.status?.epoch === before.status?.epoch) return;
   throw apiError(
     'Conflict',
-    `${action} ${path}: the instance was moved meanwhile, and the change may have stayed behind; make it again`,
+    `${action} ${path}: the instance moved during the request, so the change may be lost; repeat it`,
   );
 }
 
@@ -226,7 +226,8 @@ function toApiError(errno: number, work: FileWork): Error {
       `${doing}: ${ids.join(' or ')} is outside the instance's ID map; ${advice}`,
     );
   }
-  if (errno === badMessage) return apiError('BadRequest', `${doing}: what came is no whole tar archive`);
+  if (errno === badMessage)
+    return apiError('BadRequest', `${doing}: the upload is not a complete tar archive`);
   if (errno === overQuota) return apiError('InsufficientStorage', `${doing}: its disk or volume is full`);
   const [code, message] = getSystemErrorMap().get(-errno) ?? ['', `error ${errno}`];
   const what = code === 'EINVAL' ? 'neither a file nor a directory' : message;
@@ -269,7 +270,7 @@ async function* formatEntries(chunks: AsyncIterable<Buffer>): AsyncGenerator<str
     rest = lines.pop() ?? '';
     bytes += chunk.length;
     if (bytes > mostEntriesBytes || rest.length > mostLineBytes)
-      throw new Error('the directory has too many entries to list, or too long a one');
+      throw new Error('the directory listing is too large');
     if (lines.length === 0) continue;
     yield separator + lines.map((line) => JSON.stringify(parseFileEntry(line))).join();
     separator = ',';

@@ -49,10 +49,13 @@ async function serve(
   const object = asked.object as unknown as Instance | StorageVolume; // the API server has validated it
   const { metadata, spec, status } = object;
   if (!asked.user.groups.includes(mastersGroup))
-    throw apiError('Forbidden', `only the group ${mastersGroup} may fill a disk from a folder of a host`);
+    throw apiError('Forbidden', `only the group ${mastersGroup} may fill a disk from a host directory`);
   const order = readOrder(asked.query);
   if (spec.hold !== adoptionHold || status?.member === undefined || status.move !== undefined)
-    throw apiError('Conflict', `${metadata.name} is not held for an adoption, or is not at rest on a member`);
+    throw apiError(
+      'Conflict',
+      `${metadata.name} is not on hold for an adoption, or is not settled on a member`,
+    );
   const [host, surroundings] = [deps.findHost(), deps.findSurroundings()];
   if (host === undefined || surroundings === undefined)
     throw apiError('ServiceUnavailable', `member ${memberName} has just started`, { retryAfterSeconds: 1 });
@@ -104,7 +107,7 @@ async function fill(
   const { volumes } = await driver.observe(pool, signal);
   const rootfs = volumes.find(({ name }) => name === order.volume)?.rootfs;
   if (rootfs === undefined || host.fill === undefined)
-    throw new Error(`pool ${pool.name} has no files of it`);
+    throw new Error(`pool ${pool.name} has no files for it`);
   return host.fill({ ...order, rootfs }, tell, signal);
 }
 
@@ -115,6 +118,6 @@ function readOrder(query: URLSearchParams): FillOrder {
     return { pid: Number(pid), base: Number(base), folder, pass };
   throw apiError(
     'BadRequest',
-    'pid and base have to be numbers, folder an absolute path, and pass one of snapshot, changing and last',
+    'pid and base must be numbers, folder an absolute path, and pass one of snapshot, changing and last',
   );
 }

@@ -42,22 +42,19 @@ export async function serveLog(
     const lines = isTrue(query.get('timestamps')) ? stampLines(clock)(session.stdout) : session.stdout;
     await pipeline(takeBytes(lines, mostBytes), output);
   } finally {
-    over.abort(new Error('the client has all of it'));
+    over.abort(new Error('the client has received everything'));
   }
 }
 
 /** Refuses what a console cannot give. Who follows is warned instead: k9s asks for a time whenever it connects again. */
 function judgeUnserved(query: URLSearchParams, isFollowed: boolean): string | undefined {
   if (isTrue(query.get('previous')))
-    throw apiError(
-      'BadRequest',
-      'previous is not served: an instance has one log for all its runs; leave it out',
-    );
+    throw apiError('BadRequest', 'previous is not supported: an instance has one log for all its runs');
   const since = ['sinceSeconds', 'sinceTime'].find((name) => query.has(name));
   if (since === undefined) return undefined;
-  const problem = `${since} is not served: a console keeps no times`;
-  if (isFollowed) return `${problem}, so earlier lines come as well`;
-  throw apiError('BadRequest', `${problem}; tailLines gives its last lines`);
+  const problem = `${since} is not supported: the console log has no timestamps`;
+  if (isFollowed) return `${problem}, so earlier lines are included`;
+  throw apiError('BadRequest', `${problem}; use tailLines for the last lines`);
 }
 
 async function beginAnswer(
@@ -102,5 +99,5 @@ function readCount(query: URLSearchParams, name: string, least: number): number 
   const text = query.get(name);
   if (text === null) return undefined;
   if (/^\d{1,15}$/.test(text) && Number(text) >= least) return Number(text);
-  throw apiError('BadRequest', `${name} must be a number from ${least} on, not "${text}"`);
+  throw apiError('BadRequest', `${name} must be a number of at least ${least}, not "${text}"`);
 }

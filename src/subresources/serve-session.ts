@@ -69,7 +69,10 @@ export class SessionServer {
         driver.connect(name, port, either),
       );
       if (session !== undefined) return session;
-      throw apiError('Conflict', `nothing listens at port ${port} of instance ${instance.metadata.name}`);
+      throw apiError(
+        'Conflict',
+        `nothing is listening on port ${port} of instance ${instance.metadata.name}`,
+      );
     });
     signal.removeEventListener('abort', cut);
   }
@@ -87,7 +90,7 @@ export class SessionServer {
       const served = { request, response, query, clock: this.#clock };
       await (isSpdy(request) ? serveStreams : serveChannels)(served, protocol, session, signal);
     } finally {
-      over.abort(new Error('the session is over'));
+      over.abort(new Error('the session has ended'));
       leave();
     }
   }
@@ -131,7 +134,7 @@ export class SessionServer {
 function requireUpgrade({ response }: SubresourceRequest): UpgradeResponse {
   const upgrade = asUpgrade(response);
   if (upgrade !== undefined) return upgrade;
-  throw apiError('BadRequest', 'this is served over a WebSocket: ask for an upgrade');
+  throw apiError('BadRequest', 'this endpoint requires a WebSocket upgrade');
 }
 
 /** The parameters are those of Kubernetes, and what LXD has besides. */

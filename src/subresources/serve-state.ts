@@ -26,7 +26,7 @@ export async function serveInstanceState(
     ? { history: history.ofInstance(uid) }
     : (await readOwn())?.instances[uid];
   if (state === undefined)
-    throw apiError('Conflict', `instance ${name} does not run: "muster start ${name}" starts it`);
+    throw apiError('Conflict', `instance ${name} is not running: "muster start ${name}" starts it`);
   sendState(asked, state);
 }
 

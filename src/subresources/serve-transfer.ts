@@ -79,7 +79,8 @@ const admitCarried: Admit = ({ object, user }, call) => {
 const admitCopy: Admit = ({ object }, call) => {
   const snapshot = object as unknown as Snapshot; // the API server has validated it
   const place = locateSnapshot(snapshot);
-  if (place === undefined) throw apiError('Conflict', `snapshot ${snapshot.metadata.name} is not taken yet`);
+  if (place === undefined)
+    throw apiError('Conflict', `snapshot ${snapshot.metadata.name} has not been taken yet`);
   return { volume: place.volume, call: aboutSnapshot(call, place.snapshot) };
 };
 
@@ -120,11 +121,14 @@ async function serve(
 function requireLinkedFetch({ query, user }: SubresourceRequest, admit: Admit): void {
   const isMachine = admit === admitMove && query.has('machine');
   if (linkOfUser(user.name) === undefined || (admit !== admitCopy && !isMachine))
-    throw apiError('Forbidden', 'only members transfer disks; "muster export" writes one into a file');
+    throw apiError(
+      'Forbidden',
+      'only members may transfer disks; use "muster export" to write one to a file',
+    );
   if (isMachine) return; // Its own member decides.
   const call = query.has('machine') ? undefined : readCall(query);
   if (call === undefined || !['archive', 'blocks', 'files', 'state', 'survey'].includes(call.kind))
-    throw apiError('Forbidden', 'a linked cluster fetches the files of a snapshot and nothing else');
+    throw apiError('Forbidden', 'a linked cluster may fetch only the files of a snapshot');
   if ('rights' in call && call.rights === 'hostRoot')
     throw apiError(
       'Forbidden',
@@ -146,7 +150,7 @@ async function sendMachine(
     throw apiError('Forbidden', `instance ${name} is not moving live to ${user.name}`);
   // An offer stands for as long as the other cluster likes.
   if (link !== undefined && !(await allowsLiveMoves(link, signal)))
-    throw apiError('Forbidden', `a live move takes spec.liveMoves in the ClusterLink ${link}`);
+    throw apiError('Forbidden', `a live move requires spec.liveMoves in the ClusterLink ${link}`);
   await answer(asked, () =>
     memory.send(instanceHostName(namespace, name), { ...terms, answers: request }, signal),
   );

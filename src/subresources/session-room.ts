@@ -16,7 +16,7 @@ export class SessionRoom {
   enter({ metadata: { namespace = defaultNamespace } }: Pick<Instance, 'metadata'>): () => void {
     const count = this.#open.of(namespace);
     if (count < mostSessions - this.#open.total) return this.#open.add(namespace);
-    const message = `this member has no room for more than ${count} sessions of namespace ${namespace} now`;
+    const message = `this member accepts no more than ${count} sessions of namespace ${namespace} now`;
     throw apiError('TooManyRequests', message, { retryAfterSeconds: 5 });
   }
 }

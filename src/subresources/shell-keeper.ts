@@ -45,7 +45,7 @@ export class ShellKeeper {
     const instance = asked.object as unknown as Instance; // the API server has validated it
     const key = JSON.stringify([asked.user.name, instance.metadata.uid, id]);
     const kept = this.#kept.get(key) ?? this.#begin(key, asked.user.name, instance, open);
-    const finish = (): void => kept.life.abort(new Error('the shell is over'));
+    const finish = (): void => kept.life.abort(new Error('the shell has exited'));
     const client = new AbortController();
     kept.stopWaiting?.();
     kept.client?.abort(new TakenUp());
@@ -56,7 +56,7 @@ export class ShellKeeper {
       signal.throwIfAborted();
       await serve(shell.show(signal), signal, finish);
     } finally {
-      client.abort(new Error('the client has gone away'));
+      client.abort(new Error('the client disconnected'));
       if (kept.client === client && isApiError(asked.signal.reason, 'Forbidden')) finish();
       else if (kept.client === client && !kept.life.signal.aborted) this.#wait(kept, asked.session, finish);
     }
@@ -64,7 +64,7 @@ export class ShellKeeper {
 
   #begin(key: string, user: string, instance: Instance, open: Joining['open']): Kept {
     if (this.#counts.of(user) >= mostKeptPerUser) {
-      const message = `${user} keeps ${mostKeptPerUser} shells on this member already: close one, or wait until those that were left end`;
+      const message = `${user} already has ${mostKeptPerUser} shells on this member: close one, or wait until the detached ones expire`;
       throw apiError('TooManyRequests', message, { retryAfterSeconds: 60 });
     }
     const leaves = [this.#room.enter(instance), this.#counts.add(user)];

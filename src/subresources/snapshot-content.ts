@@ -30,7 +30,7 @@ export function createSnapshotContent({ memberName, clock, find }: SnapshotConte
       const { member, takenAt } = snapshot.status ?? {};
       const found = find();
       if (member === undefined || takenAt === undefined) {
-        throw apiError('Conflict', `snapshot ${name} is not taken yet`);
+        throw apiError('Conflict', `snapshot ${name} has not been taken yet`);
       }
       if (found === undefined) {
         throw apiError('ServiceUnavailable', `member ${memberName} has just started`, {

@@ -92,7 +92,7 @@ describe('a certificate from an ACME authority', function () {
     await pebble.installHook(n1(), 'open');
     await chmod(path.join(n1().dataDirectory, 'acme-hooks', 'open'), 0o777);
     await changeAcme(cluster(), { dnsHook: 'open' });
-    await waitForAcme(cluster(), /^OrderFailed: .*can be changed by others than root/);
+    await waitForAcme(cluster(), /^OrderFailed: .*is writable by users other than root/);
   });
 
   it('is fetched for a wildcard by DNS-01, whose record is removed again', async () => {

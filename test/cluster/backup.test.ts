@@ -58,8 +58,11 @@ describe('cluster: backup and restore', function () {
     const changed = Buffer.from(whole);
     changed[Math.floor(whole.length / 2)] = 0x23;
     for (const [content, want] of [
-      [whole.subarray(0, whole.length / 2), /cannot be restored: it ends after \d+ bytes, in the middle of/],
-      [changed, /cannot be restored: it was changed or damaged: store\.jsonl does not have the checksum/],
+      [
+        whole.subarray(0, whole.length / 2),
+        /cannot be restored: it is truncated after \d+ bytes, in the middle of/,
+      ],
+      [changed, /cannot be restored: it was changed or damaged: the checksum of store\.jsonl does not match/],
       [Buffer.from('rubbish'.repeat(200)), /cannot be restored: it is not a tar archive/],
     ] as const) {
       await writeFile(wrong, content);
@@ -85,10 +88,7 @@ describe('cluster: backup and restore', function () {
       assert.equal(await findMember(member(2)), undefined);
     });
     const log = await readFile(member(2).logFile, 'utf8');
-    assert.match(
-      log,
-      /founded anew without this member: it is in epoch \d+, and this member belongs to epoch 1/,
-    );
+    assert.match(log, /recovered without this member: it is in epoch \d+, and this member is in epoch 1/);
   });
 
   it('lets other hosts join, under names of before too', async () => {

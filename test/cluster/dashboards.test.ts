@@ -177,7 +177,7 @@ describe('cluster: what k9s, Headlamp and Grafana ask for', function () {
     await eventually('the Event and the series', 20_000, async () => {
       assert.match(
         await kubectl('get events -A'),
-        /Warning +NearlyFull +storagepool\/tight +n2: the pool has reached 85 %/,
+        /Warning +NearlyFull +storagepool\/tight +n2: the pool is 85 %/,
       );
       assert.match(
         await kubectl('get --raw /metrics'),

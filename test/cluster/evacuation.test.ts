@@ -65,7 +65,7 @@ describe('cluster: evacuation', function () {
   it('treats each instance by its mode, and hands the lead on', async () => {
     assert.match(
       await muster('cluster evacuate n1 --yes'),
-      /default\/stop stays there, stopped: .*\nn1 is evacuated/,
+      /default\/stop remains on the member, stopped: .*\nn1 is evacuated/,
     );
     assert.deepEqual(await readWhereabouts(cluster()), evacuated);
     const [first, second] = (await cluster().list(members)).map(({ status }) => status);
@@ -78,10 +78,10 @@ describe('cluster: evacuation', function () {
   });
 
   it('refuses to evacuate the last member that can vote', async () => {
-    await refused('cluster evacuate n2 --yes', /no majority without n2.*--force/);
+    await refused('cluster evacuate n2 --yes', /no quorum without n2.*--force/);
     await assert.rejects(
       cluster().kubectl(['patch', 'member', 'n2', '--type=merge', '-p', '{"spec":{"evacuated":true}}']),
-      /no majority without n2/,
+      /no quorum without n2/,
     );
   });
 

@@ -50,7 +50,7 @@ describe('cluster: healing a member that is cut off', function () {
     const cutMs = readUptimeMs();
     const { status } = await untilHeld(open(), 'web', (member) => member !== 'n3');
     assert.deepEqual([status?.epoch, status?.healed?.from], [2, 'n3']);
-    assert.match(await runMuster(open(), ['info', 'web']), /^Healed: .* its disk on n3 was given up$/m);
+    assert.match(await runMuster(open(), ['info', 'web']), /^Healed: .* its disk on n3 was abandoned$/m);
     const [first, second, ...more] = runsOf(open(), 'web');
     assert(first !== undefined && second !== undefined && more.length === 0);
     const [stopped, started] = [(first.untilMs - cutMs) / 1_000, (second.fromMs - cutMs) / 1_000];

@@ -133,7 +133,7 @@ describe('cluster: the life of an image', function () {
 
   it('stays as it is when an update fails', async () => {
     server.intervene = (_request, response) => Boolean(response.writeHead(503).end());
-    await assert.rejects(muster('image refresh ours-small'), /stays as it was: .* answered 503/);
+    await assert.rejects(muster('image refresh ours-small'), /was not updated: .* 503/);
     const { status } = await cluster().get(images, 'ours-small');
     assert.deepEqual(
       ['Ready', 'UpToDate'].map((type) => findCondition(status, type)?.status),

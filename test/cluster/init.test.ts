@@ -78,16 +78,16 @@ cluster: {enabled: true, server_name: first}
     const progress = await init(member, firstPreseed(member));
     assert.match(progress, /first is ready/);
     // Not changed after the member may have made it elsewhere.
-    assert.match(progress, /StoragePool local: as it should be/);
+    assert.match(progress, /StoragePool local: unchanged/);
     await waitUntil(() => {
       assert(existsSync(path.join(poolOf(member), 'instances')), 'no pool where it was asked for');
     });
     assert(!existsSync(path.join(member.dataDirectory, 'pools', 'local')));
     const again = await init(member, firstPreseed(member));
-    assert.match(again, /holds a member already/);
+    assert.match(again, /already contains a member/);
     assert.match(
       again,
-      /Cluster cluster: as it should be\nStoragePool local: as it should be\nNetwork musterbr0: as it should be\nTrust password: unchanged/,
+      /Cluster cluster: unchanged\nStoragePool local: unchanged\nNetwork musterbr0: unchanged\nTrust password: unchanged/,
     );
   });
 
@@ -123,7 +123,7 @@ cluster: {enabled: true, server_name: first}
     const args = ['init', '--preseed', '-', '--data-dir', member.dataDirectory];
     const { code, stderr } = await run(member, args, await join('host-4'));
     assert.equal(code, 2);
-    assert.match(stderr, /this host is the member host-2 already .* cannot become host-4 besides/);
+    assert.match(stderr, /this host is already the member host-2 \(.* cannot also be host-4; to make it /);
     const removed = await cluster(lab.member(1), 'remove', 'host-2', '--yes');
     assert.equal(removed.code, 0, removed.stderr);
     await waitUntil(() => {
@@ -144,7 +144,7 @@ cluster: {enabled: true, server_name: first}
     assert.equal(stopped.code, 1);
     assert.match(stopped.stdout, /FAIL +member +first does not answer on .*\n +-> start it/);
     // It asks another member what the cluster knows; that takes some time to see the first one as offline.
-    assert.match(stopped.stdout, /(FAIL|WARN) +member first +(Offline|Online, but not from here): /);
+    assert.match(stopped.stdout, /(FAIL|WARN) +member first +(Offline|Online, but unreachable from here): /);
     assert.match(stopped.stdout, /ok +member host-3 +Online/);
   });
 
@@ -153,7 +153,7 @@ cluster: {enabled: true, server_name: first}
     const wrong = 'cluster: {enabled: true, server_name: n1, nonsense: 1}';
     const { code, stderr } = await run(lab.member(1), ['init', '--preseed', '-', '--data-dir', empty], wrong);
     assert.equal(code, 2);
-    assert.match(stderr, /^muster: preseed: unknown field cluster\.nonsense; there are /);
+    assert.match(stderr, /^muster: preseed: unknown field cluster\.nonsense; valid fields: /);
     await assert.rejects(rm(empty));
   });
 
@@ -164,6 +164,6 @@ cluster: {enabled: true, server_name: first}
       path.join(claim.directory, 'x'),
     ]);
     assert.equal(code, 2);
-    assert.match(stderr, /nobody is there to ask: pass --preseed FILE/);
+    assert.match(stderr, /stdin is not a terminal: pass --preseed FILE/);
   });
 });

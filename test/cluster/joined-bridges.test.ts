@@ -131,7 +131,7 @@ describe('cluster: bridges that span the members', function () {
     await cluster().apply(
       buildGuest({ name: 'thief', member: 'n2', nic: { ...nic, ipv4Address: a.address } }),
     );
-    await untilSays('thief', 'default', /is somebody else’s/);
+    await untilSays('thief', 'default', /is already in use/);
     await cluster().kubectl(['delete', 'instance', 'thief']);
   });
 
@@ -139,7 +139,7 @@ describe('cluster: bridges that span the members', function () {
     await addNamespace(cluster(), 'red');
     await applyNetwork(cluster(), 'red', red);
     await cluster().apply(buildGuest({ name: 'guest', namespace: 'red', member: 'n2', nic }));
-    await untilSays('guest', 'red', /fabric is not for namespace red/);
+    await untilSays('guest', 'red', /fabric is not available to namespace red/);
     [foe] = await launchGuests(cluster(), [
       { name: 'foe', namespace: 'red', member: 'n1', nic: { network: 'red' } },
     ]);

@@ -40,16 +40,16 @@ describe('cluster: joining by token', function () {
   });
 
   const forged = [
-    { name: 'for another name', change: { server_name: 'n3' }, want: /join token for n3 is not good/ },
+    { name: 'for another name', change: { server_name: 'n3' }, want: /join token for n3 is not valid/ },
     {
       name: 'with another secret',
       change: { secret: 'f'.repeat(64) },
-      want: /join token for n2 is not good/,
+      want: /join token for n2 is not valid/,
     },
     {
       name: 'with the fingerprint of another cluster',
       change: { fingerprint: '0'.repeat(64) },
-      want: /another certificate than the one that the token names/,
+      want: /a certificate that does not match the token/,
     },
   ];
   for (const { name, change, want } of forged) {
@@ -77,7 +77,7 @@ describe('cluster: joining by token', function () {
     await new Promise((resolve) => setTimeout(resolve, 2_000));
     const content = { ...decode(token), expires_at: '2100-01-01T00:00:00Z' };
     // The cluster forgets expired tokens by and by, and a moment earlier where this host is slow.
-    const forgotten = /it was used, replaced by a newer one, or never made/;
+    const forgotten = /it was already used, was replaced by a newer one, or never existed/;
     const refusal = new RegExp(`it expired at|${forgotten.source}`);
     await assert.rejects(join(encode(content), 'late'), refusal);
     await assert.rejects(join(encode(content), 'late'), forgotten);
@@ -88,8 +88,8 @@ describe('cluster: joining by token', function () {
     const token = await issueToken('n2');
     await join(token, 'second');
     assert.deepEqual(await listNames(), ['n1', 'n2']);
-    await assert.rejects(join(token, 'second'), /already holds the member n2/);
-    await assert.rejects(join(token, 'third'), /another host has used it|it was used/);
+    await assert.rejects(join(token, 'second'), /already contains the member n2/);
+    await assert.rejects(join(token, 'third'), /another host has used it|it was already used/);
     await assert.rejects(issueToken('n2'), /already has a member named n2/);
     assert.deepEqual(await listNames(), ['n1', 'n2']);
   });

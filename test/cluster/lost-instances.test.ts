@@ -137,7 +137,7 @@ describe('cluster: instances whose objects are lost', function () {
     await muster(2, 'volume', 'create', 'local', 'data', '--target', 'n2');
     const [id] = /volume_default_data_\S+/.exec(await muster(2, 'stray', 'list')) ?? assert.fail();
     await assert.rejects(muster(2, 'stray', 'adopt', id), /is a volume/);
-    await assert.rejects(muster(2, 'stray', 'discard', id, '--yes'), /an instance on n2 runs with/);
+    await assert.rejects(muster(2, 'stray', 'discard', id, '--yes'), /an instance on n2 is using/);
     await cluster().kubectl(['annotate', 'member/n2', `${discardAnnotation}=${id}`], { member: 2 });
     await delay(2_000);
     assert((await listPool()).includes(id));

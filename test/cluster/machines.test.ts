@@ -179,11 +179,11 @@ grep -q ${11 * 2 ** 21} /sys/block/vda/size; do sleep 0.5; done`);
     await patch({
       devices: { scratch: { type: 'disk', disk: { path: '/s', source: 'tmpfs:', size: '1Mi' } } },
     });
-    await untilTold(/not served for a virtual machine: the disk device ..scratch/);
+    await untilTold(/not supported for a virtual machine: the disk device ..scratch/);
     await patch({ devices: { scratch: null } });
     const file = path.join(cluster().directory, 'thief.qcow2');
     await runCommand('qemu-img', ['create', '-f', 'qcow2', '-F', 'raw', '-b', '/etc/passwd', file]);
-    await assert.rejects(muster(`image import --vm ${file}`), /names a backing or data file/);
+    await assert.rejects(muster(`image import --vm ${file}`), /refers to a backing or data file/);
   });
 
   it('shuts down by its agent, and leaves nothing', async () => {

@@ -110,7 +110,7 @@ describe('cluster: a directory of manifests', function () {
       { ...buildInstance('bad'), spec: { image: 'busybox', devices: { card: { type: 'infiniband' } } } },
       buildInstance('good'),
     ]);
-    await waitForWarning(/^mixed\.yaml:1: Instance default\/bad: .*"infiniband": not served/);
+    await waitForWarning(/^mixed\.yaml:1: Instance default\/bad: .*"infiniband": not supported/);
     await waitForNames(['good', 'more', 'web-1']);
   });
 

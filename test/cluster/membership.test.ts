@@ -90,7 +90,7 @@ describe('cluster: membership', function () {
         members.every(({ status }) => status?.state === 'Online');
       await waitForRoles(open(), six, { member, holds });
       const log = await readFile(stopped.logFile, 'utf8');
-      const tookMs = /"tookMs":(\d+),"msg":"has told the others/.exec(log)?.[1];
+      const tookMs = /"tookMs":(\d+),"msg":"notified the other members/.exec(log)?.[1];
       console.log(`      a ${role} had handed everything on after ${tookMs ?? '?'} ms`);
       const votes = holdersOf(await listMembers(open(), member), 'voter');
       await open().lab.start(stopped);
@@ -186,7 +186,7 @@ describe('cluster: membership', function () {
     await waitUntilClean(leaving);
     assert.match(
       await readFile(leaving.logFile, 'utf8'),
-      /was removed from the cluster\. This host is clean again/,
+      /was removed from the cluster\. This host is clean/,
     );
     await joinAgain(leaving, leader, asked);
   });
@@ -219,7 +219,7 @@ describe('cluster: membership', function () {
     const [member] = await open().lab.listMembers();
     assert(member !== undefined);
     const reset = runMusterd(member, ['reset', '--yes', '--data-dir', member.dataDirectory]);
-    await assert.rejects(reset, /musterd runs on .*; stop it first/);
+    await assert.rejects(reset, /musterd is running on .*; stop it first/);
   });
 
   async function waitUntilClean(member: LabMember): Promise<void> {

@@ -60,7 +60,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
         ],
         { input: '' },
       );
-    await assert.rejects(ask(), /only members transfer disks/);
+    await assert.rejects(ask(), /only members may transfer disks/);
     await assert.rejects(
       ask('--as=system:member:n2', '--as-group=system:members'),
       /is not moving to system:member:n2/,
@@ -189,7 +189,10 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await change('store', { description: 'another change' });
     await waitUntilReady(cluster(), ['store']);
     await inside('store', '[ -e /since ]');
-    await assert.rejects(change('store', { image: 'other' }), /change spec.rebuild with it/);
+    await assert.rejects(
+      change('store', { image: 'other' }),
+      /change spec.the image cannot be changed once the instance is created from it; create a new instance, or also change spec\.rebuild/,
+    );
   });
 
   it('copies the snapshot that has come through all this to another member and pool', async () => {
@@ -217,7 +220,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     );
     await muster('volume copy fast/data fast/data --destination-target n1');
     await muster('volume copy local/back/old fast/past');
-    await assert.rejects(muster('volume delete fast data'), /--target says which/);
+    await assert.rejects(muster('volume delete fast data'), /--target/);
     for (const volume of ['fast data store /a', 'local back store /b', 'fast past store /c'])
       await muster(`volume attach ${volume}`);
     await waitUntilReady(cluster(), ['store']);

@@ -31,7 +31,7 @@ describe('cluster: the loss of the quorum', function () {
   });
 
   it('recovers nothing while the daemon runs, or others do', async () => {
-    await assert.rejects(recover(3), /musterd runs on .*; stop it first/);
+    await assert.rejects(recover(3), /musterd is running on .*; stop it first/);
     await stopMember(member(3));
     await assert.rejects(recover(3), /these members are running: n1 \(.*\), n2 \(/);
   });
@@ -41,7 +41,7 @@ describe('cluster: the loss of the quorum', function () {
     await eventually('the finding', 30_000, () =>
       assert.rejects(
         runMuster(cluster(), ['doctor']),
-        /FAIL +database .*no majority[^]*FAIL +member n2[^]*FAIL +member n3/,
+        /FAIL +database .*quorum of the voters[^]*FAIL +member n2[^]*FAIL +member n3/,
       ),
     );
     await cluster().lab.start(member(2));
@@ -64,7 +64,7 @@ describe('cluster: the loss of the quorum', function () {
       const { code, stderr } = await cluster().tryKubectl(args, { member: 3 });
       const seconds = (performance.now() - startMs) / 1_000;
       assert.equal(code, 1);
-      assert.match(stderr, /the store cannot serve: .*no majority of voters|currently unable to handle/);
+      assert.match(stderr, /the store is unavailable: .*the voters|currently unable to handle/);
       assert.doesNotMatch(stderr, /not ?found|doesn't have a resource type/i);
       assert(seconds < 3, `kubectl took ${seconds} s`);
     }
@@ -74,7 +74,7 @@ describe('cluster: the loss of the quorum', function () {
         path.join(member(3).dataDirectory, 'admin.kubeconfig'),
         'doctor',
       ]),
-      /FAIL +database .*no majority[^]*recover-from-quorum-loss/,
+      /FAIL +database .*quorum of the voters[^]*recover-from-quorum-loss/,
     );
     await Promise.all([cluster().lab.start(member(1)), cluster().lab.start(member(2))]);
   });
@@ -157,9 +157,9 @@ describe('cluster: the loss of the quorum', function () {
     const pipe = `${musterd} show ${own} | sed s/:8443/:8444/ | ${musterd} edit ${own}`;
     const [command, ...rest] = onHostOf(member(3), ['sh', '-c', pipe]);
     const { stderr } = await tryCommand(command, rest, { timeoutMs: 60_000 });
-    const file = /take (\S+) to every other member/.exec(stderr)?.[1];
+    const file = /copy (\S+) to every other member/.exec(stderr)?.[1];
     assert(file !== undefined, stderr);
-    assert.match(await edit(2, await readFile(file, 'utf8')), /the addresses are changed on this member/);
+    assert.match(await edit(2, await readFile(file, 'utf8')), /the addresses were changed on this member/);
     for (const index of [2, 3]) await cluster().lab.start(member(index));
     for (const index of [2, 3]) {
       await waitUntilServing({ ...member(index), address: member(index).address.replace('8443', '8444') });
@@ -203,7 +203,7 @@ async function waitForReplica(member: LabMember): Promise<void> {
   await waitUntilServing(member);
   await eventually(`${member.name} holds the database`, 60_000, async () => {
     const log = await readFile(member.logFile, 'utf8');
-    assert.match(log.slice(log.lastIndexOf('"starting"')), /begins with an empty database/);
+    assert.match(log.slice(log.lastIndexOf('"starting"')), /starts with an empty database/);
     const listing = JSON.parse(await musterdCluster(member, ['list-database', '-o', 'json'])) as {
       nodes: readonly { name: string; role: string }[];
     };

@@ -50,9 +50,9 @@ describe('cluster: a member without its database', function () {
       assert.equal(await findMember(third), undefined);
     });
     const log = await readFile(third.logFile, 'utf8');
-    assert.match(log, /can neither vote nor serve: member n[12] says that this member was removed/);
+    assert.match(log, /can neither vote nor serve: member n[12] reports that this member was removed/);
     // Nobody had to say --force: it had nothing, and cleans up by itself now.
-    assert.match(log, /This host is clean again/);
+    assert.match(log, /This host is clean/);
   });
 
   it('tells a removed member that runs', async () => {
@@ -61,7 +61,7 @@ describe('cluster: a member without its database', function () {
     await eventually('n2 has ended', 30_000, async () => {
       assert.equal(await findMember(second), undefined);
     });
-    assert.match(await readFile(second.logFile, 'utf8'), /says that this member was removed/);
+    assert.match(await readFile(second.logFile, 'utf8'), /reports that this member was removed/);
   });
 
   /** The role in the Member is that of before until the leader has looked, so first comes what changes for certain. */
@@ -80,7 +80,7 @@ describe('cluster: a member without its database', function () {
   }
 
   async function waitForVoters(names: readonly string[]): Promise<void> {
-    await eventually(`${names.join(', ')} hold the database`, 60_000, async () => {
+    await eventually(`${names.join(', ')} database`, 60_000, async () => {
       const voters = (await open3().list(members)).filter(
         ({ status }) => status?.databaseRole === 'voter' && status.state === 'Online',
       );

@@ -38,7 +38,7 @@ describe('cluster: refusals', function () {
     {
       name: 'a driver that is not served',
       document: buildObject('StoragePool', 'other', { driver: 'linstor' }),
-      want: /spec.driver: Unsupported value: "linstor": not served by this release; served: "dir"/,
+      want: /spec.driver: Unsupported value: "linstor": not supported by this release; supported: "dir"/,
     },
     {
       name: 'a driver that does not exist',
@@ -48,12 +48,12 @@ describe('cluster: refusals', function () {
     {
       name: 'a type of network that is not served',
       document: buildObject('Network', 'other', { type: 'sriov' }),
-      want: /spec.type: Unsupported value: "sriov": not served by this release; served: "bridge"/,
+      want: /spec.type: Unsupported value: "sriov": not supported by this release; supported: "bridge"/,
     },
     {
       name: 'a PCI device',
       document: instance({ devices: { card: { type: 'infiniband' } } }),
-      want: /"infiniband": not served by this release; served: "none"/,
+      want: /"infiniband": not supported by this release; supported: "none"/,
     },
     {
       name: 'a namespace that does not exist',

@@ -41,14 +41,14 @@ describe('cluster: removed members that meet, and roles that are edited', functi
         member: index,
       });
       assert.notEqual(code, 0, `n${index} serves`);
-      assert.doesNotMatch(await logSinceStart(member(index)), /this member leads the store/);
+      assert.doesNotMatch(await logSinceStart(member(index)), /this member is the store leader/);
     }
     await Promise.all([cluster().lab.start(member(3)), cluster().lab.start(member(4))]);
     for (const index of [1, 2]) {
       await eventually(`n${index} has ended`, 60_000, async () => {
         assert.equal(await findMember(member(index)), undefined);
       });
-      assert.match(await logSinceStart(member(index)), /says that this member was removed/);
+      assert.match(await logSinceStart(member(index)), /reports that this member was removed/);
     }
     await waitUntilServing(member(3));
     await waitForRoles(3, { voter: 1, 'stand-by': 1 });
@@ -71,9 +71,9 @@ describe('cluster: removed members that meet, and roles that are edited', functi
     await rm(lost.dataDirectory, { recursive: true });
     await assert.rejects(
       edit(left, (yaml) => yaml.replace('role: voter', 'role: spare')),
-      /at least one member has to be a voter/,
+      /at least one member must be a voter/,
     );
-    assert.match(await edit(left, toVoter), /the cluster begins anew/);
+    assert.match(await edit(left, toVoter), /the cluster restarts from/);
     await cluster().lab.start(left);
     await waitUntilServing(left);
     const options = { member: Number(left.name.slice(1)) };

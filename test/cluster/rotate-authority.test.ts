@@ -46,7 +46,7 @@ describe("cluster: exchanging the authority's key while a member is off", functi
     await cluster().lab.start(leader);
     await rotating;
     await eventually('the new one signs', 20_000, async () => {
-      assert.match(await say(), /^Signing: .*n3 follows when it is back$/);
+      assert.match(await say(), /^Signing: .*n3 will be updated when it is back$/);
     });
   });
 
@@ -68,14 +68,14 @@ describe("cluster: exchanging the authority's key while a member is off", functi
       const { code, stderr } = await asAdmin(index, 'create', 'configmap', `after-${index}`);
       assert.equal(code, 0, stderr);
     }
-    assert.match(await say(), /^Ended: .*n3 follows when it is back$/);
+    assert.match(await say(), /^Ended: .*n3 will be updated when it is back$/);
   });
 
   it('is followed by a member that was off during all of it', async () => {
     await cluster().lab.start(member(3));
     await waitUntilServing(member(3));
     await eventually('all have finished', 60_000, async () => {
-      assert.match(await say(), /^Exchanged: every member has the new authority/);
+      assert.match(await say(), /^Exchanged: all members have used the new CA/);
     });
     const { code, stdout, stderr } = await asAdmin(3, 'get', 'configmaps', '-o', 'name');
     assert.equal(code, 0, stderr);

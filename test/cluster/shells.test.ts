@@ -125,7 +125,7 @@ describe('cluster: shells in an instance, through another member', function () {
       return stdout;
     };
     const lost = await start('file', 'push', '-', 'far/srv/none/word').done('said');
-    assert.match(lost.stderr, /no such file or directory; --create-dirs makes the folders/);
+    assert.match(lost.stderr, /no such file or directory; pass --create-dirs to create/);
     await muster('file push -p - far/srv/word --mode 600', 'said');
     assert.equal(await muster('file pull far/srv/word -'), 'said');
     await muster('file push - far/tmp/settings --uid 33 --gid 34 --mode 640', 'old');
@@ -264,7 +264,7 @@ describe('cluster: shells in an instance, through another member', function () {
     ]);
     await cluster().kubectl(['wait', 'instance/still', '--for=condition=Resolved=false']);
     const { stderr } = await start('file', 'push', '-p', '-', 'still/srv/word').done('said');
-    assert.match(stderr, /not known what will be mounted.*later/);
+    assert.match(stderr, /the mounts.*later/);
     assert.equal((await start('file', 'pull', 'still/word', '-').done()).stdout, 'said');
   });
 
@@ -313,7 +313,7 @@ describe('cluster: shells in an instance, through another member', function () {
       const ended = done();
       await cluster().kill(member);
       const { stderr, code } = await ended;
-      assert.match(stderr, /the connection was lost, and its member ends the program/);
+      assert.match(stderr, /the connection was lost; the member will kill the program/);
       assert.equal(code, 1);
       assert.equal((await byKubectl).code, 1);
       await cluster().lab.start(member);

@@ -86,8 +86,8 @@ describe('cluster: two tenants', function () {
       file,
     ]);
     const sent = await muster(`image import ${file} --alias own -n blue`);
-    assert.match(sent.stderr, /"own" is here\n$/);
-    assert.match((await muster('doctor')).stdout, /^\? +cluster +not looked at: .*forbidden/m);
+    assert.match(sent.stderr, /"own" imported\n$/);
+    assert.match((await muster('doctor')).stdout, /^\? +cluster +not checked: .*forbidden/m);
   });
 
   it('the digest of an image is no key to it', async () => {

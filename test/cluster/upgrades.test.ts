@@ -76,7 +76,7 @@ describe('cluster: upgrades', function () {
     assert.deepEqual(await readContainers(old), before);
     const { code, stderr } = await open().tryKubectl(['get', 'instances'], { member: 3 });
     assert.equal(code, 1);
-    assert.match(stderr, /this member is blocked, ask another one: its Muster .* is older/);
+    assert.match(stderr, /this member is blocked, use another one: its Muster .* is older/);
     await applyInstances(open(), ['later-1', 'later-2', 'later-3']);
     const placed = (await listInstances(open())).filter(({ metadata }) => metadata.name.startsWith('later'));
     assert.equal(

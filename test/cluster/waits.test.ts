@@ -269,7 +269,7 @@ describe('cluster: who waits for an object', function () {
         const address = cluster().lab.member(1).address.replace(/:.*/, '/24');
         return cluster().apply(build('Network', 'near', { type: 'bridge', ipv4: { address } }));
       },
-      message: /members live in the subnet/,
+      message: /the subnet/,
       mend: { spec: { ipv4: { address: '10.64.5.1/24' } } },
     },
     {

@@ -93,7 +93,10 @@ describe('commands of kubectl', function () {
     );
     assert.match(await ask('get all'), /^instance\.muster\.dev\/web /m);
     const refused = await kubectl.run(['create', 'deployment', 'web', '--image=web']);
-    assert.match(refused.stderr, /there are no deployments in Muster.*Instance/);
+    assert.match(
+      refused.stderr,
+      /Muster has no deployments, and cannot create them: use an Instance \(kubectl explain instance\) instead of a .*Instance/,
+    );
   });
 
   it('proxy hands on that a body is too large, also while it is still being sent', async () => {

@@ -144,7 +144,7 @@ export async function createImageHost(): Promise<ImageHost> {
         const volume = path.join(source, 'instances', name);
         assert.deepEqual(await readdir(volume), ['rootfs']);
         const rootfs = await lstat(path.join(volume, 'rootfs'));
-        assert(rootfs.isDirectory(), 'the root of a container is no directory');
+        assert(rootfs.isDirectory(), 'the root of a container must be a directory');
         await apply({ action: 'deleteVolume', name });
       } catch (error) {
         if (!(error instanceof HostError)) throw error;

@@ -45,7 +45,7 @@ export async function createTokenAttack(target: Target): Promise<Attack<Token>> 
       const written = damageBytes(Buffer.from([...parts, signatures[signed]].join('.')), harm);
       const authorization = `${scheme} ${written.toString('latin1').replace(/[^ -~]/gu, '?')}`.trim();
       const code = await target.ask('nobody', 'GET', accounts, undefined, { authorization });
-      assert(code === 401 || code === 403 || code === 431, `a wrong token is answered with ${code}`);
+      assert(code === 401 || code === 403 || code === 431, `a wrong token returned ${code}`);
     },
   };
 }

@@ -22,6 +22,6 @@ export function judgeAnswer({ code, contentType, text }: Answer): void {
   const status = JSON.parse(text) as Readonly<Record<string, unknown>>;
   assert.equal(status['kind'], 'Status', seen);
   assert.equal(status['code'], code, seen);
-  assert(typeof status['message'] === 'string' && status['message'] !== '', `it does not say why: ${seen}`);
+  assert(typeof status['message'] === 'string' && status['message'] !== '', `it gave no reason: ${seen}`);
   if (code >= 500) assert(honestFailures.has(code), `a fault of the member: ${seen}`);
 }

@@ -54,7 +54,8 @@ describe('long: a cluster of LXD becomes one of Muster', function () {
     }
   });
 
-  it('takes no instance of another host', () => on(1).refused('take web2', /is on n2; run this there/));
+  it('takes no instance of another host', () =>
+    on(1).refused('take web2', /is on n2; run this command there/));
 
   for (const number of numbers) {
     it(`takes host ${number} over, while the instances of the others and both APIs answer`, async () => {

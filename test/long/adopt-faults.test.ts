@@ -36,7 +36,7 @@ describe('long: adoptions that are not the plain case', function () {
       await lxc(`storage volume attach default log ${name} log /log`);
     }
     await lxc('snapshot one first');
-    await refused('take one', /one, two share volume log, and go together/);
+    await refused('take one', /one, two share volume log, and must be adopted together/);
     const written = [];
     for (let afterMs = 500, isDone = false; !isDone; afterMs *= 1.3) {
       if (await runsThere('two')) {
@@ -69,7 +69,7 @@ describe('long: adoptions that are not the plain case', function () {
 
   it('neither starts nor takes again an original that was renamed', async () => {
     await lxc('rename one first');
-    for (const verb of ['undo', 'take']) await refused(`${verb} first two`, /has become default\/one/);
+    for (const verb of ['undo', 'take']) await refused(`${verb} first two`, /was adopted as default\/one/);
     await lxc('rename first one');
   });
 
@@ -121,7 +121,7 @@ describe('long: adoptions that are not the plain case', function () {
 
   it('does not bring back what was deleted here', async () => {
     await muster('delete slow --force');
-    assert.match(await adopt('take slow'), /is gone here/);
+    assert.match(await adopt('take slow'), /then deleted here/);
     assert(!(await cluster().list(instances)).some(({ metadata }) => metadata.name === 'slow'));
   });
 
@@ -130,7 +130,7 @@ describe('long: adoptions that are not the plain case', function () {
       'wide',
       `rm /odd; echo '::shutdown:/bin/sh -c "touch /odd; chown 70000 /odd"' >> /etc/inittab; kill -HUP 1`,
     );
-    await refused('take wide', /going back[^]*as it was/);
+    await refused('take wide', /rolling back[^]*the source is unchanged/);
     assert(await runsThere('wide'));
     assert.doesNotMatch(await lxc('config show wide'), /muster|autostart/);
   });
@@ -138,8 +138,8 @@ describe('long: adoptions that are not the plain case', function () {
   it('goes on without a size that the pool cannot keep, when it is told to', async () => {
     await lxc('init busybox sized');
     await lxc('config device override sized root size=1GiB');
-    await refused('take sized', /say --no-size/);
-    assert.match(await adopt('take sized --no-size'), /taken over/);
+    await refused('take sized', /pass --no-size/);
+    assert.match(await adopt('take sized --no-size'), /sized: adopted/);
   });
 
   it('takes no name that is in use, and a stopped instance of a project as it is', async () => {
@@ -173,7 +173,7 @@ describe('long: adoptions that are not the plain case', function () {
     assert.match(
       (await cluster().tryKubectl(['replace', '--raw', url.replace('wide', 'one'), '-f', '/dev/null']))
         .stderr,
-      /not held/,
+      /not on hold/,
     );
   });
 
@@ -205,7 +205,7 @@ describe('long: adoptions that are not the plain case', function () {
     const line = (serverCert: string): string =>
       `adopt take far --from https://${old().address} --cert ${client}.crt --key ${client}.key --server-cert ${serverCert} --map network/lxdbr0=musterbr0`;
     const serverCert = path.join(old().directory, 'server.crt');
-    assert.match((await attempt(line(`${client}.crt`))).stderr, /another certificate/);
+    assert.match((await attempt(line(`${client}.crt`))).stderr, /does not match --server-cert/);
     assert.match((await attempt(line(serverCert))).stderr, /does not trust/);
     await lxc(`config trust add ${client}.crt`);
     await muster(line(serverCert));

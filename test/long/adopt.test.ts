@@ -89,15 +89,15 @@ for (const kind of ['lxd', 'incus'] as const) {
 
     it('refuses to lose a setting unasked, and what is not there', async () => {
       await refused('take cache', /limits.kernel.nofile[^]*--accept-losses/);
-      await refused('take db', /no instance "db" there, but: .*DB/);
+      await refused('take db', /no instance "db"; it has: .*DB/);
       await refused('take DB', /"nesting":true[^]*--grant-host-access/);
       await refused('take', /--all/);
-      await refused('confirm web', /not taken over/);
+      await refused('confirm web', /was not adopted/);
       assert.deepEqual(await cluster().list(instances), []);
     });
 
     it('takes one with its files, settings and addresses, while the others reach it', async () => {
-      assert.match(await adopt('take web'), /web: taken over/);
+      assert.match(await adopt('take web'), /web: (already )?adopted/);
       await assertSameCard('web');
       assert.equal(await inside('web', listFiles), seen.files);
       assert.equal(await inside('web', 'cat /srv/state; echo $COLOUR'), 'late\nblue');
@@ -129,7 +129,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       };
       await insideOld('DB', 'dd if=/dev/urandom of=/data/table bs=1M count=1 2>&-');
       const [before, sum] = [await usedBytes(), await insideOld('DB', 'md5sum /big /data/table')];
-      assert.match(await adopt('take DB --grant-host-access'), /DB: taken over without copying/);
+      assert.match(await adopt('take DB --grant-host-access'), /DB: adopted without copying/);
       assert((await usedBytes()) - before < (bigMegabytes / 5) * 1024 ** 2);
       assert.equal(await inside('db', 'md5sum /big /data/table'), sum);
       assert.equal(await inside('db', 'cat /data/row; stat -c %u:%g /data/row'), 'late\n70:70');
@@ -154,7 +154,7 @@ for (const kind of ['lxd', 'incus'] as const) {
         (await cluster().get(images, 'busybox')).status?.digest?.slice(7, 19),
         await lxc('image list busybox -c f -f csv'),
       );
-      assert.match(await adopt('take --all'), /taken over already/);
+      assert.match(await adopt('take --all'), /already adopted/);
     });
 
     it('has shared the data of a block volume too', async () => {

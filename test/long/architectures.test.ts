@@ -74,7 +74,7 @@ describe('long: a member of another architecture', function () {
   it('takes the instance that has waited for it, and runs it', async () => {
     const { lab } = cluster();
     await cluster().apply(buildInstance('arm', { image: 'arm' }));
-    await explain('arm', /waits for a suitable member.*n1 +unsuitable +has architecture x86_64/s);
+    await explain('arm', /is waiting for a suitable member.*n1 +unsuitable +has architecture x86_64/s);
     await lab.add(lab.member(2), lab.member(1));
     await eventually('n2 at work', waitMs, () => waitForMembers(cluster(), 2));
     await cluster().kubectl(['wait', '--for=condition=Running', 'instance/arm', '--timeout=10m'], {
@@ -89,7 +89,7 @@ describe('long: a member of another architecture', function () {
     await cluster().apply(buildList(names.map((name) => buildInstance(name, { running: false }))));
     for (const name of names) await explain(name, /n1 +chosen.*n2 +unsuitable +has architecture aarch64/s);
     await cluster().apply(buildInstance('named', { placement: { member: 'n2' } }));
-    await explain('named', /on no member: member n2 has architecture aarch64/);
+    await explain('named', /not placed: member n2 has architecture aarch64/);
   });
 });
 

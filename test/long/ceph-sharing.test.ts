@@ -232,7 +232,7 @@ describe('long: sharing a Ceph', () => {
       const sizeBytes = 2 * mib * mib;
       const volume = { ...create.volume, name: 'default_huge_1', sizeBytes };
       for (const step of [{ ...create, volume }, { action: 'limitVolume', name, sizeBytes } as const])
-        await assert.rejects(on().apply(step), /NoSpace.*ask for at most/);
+        await assert.rejects(on().apply(step), /NoSpace.*request at most/);
     });
   });
 

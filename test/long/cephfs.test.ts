@@ -108,7 +108,7 @@ describe('long: a volume on CephFS', () => {
     await muster(`stop --force ${near}`);
     const restore = JSON.stringify({ spec: { restore: { snapshot: 'volume-data.first' } } });
     await cluster().kubectl(['patch', 'storagevolume', 'data', '--type=merge', '-p', restore]);
-    await untilVolumeSays('data', new RegExp(`waits until ${far} is stopped`));
+    await untilVolumeSays('data', new RegExp(`waiting until ${far} is stopped`));
     assert.equal(await driveMachine(cluster, far).sh('cat /data/last /data/letter'), 'unsynced\nafter');
     await muster(`stop --force ${far}`);
     await untilVolumeSays('data', /"restored"/);
@@ -131,9 +131,9 @@ describe('long: a volume on CephFS', () => {
     await cluster().apply(
       buildInstance('c', { devices: { root: { type: 'disk', disk: { path: '/', pool: 'shared' } } } }),
     );
-    await driveMachine(cluster, 'c').untilTold(/holds no root disks/);
+    await driveMachine(cluster, 'c').untilTold(/cannot hold root disks/);
     await muster('volume create shared disk size=4MiB --type block');
-    await untilVolumeSays('disk', /holds only files/);
+    await untilVolumeSays('disk', /supports only filesystem volumes/);
   });
 
   it('goes with its pool', async () => {

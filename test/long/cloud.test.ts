@@ -110,29 +110,35 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     const [first, ...others] = await readSteps('Set it up');
     const init = openTerminal(n1, first?.command ?? '');
     await init.answer(/Address at which/);
-    await init.answer(/How many further hosts/);
+    await init.answer(/How many more hosts/);
     const [, passphrase] = await init.expect(/Passphrase: ([a-z ]+)\r/);
     for (const step of others) {
       const join = openTerminal(hostOf(step), step.command);
-      await join.answer(/Passphrase that it shows/, passphrase);
+      await join.answer(/Passphrase shown there/, passphrase);
       await join.finish();
     }
-    await init.answer(/Local storage/, 'yes');
+    await init.answer(/Set up local storage/, 'yes');
     for (const [index, host] of [n1, n2, n3].entries()) {
-      if (index === 0) await init.answer(/Its driver/);
+      if (index === 0) await init.answer(/Storage driver/);
       await init.answer(/Local disk of/, diskOf(host, 1));
     }
     await init.answer(/Ceph, so that/, 'yes');
     await init.answer(/Disks of n1/, diskOf(n1, 1));
-    await init.expect(/named twice/);
+    await init.expect(/listed twice/);
     for (const host of [n1, n2, n3]) {
       await init.answer(/Disks of/, diskOf(host, 2));
-      if (host === n2) await init.answer(/holds ext4\. Destroy/, 'yes');
+      if (host === n2) await init.answer(/contains ext4\. Wipe it/, 'yes');
     }
-    for (const question of [/CephFS/, /OVN, for/, /Interface of n1/, /Interface of n2/, /Interface of n3/])
+    for (const question of [
+      /CephFS/,
+      /OVN, for/,
+      /Uplink interface of n1/,
+      /Uplink interface of n2/,
+      /Uplink interface of n3/,
+    ])
       await init.answer(question);
     await init.answer(/IPv4 gateway/, uplinkGateway);
-    await init.answer(/Free addresses/, '198.51.100.100-198.51.100.199');
+    await init.answer(/Free uplink addresses/, '198.51.100.100-198.51.100.199');
     for (const question of [/IPv6 gateway/, /Name servers/]) await init.answer(question);
     await init.expect(/WIPE the ext4/);
     assert.match(await run(`blkid -p ${diskOf(n2, 2)}`, n2), /ext4/);
@@ -142,7 +148,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     await run('systemctl kill --kill-whom=main --signal=KILL muster', n2);
 
     const again = openTerminal(n1, first?.command ?? '');
-    await again.answer(/How many further hosts/);
+    await again.answer(/How many more hosts/);
     assert.match(await again.finish(), /nothing to add[^]*The cloud is ready/);
     await importBusybox(n1);
     const steps = await readSteps('Use it');
@@ -179,7 +185,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
       assert.match(stdout, /WARN +Ceph .*Degraded data[^]*CephDisk n2-.*its disk is gone/);
     });
     const refused = await n1.try(`muster cloud disk remove n2 ${diskOf(n2, 2)} --yes`);
-    assert.match(refused.stderr, /3 copies on as many members with a disk, and 2 would be left/);
+    assert.match(refused.stderr, /3 copies on different members with a disk, and only 2 would be left/);
     for (const step of await readSteps('Replace a disk')) await type(step);
     await assertHealthy();
   });

@@ -68,13 +68,13 @@ describe('long: muster cluster upgrade, on hosts with systemd', function () {
     await eventually('n2 offline', 90_000, async () => assert.equal((await listStates(n1))?.[1], 'Offline'));
     assert.match(
       (await n1.try('muster cluster upgrade --yes')).stderr,
-      /nothing is upgraded: member n2 is not online/,
+      /cannot upgrade: member n2 is not online/,
     );
     await n2.run('systemctl start muster');
     await eventually('a plan', 90_000, async () => {
       assert.match(
         await n1.run('muster cluster upgrade --dry-run'),
-        /^n2 .* yes: a package has asked for it.*\nn3 .*\nn1 /m,
+        /^n2 .* yes: a package requested it.*\nn3 .*\nn1 /m,
       );
     });
     assert.match(await n1.run('muster cluster list'), /^n2 .*needs a reboot/m);
@@ -87,7 +87,7 @@ describe('long: muster cluster upgrade, on hosts with systemd', function () {
     assert.equal(code, 1, stderr);
     assert.match(
       stderr,
-      /the upgrade has paused: n3: dpkg: error processing package fruit .* it stays evacuated/,
+      /the upgrade is paused: n3: dpkg: error processing package fruit .* it stays evacuated/,
     );
     assert.deepEqual(await readVersions(), ['1 installed', '2 installed', '2 half-configured']);
     assert.deepEqual(await listStates(n1), ['Online', 'Online', 'Evacuated']);

@@ -106,7 +106,7 @@ describe('long: a standby takes over when it has switched the leader off', funct
     })();
     try {
       await giveSecret();
-      await untilSaid(/^Fencing: nothing proves that member n1 is off/);
+      await untilSaid(/^Fencing: cannot verify that member n1 is off/);
       await assertNothingPromoted();
       await wire('up');
       await untilSaid(/^Armed/);
@@ -136,9 +136,9 @@ describe('long: a standby takes over when it has switched the leader off', funct
     const { a } = open();
     await writeFile(plug(), 'on');
     await a.lab.start(a.lab.member(1));
-    await untilKeptStopped(/cannot be asked/);
+    await untilKeptStopped(/is unreachable and may have taken over/);
     await wire('up');
-    await untilKeptStopped(/does not stand by/);
+    await untilKeptStopped(/is not a standby/);
     assertNeverTwice(open(), 'web');
   });
 

@@ -162,7 +162,7 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
       await using _cover = { [Symbol.asyncDispose]: await mountSmallDisk(source, 32) };
       await launch('homeless', {});
       await untilTold(instances, 'homeless', /pool "?local/);
-      await untilTold(storagePools, 'local', /n1: .*is its disk mounted/);
+      await untilTold(storagePools, 'local', /n1: .*check that its disk is mounted/);
       await assertHolds(source, []);
     }
     await untilReady(storagePools, 'local');

@@ -203,7 +203,7 @@ describe('long: a Git repository of 200 objects on three members', function () {
 
   it('runs on and heals when the repository is gone, and the leader too', async () => {
     await server[Symbol.asyncDispose]();
-    await assert.rejects(git('sync', 'fleet'), /is kept applied/);
+    await assert.rejects(git('sync', 'fleet'), /stays applied/);
     const [containers, before] = [await readAllContainers(), await readVersions([profiles])];
     const leader = Number((await cluster().get(clusters, 'cluster')).status?.leader?.slice(1));
     member = (leader % 3) + 1;

@@ -99,7 +99,7 @@ describe('long: healing', function () {
 
     await open().kill(third());
     await open().kubectl(['-n', 'muster-system', 'delete', 'secret', 'pdu']);
-    await untilHealing(open(), 'n3', /^Fenced.*secret "pdu" does not exist.*nothing proves/);
+    await untilHealing(open(), 'n3', /^Fenced.*secret "pdu" does not exist.*cannot verify/);
     assert.deepEqual(runningOn(open(), 'wired'), []);
     await open().kubectl(secret);
     await untilHeld(open(), 'wired', isElsewhere);

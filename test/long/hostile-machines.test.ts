@@ -85,7 +85,7 @@ echo 'architecture: x86_64' >metadata.yaml; tar -cf pipes.tar metadata.yaml root
       await mkdir(fileOf('home'));
       const said = await muster(`file pull -r vm/var/log ${fileOf('home')}`).catch(String);
       assert.deepEqual(await readdir(fileOf('home')), []);
-      assert.match(said, /has .profile, which was not asked for/);
+      assert.match(said, /has .profile, which was not requested/);
     });
 
     it('spoils only the request that it answers with impossible files', async () => {

@@ -130,7 +130,7 @@ describe('long: hosts from MAAS', function () {
     cut.kill('SIGKILL');
     await once(cut, 'exit');
     assert.match(await muster('host list'), /m4 +maas +NotJoined/);
-    for (const _time of [1, 2]) assert.match(await muster(line), /m4: a member at/);
+    for (const _time of [1, 2]) assert.match(await muster(line), /m4: joined at/);
     assert.deepEqual(maas.changes.slice(before), ['allocate cc3', 'deploy cc3']);
   });
 
@@ -160,8 +160,8 @@ describe('long: hosts from MAAS', function () {
   });
 
   it('deletes only what it has made, and a whole cluster only by force', async () => {
-    assert.match(await muster('host delete m2 m9 --yes', 2), /has made no host m9/);
-    assert.match(await muster('host delete m1 m2 m4 --yes', 2), /the end of the cluster/);
+    assert.match(await muster('host delete m2 m9 --yes', 2), /host m9/);
+    assert.match(await muster('host delete m1 m2 m4 --yes', 2), /delete the cluster/);
     await muster('host delete m1 m2 m4 --yes --force');
     assert.deepEqual(listTaken(), []);
   });

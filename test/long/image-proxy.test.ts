@@ -131,7 +131,7 @@ describe('long: images from incus-simplestreams through tinyproxy', () => {
     const url = `https://images.muster.test:${server.port}/images/junk`;
     await assert.rejects(
       muster(`image import ${url} --alias junk`),
-      /no archive with a metadata.yaml.*this failure is permanent/,
+      /not an archive with a metadata.yaml.*this failure is permanent/,
     );
     assert.deepEqual(
       downloads.filter((one) => one.endsWith('junk')),

@@ -77,13 +77,13 @@ describe('long: what LXD and Incus export', function () {
         leavesNothing(async (env) => {
           const { stdout, stderr } = await attempt('import ~/web.tar --dry-run', '', env);
           assert.match(stdout, /kind: Instance\nmetadata:\n {2}name: web\n.*memory: 200Mi.*pool: local/s);
-          assert.match(stderr, /No counterpart: linux.sysctl.net.ipv4.ip_forward\n/);
-          assert.match(stderr, /Card eth0 was on \w+br0, and is on musterbr0 here/);
+          assert.match(stderr, /Not supported: linux.sysctl.net.ipv4.ip_forward\n/);
+          assert.match(stderr, /NIC eth0 was on \w+br0, and is now on musterbr0/);
           await refused(
             'import ~/web.tar --no-profiles',
             /"(tree|\w+br0)" does not exist here.*--(storage|network)/,
           );
-          await refused('volume import fast ~/web.tar', /holds an instance/);
+          await refused('volume import fast ~/web.tar', /contains an instance/);
         }));
 
       it('brings a container with its files, its settings, its MAC address and its snapshot', async () => {
@@ -94,7 +94,7 @@ describe('long: what LXD and Incus export', function () {
         assert.equal(await inside('web', 'cat /sys/class/net/eth0/address'), mac.trim());
         const { spec } = await cluster().get(instances, 'web');
         assert.deepEqual([spec.resources, spec.config], [{ memory: '200Mi' }, { 'user.team': 'blue' }]);
-        await refused('import ~/web.tar', /exists already/);
+        await refused('import ~/web.tar', /already exists/);
         await muster('delete web --force');
       });
 
@@ -135,7 +135,7 @@ describe('long: what LXD and Incus export', function () {
           await old(`storage volume export tree ${name}-raw ~/raw${flag}`);
           assert.match(await muster('volume import local ~/raw'), /with 1 snapshots/);
           await sh(`cmp ${disk} ${await findVolume(`${name}-raw`)}/root.img`);
-          await refused('import ~/raw', /holds a volume/);
+          await refused('import ~/raw', /contains a volume/);
         });
       }
 
@@ -162,7 +162,7 @@ describe('long: what LXD and Incus export', function () {
                 assert.notEqual(code, 0);
               }
             });
-            assert.match(await muster('import ~/small'), /small is here with 1 snapshots/);
+            assert.match(await muster('import ~/small'), /small imported with 1 snapshots/);
             const root = await findRoot('small', 'local');
             await sh(`cmp /etc/debian_version ${root}/note; cmp /bin/busybox ${root}/bin/busybox`);
             await muster('delete small');
@@ -178,7 +178,7 @@ describe('long: what LXD and Incus export', function () {
           const [said, ended] = [text(child.stderr), once(child, 'close')];
           await eventually('the instance', 60_000, () => cluster().get(instances, 'halted'));
           child.kill('SIGINT');
-          assert.match(await said, /it was interrupted; nothing of it is left/);
+          assert.match(await said, /it was interrupted; everything that was created has been removed/);
           assert.deepEqual(await ended, [1, null]);
         }));
     });

@@ -41,10 +41,7 @@ describe('long: importing dumps, root file systems and disks', function () {
   for (const compress of ['cat', 'gzip', 'lzop', 'zstd']) {
     it(`runs the dump of a container that went through ${compress}`, async () => {
       await sh(`${compress} <dump.tar >vzdump-lxc-100`);
-      assert.match(
-        await muster('import ~/vzdump-lxc-100 --storage fast'),
-        /No counterpart: net0: firewall=1/,
-      );
+      assert.match(await muster('import ~/vzdump-lxc-100 --storage fast'), /Not supported: net0: firewall=1/);
       assert.equal(await describeOddFiles(await findRoot('shop')), await describeOddFiles(at('root')));
       assert.deepEqual((await cluster().get(instances, 'shop')).spec.resources, {
         cpus: 1,
@@ -64,14 +61,14 @@ describe('long: importing dumps, root file systems and disks', function () {
     await muster('import ~/Plain_Root.tar.gz');
     await muster('start plain-root');
     assert.equal(await inside('plain-root', 'stat -c %u:%g:%a:%h /odd/owned'), '1000:2000:4750:2');
-    await fails('import ~/files.tar', /neither bin nor sbin/);
+    await fails('import ~/files.tar', /no top-level bin or sbin/);
     await muster('volume import local ~/files.tar');
     await sh(`cmp root/odd/large ${(await cluster().get(storageVolumes, 'files')).status?.path ?? ''}/large`);
   });
 
   it('leaves nothing where the member fails', async () => {
     await sh('tar -cf alien.tar --owner=4000000000 -C root bin');
-    await fails('import ~/alien.tar', /muster: alien: .*; nothing of it is left/s);
+    await fails('import ~/alien.tar', /muster: alien: .*; everything that was created has been removed/s);
   });
 
   describe('disks', () => {
@@ -106,9 +103,9 @@ describe('long: importing dumps, root file systems and disks', function () {
         qemu-img convert -O vmdk -o subformat=twoGbMaxExtentSparse small.raw split.vmdk
         cp base.vmdk hollow.vmdk; head -c 8 /dev/zero | dd of=hollow.vmdk bs=1 seek=12 conv=notrunc status=none`);
       for (const file of ['backed.qcow2', 'backed.vmdk', 'hollow.vmdk'])
-        await fails(`import ~/${file}`, /names a backing or data file/);
+        await fails(`import ~/${file}`, /refers to a backing or data file/);
       await fails('import ~/split.vmdk', /not followed/);
-      await fails('import ~/split-s001.vmdk', /nothing of it is left/);
+      await fails('import ~/split-s001.vmdk', /everything that was created has been removed/);
     });
 
     it('boots the export of a machine with an index of version 2, and goes back to its snapshot', async () => {
@@ -128,7 +125,7 @@ describe('long: importing dumps, root file systems and disks', function () {
       await sh(`cp small.raw backup/virtual-machine-snapshots/old.img; cp guest.raw backup/virtual-machine.img
         mkdir backup/virtual-machine; touch backup/virtual-machine/qemu.nvram
         tar -c backup/index.yaml backup/virtual-machine-snapshots backup/virtual-machine backup/virtual-machine.img | zstd >machine`);
-      assert.match(await muster('import ~/machine'), /No counterpart: the variables of its UEFI firmware/);
+      assert.match(await muster('import ~/machine'), /Not supported: its UEFI variables/);
       const machine = driveMachine(cluster, 'guest');
       await machine.patch({ running: true });
       await machine.untilReady();

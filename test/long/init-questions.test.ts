@@ -34,7 +34,7 @@ async function answerInit(member: LabMember, answers: Readonly<Record<string, st
     if (!/: (\W\[\d+G)?$/.test(question)) return;
     unanswered = '';
     terminal.stdin.write(`${Object.entries(answers).find(([part]) => question.includes(part))?.[1] ?? ''}\r`);
-    if (shown.includes('That does not work')) terminal.kill();
+    if (shown.includes('That failed')) terminal.kill();
   });
   const [code] = (await once(terminal, 'close')) as [number | null];
   // The member outlives the command; the lab has to know it to end it.

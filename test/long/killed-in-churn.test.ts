@@ -35,7 +35,7 @@ describe(`long: musterd killed ${kills} times during a churn (MUSTER_TEST_SEED=$
   let empty: HostState;
 
   const send = (request: Request) =>
-    eventually('answer to a request', settleMs, async () => {
+    eventually('response to a request', settleMs, async () => {
       await using api = open().openApi(1);
       await request(api, AbortSignal.timeout(10_000));
     });

@@ -101,10 +101,10 @@ describe('long: a virtual machine moves live to a linked cluster', function () {
     const { a, b } = open();
     await Promise.all([letIn(a, 'b'), letIn(b, 'a')]);
     held.assertWhole = await launchBusyMachine(here, { member: 'n1', pool: 'local', restSeconds: 1 });
-    await assert.rejects(move('vm', 'b:'), /here.*takes spec.liveMoves in the ClusterLink b/);
+    await assert.rejects(move('vm', 'b:'), /here.*requires spec.liveMoves in the ClusterLink b/);
     await assertRunsIn(a);
     await allow(a, 'b');
-    await assert.rejects(move('vm', 'b:'), /in cluster b.*takes spec.liveMoves in the ClusterLink a/);
+    await assert.rejects(move('vm', 'b:'), /in cluster b.*requires spec.liveMoves in the ClusterLink a/);
     await assertRunsIn(a);
     await allow(b, 'a');
   });
@@ -146,7 +146,7 @@ describe('long: a virtual machine moves live to a linked cluster', function () {
   it('and when all of it has arrived, but it is not let go: its twin never runs', async () => {
     const { a, b } = open();
     await vm.patch({ migration: { bandwidth: '100Mbit' } });
-    const refused = assert.rejects(move('vm', 'b:'), /here.*takes spec.liveMoves/);
+    const refused = assert.rejects(move('vm', 'b:'), /here.*requires spec.liveMoves/);
     await untilReceiving();
     await allow(a, 'b', false);
     await refused;

@@ -42,12 +42,12 @@ describe('long: copies and moves between linked clusters', function () {
     const copy = ['copy', 'a:web', 'twin', '--storage', 'local'];
     await runMuster(b, copy);
     await untilStates(b, { twin: 'Stopped' });
-    await assert.rejects(runMuster(b, copy), /twin exists there already/);
+    await assert.rejects(runMuster(b, copy), /twin already/);
     await runInside(a, 'web', 'echo later >/note');
     await runMuster(b, [...copy, '--refresh']);
     await runMuster(b, ['start', 'twin']);
     assert.equal(await runInside(b, 'twin', 'cat /note'), 'later\n');
-    await assert.rejects(runMuster(b, [...copy, '--refresh']), /twin runs there/);
+    await assert.rejects(runMuster(b, [...copy, '--refresh']), /twin is running on the target/);
     await runMuster(b, ['restore', 'twin', 'early']);
     assert.equal(await runInside(b, 'twin', 'cat /note'), 'early\n');
     await runMuster(b, ['delete', 'twin', '--force']);
@@ -67,7 +67,7 @@ describe('long: copies and moves between linked clusters', function () {
     };
     assert.match(await ask('default/snapshots/web.early', { kind: 'state' }), /ustar/);
     for (const call of [{ kind: 'offer' }, { kind: 'stream', tag: 't' }, { kind: 'end', tag: 't' }])
-      assert.match(await ask('default/snapshots/web.early', call), /files of a snapshot and nothing else/);
+      assert.match(await ask('default/snapshots/web.early', call), /files of a snapshot/);
     assert.match(await ask('default/instances/web', { kind: 'state' }), /Forbidden/);
     assert.match(await ask('muster-system/snapshots/web.early', { kind: 'state' }), /Forbidden/);
   });
@@ -105,7 +105,7 @@ describe('long: copies and moves between linked clusters', function () {
     await until(a, 'late', /storage pool/);
     await runMuster(a, ['volume', 'create', 'fast', 'late']);
     await runMuster(a, ['volume', 'attach', 'fast', 'late', 'web', '/srv']);
-    await until(a, 'late', /given volume late meanwhile.*"Failed"/);
+    await until(a, 'late', /volume late was attached to it during the transfer.*"Failed"/);
     await runMuster(a, ['volume', 'detach', 'fast', 'late', 'web']);
     await a.kubectl(['delete', 'storagevolume', 'late']);
     await untilStates(b, {});

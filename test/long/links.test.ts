@@ -81,7 +81,7 @@ describe('links between two clusters of three members', function () {
       const words = ['cluster', 'link', 'create', 'second', '--token', tamperWith(token, change)];
       assert.match(
         (await tryCommand(program, [...first, ...words], { env: a.kubectlEnv })).stderr,
-        /link second was not made/,
+        /link second was not created/,
       );
       assert.equal(await a.kubectl(['get', 'clusterlinks', '-o', 'name']), 'clusterlink.muster.dev/b\n');
     }
@@ -116,7 +116,7 @@ describe('links between two clusters of three members', function () {
     const unreachable = 'Unreachable Unreachable Unreachable';
     for (const index of [2, 3]) await b.kill(b.lab.member(index));
     await waitForStates(a, 'b', unreachable);
-    await assert.rejects(muster(a, '--cluster b list'), /the cluster of link b cannot be asked/);
+    await assert.rejects(muster(a, '--cluster b list'), /cannot reach the cluster of link b: /);
     await b.lab.up(3);
     await waitForStates(a, 'b', allActive);
     const wire = (state: string) =>

@@ -27,13 +27,13 @@ describe('long: what LXD tests of storage', function () {
   });
 
   it('refuses bad names, the keys of another driver, arrays and buckets', async () => {
-    await refused('storage create a_b dir', /for its name, take lower-case letters/);
+    await refused('storage create a_b dir', /its name must consist of lower-case letters/);
     await refused('storage create odd dir lvm.thinpool_name=x', /only for a pool with the driver lvm/);
     await refused('storage create odd btrfs zfs.pool_name=x', /only for a pool with the driver zfs/);
     await refused('storage create odd dir size=1GiB', /spec.size/);
     for (const driver of ['pure', 'cephobject'])
       await refused(`storage create odd ${driver}`, new RegExp(driver));
-    await refused('storage bucket list fast', /not served/);
+    await refused('storage bucket list fast', /not supported/);
     assert.doesNotMatch(await muster('storage list'), /odd/);
   });
 
@@ -74,7 +74,7 @@ describe('long: what LXD tests of storage', function () {
     const [{ metadata, spec } = assert.fail()] = await cluster().list(snapshots);
     assert.equal(Math.round((Date.parse(spec.expiresAt ?? '') - Date.now()) / 3_600_000), 24);
     const object = `snapshot/${metadata.name}`;
-    await assert.rejects(patch(object, { of: { name: 'closed' } }), /stays one of what it was taken of/);
+    await assert.rejects(patch(object, { of: { name: 'closed' } }), /cannot be changed/);
     await patch(object, { expiresAt: '2001-01-01T00:00:00Z' });
     await eventually('its end', 60_000, async () => assert.deepEqual(await cluster().list(snapshots), []));
   });

@@ -96,7 +96,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     const box = driveMachine(cluster, 'box');
     assert.equal(await box.sh('stat -c %u /srv/word; cat /srv/word'), '33\nshared');
     await box.patch({ devices: { data: { type: 'disk', disk: { volume: 'data' } } } });
-    await box.untilTold(/only a virtual machine can have it/);
+    await box.untilTold(/only a virtual machine can use it/);
     await muster('delete box --force');
   });
 
@@ -212,9 +212,9 @@ describe('long: disks, folders and ports of virtual machines', function () {
   it('refuses to keep its memory, names the devices, and runs on', async () => {
     const pid = await readPid();
     await vm.patch({ running: false, statefulStop: true });
-    await vm.untilTold(/the disk data.* cannot go with its memory/);
+    await vm.untilTold(/the disk data.* cannot be saved with its memory/);
     await vm.patch({ running: true, statefulStop: null });
-    await assert.rejects(muster('snapshot vm kept --stateful'), /cannot go with its memory/);
+    await assert.rejects(muster('snapshot vm kept --stateful'), /cannot be saved with its memory/);
     await cluster().kubectl(['delete', 'snapshots', '--all']);
     assert.equal(await readPid(), pid);
   });
@@ -253,7 +253,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await muster(
       'launch blank --empty --vm --no-wait -c limits.memory=256MiB -d root,size=1GiB -d data,type=disk,volume=data -d cd,type=disk,volume=setup',
     );
-    await blank.untilTold(/attaching disk data: a machine has it already/);
+    await blank.untilTold(/attaching disk data: another VM is using it/);
     await muster('volume set local data security.shared=true');
     await muster('volume detach local data vm');
     await vm.untilTrue('[ ! -e /dev/sda ]');
@@ -274,7 +274,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     });
     await blank.patch({ placement: { member: 'n2' } });
     const { status } = await blank.until('is refused', (said) =>
-      JSON.stringify(said).includes('the folder at /open cannot go with its memory'),
+      JSON.stringify(said).includes('the shared directory at /open cannot be moved live'),
     );
     assert.equal(status?.member, 'n1');
     await muster('delete blank --force');
@@ -289,7 +289,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
 
   it('takes its block and iso volumes along when it is moved by a restart', async () => {
     await vm.patch({ migration: { stateful: true } });
-    await assert.rejects(muster('move vm --target n2'), /its volumes .* cannot go with its memory/);
+    await assert.rejects(muster('move vm --target n2'), /its volumes .* cannot be moved live/);
     await vm.patch({ placement: { member: 'n1' } });
     await muster('stop vm --force');
     await vm.patch({ devices: { late: null } });

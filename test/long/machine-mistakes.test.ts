@@ -22,14 +22,14 @@ describe('long: mistakes with a virtual machine at the command line', function (
   });
 
   it('makes no machine of the image of a container', async () => {
-    await assert.rejects(muster('launch busybox vm --vm'), /is for containers; leave out --vm/);
+    await assert.rejects(muster('launch busybox vm --vm'), /is for containers; omit --vm/);
     assert.equal(await muster('list -f csv'), '');
   });
 
   it('does not wait for a machine whose root disk is smaller than its image', async () => {
     await assert.rejects(
       muster('launch guest small --vm -c limits.memory=256MiB -d root,size=1MiB'),
-      /give it at least that size; it goes on once that is mended/,
+      /set at least that size; it continues once that is fixed/,
     );
     await muster('delete small --force');
   });
@@ -56,7 +56,7 @@ describe('long: mistakes with a virtual machine at the command line', function (
   it('shows which snapshot has memory, and orders none of a stopped machine', async () => {
     await muster('snapshot vm awake --stateful');
     await muster('stop vm --stateful');
-    await assert.rejects(muster('snapshot vm asleep --stateful'), /vm does not run/);
+    await assert.rejects(muster('snapshot vm asleep --stateful'), /vm is not running/);
     assert.match(await muster('info vm'), /EXPIRES AT\nawake +\S+ with memory +never\n$/);
   });
 

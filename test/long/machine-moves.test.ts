@@ -57,7 +57,7 @@ describe('long: a virtual machine keeps its memory', function () {
   it('over a stateful stop, and waits rather than lose it', async () => {
     await muster('stop vm --stateful');
     await patch({ running: true, resources: { cpus: 1 } });
-    await untilTold(/not those that it ran with/);
+    await untilTold(/differ from those that it ran with/);
     await patch({ resources: { cpus: 2 } });
     await assertGoesOn();
     await patch({ statefulStop: null });

@@ -53,7 +53,7 @@ describe('long: virtual machines, booted again and again', function () {
     await vm.until('runs again', (status) => (status.pid ?? pid) !== pid);
     const ready = await vm.untilReady();
     await eventually('an answer', bootMs, () => assertAnswers(cluster(), [ready]));
-    await assert.rejects(muster('exec vm -- true'), /no guest agent answers/);
+    await assert.rejects(muster('exec vm -- true'), /the guest agent does not respond/);
   });
 
   it('shuts down by its power button', async () => {
@@ -72,7 +72,7 @@ describe('long: virtual machines, booted again and again', function () {
       "setsid sh -c 'sleep 5; kill -STOP $(pidof agent); echo hangs >/dev/console' </dev/null >/dev/null 2>&1 & sleep 0.3",
     );
     await eventually('its word', bootMs, async () => assert.match(await muster('log vm'), /hangs/));
-    await assert.rejects(vm.sh('true'), /no guest agent answers/);
+    await assert.rejects(vm.sh('true'), /the guest agent does not respond/);
     await muster('stop vm --force');
   });
 

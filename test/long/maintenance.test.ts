@@ -118,7 +118,7 @@ describe('long: evacuation, restore and rebalancing', function () {
       await assert.rejects(kubectl('drain n3 --timeout=4s'), /disruption budget few allows no/);
       await muster('cluster evacuate n3 -y --no-wait');
       await waitForState('n3', 'Evacuating');
-      assert.match(await kubectl('get member n3 -o json'), /waits for disruption budget few/);
+      assert.match(await kubectl('get member n3 -o json'), /waiting for disruption budget few/);
       await patch('disruptionbudget few', { minAvailable: 2 });
       await waitForState('n3', 'Evacuated');
     });
@@ -154,7 +154,7 @@ describe('long: evacuation, restore and rebalancing', function () {
     await patch('cluster cluster', { rebalancing: { enabled: true } });
     await becomes(/^n1,n2,n3$/);
     assert.partialDeepStrictEqual(await readWhereabouts(cluster()), { c0: 'n3', c1: to });
-    assert.match(await muster('cluster balance'), /^No instance moves/);
+    assert.match(await muster('cluster balance'), /^No instance needs to move/);
   });
 
   it('needs --force while another voter is offline', async () => {
@@ -162,7 +162,7 @@ describe('long: evacuation, restore and rebalancing', function () {
     await cluster().kill(cluster().lab.member(2));
     try {
       await waitForState('n2', 'Offline');
-      await refused('cluster evacuate n3 -y', /no majority without n3: voters are offline \(n2\)/);
+      await refused('cluster evacuate n3 -y', /no quorum without n3: voters are offline \(n2\)/);
       assert.match(await muster('cluster evacuate n3 -y --force'), /n3 is evacuated/);
     } finally {
       await cluster().lab.start(cluster().lab.member(2));

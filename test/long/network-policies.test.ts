@@ -194,7 +194,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
         instances,
         'shop/web',
         'Resolved',
-        /nothing passes card eth0: network ACL "nope" does not exist/,
+        /NIC eth0 drops all traffic: network ACL "nope" does not exist/,
       );
       await cluster().apply(buildPlayer('web'));
       await cluster().kubectl([
@@ -263,7 +263,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
       );
       await assert.rejects(
         muster('network forward create mine shared 203.0.113.11 watcher -n ops'),
-        /does not allow it/,
+        /does not grant it/,
       );
       await muster(`network forward create theirs shared 203.0.113.12 ${cast.db.ipv4} -n other`);
       await untilSays(networkForwards, 'other/theirs', 'Ready', /none of its targets/);
@@ -295,7 +295,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
     it('leaves out a target that stops, and follows one that moves, with its ACL', async () => {
       await probers.get('web')?.stop();
       await muster('stop web -n shop');
-      await untilSays(networkForwards, 'shop/www', 'Ready', /^leads to cache$/);
+      await untilSays(networkForwards, 'shop/www', 'Ready', /^forwards to cache$/);
       await cluster().apply(
         buildAcl('shop/cache', {
           instanceSelector: { matchLabels: { app: 'cache' } },

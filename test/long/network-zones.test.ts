@@ -143,7 +143,7 @@ zone:
 
   it('serves what it had while a record is wrong, and says so', async () => {
     await applyZone('example.org', { records: [{ name: 'www', type: 'A', value: 'no address' }] });
-    await untilSays('example.org', /does not fit its type/);
+    await untilSays('example.org', /is invalid for its type/);
     assert.match(await dig(primary(), '+short www.example.org'), /web\.default/);
     await applyZone('example.org', { namespace: 'default' });
     await untilServed('example.org');

@@ -66,7 +66,7 @@ describe('long: the Ceph that one member runs', function () {
     await writeFile(path.join(cluster().directory, 'cloud.yaml'), JSON.stringify(preseed));
     assert.match(
       await muster('cloud init --preseed ~/cloud.yaml --dry-run'),
-      /does NOT outlast the loss of its disk/,
+      /does NOT survive the loss of its disk/,
     );
     assert.deepEqual(await cluster().list(cephDisks), []);
     await muster('cloud init --preseed ~/cloud.yaml --yes');
@@ -79,8 +79,8 @@ describe('long: the Ceph that one member runs', function () {
   it('formats and wipes no disk that holds something, its own least of all', async () => {
     await runCommand('mkfs.ext4', ['-q', disk(1)]);
     await refused(`cloud disk add n1 ${disk(1)} --yes`, /holds ext4/);
-    await refused(`cloud disk add n1 ${disk(0)} --wipe --yes`, /it is a disk of Ceph/);
-    await refused(`cloud disk wipe n1 ${disk(0)} --yes`, /it is a disk of Ceph/);
+    await refused(`cloud disk add n1 ${disk(0)} --wipe --yes`, /it is a Ceph disk/);
+    await refused(`cloud disk wipe n1 ${disk(0)} --yes`, /it is a Ceph disk/);
     for (const [name, index, why] of [
       ['full', 1, /holds ext4/],
       ['twice', 0, /in use|holds ceph/],
@@ -109,7 +109,10 @@ describe('long: the Ceph that one member runs', function () {
       assert.equal((await ceph('osd', 'pool', 'get', 'remote', 'size')).trim(), 'size: 2');
       assert.equal((await cluster().get(cephClusters, 'ceph')).status?.report?.data, 'Clean');
     });
-    await refused(`cloud disk remove n1 ${disk(0)} --yes`, /2 copies on as many disks, and 1 would be left/);
+    await refused(
+      `cloud disk remove n1 ${disk(0)} --yes`,
+      /2 copies on different disks, and only 1 would be left/,
+    );
   });
 
   it('moves all data off a disk that is removed', async () => {
@@ -179,7 +182,7 @@ describe('long: the Ceph that one member runs', function () {
     await Promise.all([directory, place].map((folder) => mkdir(folder)));
     await refused(
       'cloud init --anew --preseed ~/cloud.yaml --yes',
-      /for a Ceph that is lost, and this one works/,
+      /for a lost Ceph cluster, but this one is running/,
     );
     await muster(`backup create nightly ${place} --member n1`);
     await muster('backup run nightly');

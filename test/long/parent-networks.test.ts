@@ -87,7 +87,7 @@ describe('long: networks on the members’ own interfaces', function () {
       assert.match(await on(2, 'ip neigh show proxy'), /fd95::201/),
     );
     await patch('network', 'near', { grants: [] });
-    await untilSays('db', /does not allow it the address/);
+    await untilSays('db', /does not grant it the address/);
     assert.doesNotMatch((await db.run('ip link')).stdout + (await on(2, 'ip neigh show proxy')), /eth0/);
     await cluster().kubectl(['delete', 'instance', 'db']);
   });
@@ -102,8 +102,8 @@ describe('long: networks on the members’ own interfaces', function () {
     await applyNetwork(cluster(), 'told', { type: 'bridge', bgp: { asn: 65_000, peers } });
     await eventually('word of the doctor', 150_000, async () => {
       const said = await runMuster(cluster(), ['doctor']).catch(String);
-      assert.match(said, /network told +on n1 a firewall is in its way\n.*iptables -I FORWARD -i told/);
-      assert.match(said, /network told +on n2 there is no BGP session with .*\n.*port 179/);
+      assert.match(said, /network told +on n1 a firewall blocks its traffic\n.*iptables -I FORWARD -i told/);
+      assert.match(said, /network told +on n2 no BGP session with .*\n.*port 179/);
     });
     await on(1, 'nft delete table ip filter');
     await cluster().kubectl(['delete', 'network', 'told']);

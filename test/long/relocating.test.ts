@@ -117,7 +117,10 @@ describe('cluster: other pools, members and namespaces', function () {
     await muster('copy web twin -c user.role=twin -d root,pool=local');
     const { spec } = await cluster().get(instances, 'twin');
     assert.deepEqual([spec.config, spec.devices?.['root']?.disk?.pool], [{ 'user.role': 'twin' }, 'local']);
-    await assert.rejects(muster('copy web broken -d root,pool=missing'), /nothing of it is left/);
+    await assert.rejects(
+      muster('copy web broken -d root,pool=missing'),
+      /everything that was created has been removed/,
+    );
     assert.doesNotMatch(await listNames('instances,snapshots'), /broken|copy-/);
   });
 

@@ -57,11 +57,11 @@ describe('long: a namespace is replicated, taken over, and brought back', functi
     await runMuster(a, ['replicator', 'create', 'safe', 'cluster=b']);
     await assert.rejects(runMuster(a, ['replicator', 'run', 'safe']), /leader mode here/);
     await assert.rejects(mode(a, 'promote'), /not in standby mode/);
-    await assert.rejects(mode(b, 'demote'), /names no cluster/);
+    await assert.rejects(mode(b, 'demote'), /has no source cluster/);
     await assert.rejects(mode(b, 'clear'), /not in a replica mode/);
     await mode(b, 'demote', '--from', 'a');
     await mode(a, 'promote');
-    await assert.rejects(mode(a, 'promote'), /leader mode already/);
+    await assert.rejects(mode(a, 'promote'), /leader mode/);
   });
 
   it('copies five instances every minute, and after the first time only what has changed', async () => {
@@ -136,7 +136,7 @@ describe('long: a namespace is replicated, taken over, and brought back', functi
     await runMuster(a, ['replicator', 'run', 'safe', '--restore']);
     for (const name of names) await runInside(b, name, 'echo last >/diary');
     await mode(b, 'demote');
-    await assert.rejects(mode(a, 'promote'), /may hold what its copy here lacks/);
+    await assert.rejects(mode(a, 'promote'), /may have data that the local copy lacks/);
     await runMuster(a, ['replicator', 'run', 'safe', '--restore']);
     await mode(a, 'promote');
     await Promise.all([untilStates(a, allIn('Running')), untilStates(b, allIn('Stopped'))]);
@@ -164,7 +164,7 @@ describe('long: a namespace is replicated, taken over, and brought back', functi
     await runMuster(a, ['replicator', 'unset', 'safe', 'schedule']);
     await wire('down');
     const cutMs = Date.now();
-    await assert.rejects(runMuster(a, ['replicator', 'run', 'safe']), /cannot be asked/);
+    await assert.rejects(runMuster(a, ['replicator', 'run', 'safe']), /cannot reach the cluster of link/);
     await wire('up');
     await untilCopied(cutMs);
   });

@@ -75,7 +75,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
     );
     const { code, stderr } = await tryMuster(cluster(), ['backup', 'run', 'nightly']);
     assert.equal(code, 1);
-    assert.match(stderr, /has failed: there is no directory .*backups: make it, or mount it/);
+    assert.match(stderr, /has failed: directory .*backups does not exist: create or mount it/);
   });
 
   it('writes and checks a backup that shows nothing without its key, and leaves no snapshot', async () => {
@@ -140,7 +140,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
     assert.equal(code, 1);
     assert.match(
       stderr,
-      /instance default\/db is not restored: its member n3 is not there.*--replace n3=MEMBER/,
+      /instance default\/db was not restored: its member n3 does not exist.*--replace n3=MEMBER/,
     );
     assert.match(stderr, /instance default\/web-\d is restored/);
   });
@@ -154,7 +154,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
       '--replace',
       'n2=n1',
     ]);
-    assert.match(refused.stderr, /n2 is online, and keeps what it has/);
+    assert.match(refused.stderr, /n2 is online, so its instances are not lost/);
     await muster('backup', 'restore', place(), ...chosen(), '--replace', 'n3=n2');
     await waitUntilReady(cluster(), names);
     for (const name of names) assert.equal(await shell(name, 'cat /kept'), `of ${name}\n`);
@@ -165,7 +165,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
 
   it('touches no disk that is there, and leaves nothing behind', async () => {
     await shell('db', 'echo later >/kept; echo later >/data/rows');
-    assert.match(await muster('backup', 'restore', place(), ...chosen()), /^0 restored, 7 left as they are/);
+    assert.match(await muster('backup', 'restore', place(), ...chosen()), /^0 restored, 7 unchanged/);
     assert.equal(await shell('db', 'cat /kept /data/rows'), 'later\nlater\n');
     await eventually('end of the images that brought the disks', 60_000, async () => {
       assert.deepEqual(await cluster().list(images, { namespace: 'muster-system' }), []);

@@ -62,7 +62,10 @@ describe('long: healing from copies on other members', function () {
     await Promise.all(pools.map((name) => untilCopied(name)));
     const laterBytes = (await readReceived()) - beforeBytes;
     assert(laterBytes < 10e6, `${laterBytes} bytes`);
-    assert.match(await runMuster(open(), ['info', 'fast']), /^Standby: member n2 has its disk as of /m);
+    assert.match(
+      await runMuster(open(), ['info', 'fast']),
+      /^Standby: member n2 has a copy of its disk from /m,
+    );
   });
 
   it('keeps no snapshot between two copies, and no more than two bases', async () => {

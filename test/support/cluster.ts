@@ -205,7 +205,7 @@ export function buildTestCluster(lab: Lab, claim: ClaimedDirectory): TestCluster
     async kill(member) {
       const identity = await cluster.pidOf(member);
       await sendSignal(identity, 'SIGKILL');
-      assert(await waitUntilGone(identity, 5_000), `${member.name} is still there after SIGKILL`);
+      assert(await waitUntilGone(identity, 5_000), `${member.name} is still running after SIGKILL`);
     },
     onHost(member, command) {
       const [program, ...args] = onHostOf(member, command);

@@ -59,7 +59,7 @@ export function sayViolation({ rule, asked }: Violation, allowed: RestrictionSpe
   const value = withDefaults(allowed)[rule];
   return Array.isArray(value)
     ? `${asked} (allowed ${rule}: ${value.join(', ') || 'none'})`
-    : `${asked} (takes ${rule}: true)`;
+    : `${asked} (requires ${rule}: true)`;
 }
 
 /** Without a list, every member is. */
@@ -118,7 +118,7 @@ function judgeDevice(name: string, device: InstanceDevice, allowed: RestrictionS
 function judgeDisk(name: string, disk: InstanceDeviceDisk, allowed: RestrictionSpec): readonly Violation[] {
   const { source = '', shifted, pool } = disk;
   return [
-    ...flag(allowed, 'hostPaths', source.startsWith('/') && disk, `a folder of the member in device ${name}`),
+    ...flag(allowed, 'hostPaths', source.startsWith('/') && disk, `a host directory in device ${name}`),
     ...flag(allowed, 'lowLevel', shifted, `shifted ids in device ${name}`),
     ...listed(allowed, 'pools', pool, `pool ${pool ?? ''} in device ${name}`),
   ];

@@ -26,7 +26,7 @@ export const keptBackups = 7;
 export const awaitsBackupReason = 'AwaitsBackup';
 
 export function sayAwaitedBackup(backup: string): { readonly reason: string; readonly message: string } {
-  const message = `its disk is gone, and comes from backup ${backup}; if "muster backup restore" has ended, run it again`;
+  const message = `its disk is lost and is being restored from backup ${backup}; if "muster backup restore" has exited, run it again`;
   return { reason: awaitsBackupReason, message };
 }
 

@@ -19,7 +19,7 @@ export function findLevelProblem(levels: FeatureLevels, clusterLevel: number): s
     return `is older than the other members (feature level ${levels.newest}, the cluster's is ${clusterLevel}): upgrade it`;
   }
   if (levels.oldest > clusterLevel) {
-    return `is newer than the other members can work with (it needs feature level ${levels.oldest}, the cluster's is ${clusterLevel}): upgrade the others first, one release at a time`;
+    return `is too new for the other members (it needs feature level ${levels.oldest}, the cluster's is ${clusterLevel}): upgrade the others first, one release at a time`;
   }
   return undefined;
 }

@@ -28,7 +28,7 @@ export function findUpgradeObstacle(
     (away && `member ${away.metadata.name} is not online`) ??
     (busy && `member ${busy.metadata.name} is not in service: ${busy.status?.message ?? ''}`) ??
     (sick &&
-      `${sick.kind} ${sick.metadata.name} is not healthy: ${findCondition(sick.status, 'Healthy')?.message ?? 'nothing is known of it'}`)
+      `${sick.kind} ${sick.metadata.name} is not healthy: ${findCondition(sick.status, 'Healthy')?.message ?? 'it has no status'}`)
   );
 }
 
@@ -38,7 +38,7 @@ export function findUpgradeRefusal(members: readonly Member[], allowDowntime: bo
   if (unable !== undefined)
     return `member ${unable.metadata.name} was not installed from the package, or its host has no systemd: evacuate and update it by hand`;
   return members.length === 1 && !allowDowntime
-    ? 'the instances and the API of the only member would stop; spec.upgrade.allowDowntime accepts that'
+    ? 'upgrading the only member stops its instances and the API; set spec.upgrade.allowDowntime to allow that'
     : undefined;
 }
 

@@ -21,7 +21,7 @@ export function addDuration(fromMs: number, text: string): number | undefined {
     date.getUTCDate() + amount('d') + 7 * amount('w'),
   );
   const endMs = date.getTime() + ((amount('H') * 60 + amount('M')) * 60 + amount('S')) * 1_000;
-  if (Number.isNaN(endMs)) throw new DurationError(`"${text}" reaches beyond the calendar`);
+  if (Number.isNaN(endMs)) throw new DurationError(`"${text}" is too far in the future`);
   return endMs;
 }
 
@@ -34,7 +34,7 @@ function parseDuration(text: string): ReadonlyMap<string, number> {
         `"${text}" is not a duration: write numbers with the units S, M, H, d, w, m or y, such as "1d 3H"`,
       );
     }
-    if (amounts.has(unit)) throw new DurationError(`"${text}" is not a duration: ${unit} stands there twice`);
+    if (amounts.has(unit)) throw new DurationError(`"${text}" is not a duration: ${unit} appears twice`);
     amounts.set(unit, Number(count));
   }
   return amounts;

@@ -33,7 +33,7 @@ function parseSteps(path: string): Step[] {
   const steps: Step[] = [];
   while (rest !== '') {
     const parsed = parseStep(rest);
-    if (parsed === undefined) throw new SyntaxError(`the JSONPath "${path}" is not understood at "${rest}"`);
+    if (parsed === undefined) throw new SyntaxError(`the JSONPath "${path}" is invalid at "${rest}"`);
     steps.push(parsed.step);
     rest = rest.slice(parsed.length);
   }

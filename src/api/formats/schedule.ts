@@ -97,7 +97,7 @@ function expandAlias(alias: string, seed: string): string {
       return `${minute} ${hour} 1 1 *`;
     default:
       throw new ScheduleError(
-        `"${alias}" is not a schedule: there are @hourly, @daily, @midnight, @weekly, @monthly, @annually and @yearly`,
+        `"${alias}" is not a schedule: use @hourly, @daily, @midnight, @weekly, @monthly, @annually or @yearly`,
       );
   }
 }
@@ -113,7 +113,7 @@ function parseField(text: string, field: Field): ReadonlySet<number> {
     const [low, high, by] = [readNumber(from, field), readNumber(to, field), Number(step ?? 1)];
     if (low === undefined || high === undefined || low > high || !Number.isInteger(by) || by < 1) {
       throw new ScheduleError(
-        `"${text}" is no ${field.title} of a schedule: write ${field.first} to ${field.last}, *, ranges such as 1-5, steps such as */10, or a list of these`,
+        `"${text}" is not a valid ${field.title} in a schedule: write ${field.first} to ${field.last}, *, ranges such as 1-5, steps such as */10, or a list of these`,
       );
     }
     for (let number = low; number <= high; number += by) numbers.add(number);

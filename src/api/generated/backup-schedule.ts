@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Has the cluster write backups of itself: the store, the disks of instances, volumes and images. They hold every Secret and the key of the authority, so it takes the right to get /muster/v1/backup. Its backups stay when it is deleted.
+ * Backs up the cluster on a schedule: the store, instance disks, volumes and images. Backups contain every Secret and the CA key, so writing a schedule requires permission to get /muster/v1/backup. Deleting a schedule keeps its backups.
  */
 export interface BackupSchedule {
   apiVersion: string;
@@ -12,15 +12,15 @@ export interface BackupSchedule {
   status?: BackupScheduleStatus | undefined;
 }
 /**
- * Where to, when, and how many.
+ * The destination, schedule and retention.
  */
 export interface BackupScheduleSpec {
   /**
-   * A directory that exists on spec.member, such as /mnt/backups, or a bucket of S3 that exists, as https://HOST/BUCKET or https://HOST/BUCKET/FOLDER.
+   * An existing directory on spec.member, such as /mnt/backups, or an existing S3 bucket, as https://HOST/BUCKET or https://HOST/BUCKET/PREFIX.
    */
   to: string;
   /**
-   * The Member that collects the disks and writes them. A directory needs one. Default: whichever leads.
+   * The Member that collects the disks and writes the backup. Required for a directory. Default: the leader.
    */
   member?: string | undefined;
   /**
@@ -32,27 +32,27 @@ export interface BackupScheduleSpec {
    */
   credentialsSecretName?: string | undefined;
   /**
-   * A Secret in muster-system whose key "key" is an identity of age, AGE-SECRET-KEY-1..., to which everything is encrypted. Keep a copy outside of the cluster: there is no restore without it. Default: no encryption.
+   * A Secret in muster-system whose key "key" is an age identity, AGE-SECRET-KEY-1..., with which backups are encrypted. Keep a copy outside the cluster: backups cannot be restored without it. Default: no encryption.
    */
   keySecretName?: string | undefined;
   /**
-   * When it runs, in UTC: five fields as cron has them, or @hourly, @daily, @weekly, @monthly; several separated by ", ". Default only by hand.
+   * The schedule in UTC: five cron fields, or @hourly, @daily, @weekly, @monthly; separate several with ", ". Default: only on request.
    */
   schedule?: string | undefined;
   /**
-   * How many complete backups stay. Partial ones are counted apart, and never take the place of a complete one. Default 7.
+   * The number of complete backups to keep. Partial backups are counted separately, and never replace a complete one. Default 7.
    */
   keep?: number | undefined;
   /**
-   * Whether the schedule rests. A run by hand still happens. Default false.
+   * Suspends the schedule. Backups can still be requested with spec.run. Default false.
    */
   suspend?: boolean | undefined;
   /**
-   * Any text, such as the time. Whenever it changes, a backup is made at once.
+   * Any string, such as the time. Each change starts a backup immediately.
    */
   run?: string | undefined;
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
 }
@@ -61,7 +61,7 @@ export interface BackupScheduleSpec {
  */
 export interface BackupScheduleStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
@@ -69,27 +69,27 @@ export interface BackupScheduleStatus {
    */
   nextRunAt?: string | undefined;
   /**
-   * From when on the newest complete backup is too old: the second run that is due after it. Absent without a schedule.
+   * When the newest complete backup becomes overdue: at the second scheduled run after it. Absent without a schedule.
    */
   overdueAt?: string | undefined;
   /**
-   * The spec.run that was last taken up.
+   * The last spec.run that was handled.
    */
   request?: string | undefined;
   running?: BackupScheduleStatusRunning | undefined;
   lastRun?: BackupScheduleStatusLastRun | undefined;
   lastComplete?: BackupScheduleStatusLastComplete | undefined;
   /**
-   * Ready: its last run, if any, has made a complete backup.
+   * Ready is True if the last run, if any, produced a complete backup.
    */
   conditions?: Condition[] | undefined;
 }
 /**
- * The backup that is being written.
+ * The backup in progress.
  */
 export interface BackupScheduleStatusRunning {
   /**
-   * The name of its folder.
+   * The name of the backup's directory.
    */
   id: string;
   /**
@@ -97,20 +97,20 @@ export interface BackupScheduleStatusRunning {
    */
   startedAt: string;
   /**
-   * How far it is.
+   * The progress.
    */
   message?: string | undefined;
 }
 /**
- * The last run that has ended.
+ * The last finished run.
  */
 export interface BackupScheduleStatusLastRun {
   /**
-   * The name of its folder.
+   * The name of the backup's directory.
    */
   id: string;
   /**
-   * Complete: everything is written, read back and checked. Partial: so is the store, but something else is missing. Failed: it has left no backup. Interrupted: nor has it, because its member stopped.
+   * Complete: everything was written, read back and verified. Partial: the store was, but something else is missing. Failed: no backup was written. Interrupted: no backup was written, because the member stopped.
    */
   state: 'Complete' | 'Partial' | 'Failed' | 'Interrupted';
   /**
@@ -122,11 +122,11 @@ export interface BackupScheduleStatusLastRun {
    */
   endedAt: string;
   /**
-   * What it holds, or what went wrong.
+   * What the backup contains, or what went wrong.
    */
   message: string;
   /**
-   * The first 20 things that it lacks, each with the reason. The backup itself names all.
+   * The first 20 missing items, each with the reason. The backup itself lists all of them.
    */
   missing?: string[] | undefined;
 }
@@ -135,19 +135,19 @@ export interface BackupScheduleStatusLastRun {
  */
 export interface BackupScheduleStatusLastComplete {
   /**
-   * The name of its folder.
+   * The name of the backup's directory.
    */
   id: string;
   /**
-   * When it began, which is the moment of its store.
+   * When it began, which is the point in time of its store.
    */
   startedAt: string;
   /**
-   * When all of it had been read back with the right checksums, and its store loaded into a new database.
+   * When it was verified: all files were read back with the right checksums, and the store was loaded into a new database.
    */
   verifiedAt: string;
   /**
-   * How large its files are, before any encryption.
+   * Total size of its files, before encryption.
    */
   sizeBytes: number;
 }

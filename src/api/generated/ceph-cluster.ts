@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A Ceph that the members run themselves: monitors, managers and metadata servers on up to three of them, and an OSD on each CephDisk. A StoragePool uses it with ceph.managed or cephfs.managed. It is taken down only when no pool uses it and all its CephDisks are deleted too. With the annotation muster.dev/force-removal set to "true", pools do not keep it.
+ * A Ceph cluster that the members run: monitors, managers and metadata servers on up to three members, and an OSD on each CephDisk. A StoragePool uses it with ceph.managed or cephfs.managed. It is removed only when no pool uses it and all its CephDisks are deleted. With the annotation muster.dev/force-removal set to "true", pools do not block its removal.
  */
 export interface CephCluster {
   apiVersion: string;
@@ -12,27 +12,27 @@ export interface CephCluster {
   status?: CephClusterStatus | undefined;
 }
 /**
- * The Ceph that you want.
+ * The desired Ceph configuration.
  */
 export interface CephClusterSpec {
   /**
-   * How many copies of all data it keeps once there are so many disks, each on another member once there are so many members with disks. It keeps fewer than it did only when this is lowered. Default: 3.
+   * The number of copies of all data, once there are that many disks. Copies are on different members once that many members have disks. The actual number decreases only when this is lowered. Default: 3.
    */
   copies?: number | undefined;
   /**
-   * Whether it has a CephFS, named "muster". One that was made stays. Default false.
+   * Whether to create a CephFS named "muster". An existing one is never removed. Default false.
    */
   fileSystem?: boolean | undefined;
   /**
-   * The subnet in which Ceph's daemons are reached, such as 10.1.0.0/24. Default: at the address of each Member. Cannot be changed.
+   * The subnet on which Ceph's daemons listen, such as 10.1.0.0/24. Default: the address of each Member. Cannot be changed.
    */
   publicNetwork?: string | undefined;
   /**
-   * The subnet in which OSDs copy data among themselves. Default: the public one. Cannot be changed.
+   * The subnet for replication between OSDs. Default: the public one. Cannot be changed.
    */
   clusterNetwork?: string | undefined;
   /**
-   * Options of Ceph for all its daemons, such as osd_memory_target. A change starts them anew, one after the other, and goes no further than to the first that fails.
+   * Ceph options for all daemons, such as osd_memory_target. A change restarts the daemons one at a time, and stops at the first that fails.
    */
   config?:
     | {
@@ -45,32 +45,32 @@ export interface CephClusterSpec {
  */
 export interface CephClusterStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * Whether its monitors have ever answered. From then on it is never made anew.
+   * Whether the monitors have ever answered. From then on, Ceph is never bootstrapped again.
    */
   founded?: boolean | undefined;
   /**
-   * Set once it and all its disks are deleted, and no pool uses it. Members then erase what they have of it.
+   * Set once the CephCluster and all its disks are deleted, and no pool uses it. Members then erase its data.
    */
   ending?: boolean | undefined;
   /**
-   * Who is to run a monitor, a manager and a metadata server.
+   * The members that should run a monitor, a manager and a metadata server.
    */
   monitors?: CephClusterStatusMonitor[] | undefined;
   /**
-   * The member that looks at Ceph as a whole, and gives it orders.
+   * The member that monitors and administers Ceph as a whole.
    */
   keeper?: string | undefined;
   /**
-   * The daemon, such as osd.2, whose turn it is to start anew with other packages or options.
+   * The daemon, such as osd.2, that restarts next to pick up new packages or options.
    */
   restart?: string | undefined;
   report?: CephClusterStatusReport | undefined;
   /**
-   * Ready is True while it serves all data; Healthy while neither Ceph nor a member warns of anything; Redundant while it would go on without any one member; InUse while a pool or a disk needs it.
+   * Ready is True while all data is available; Healthy while neither Ceph nor a member reports a warning; Redundant while it would survive the loss of any one member; InUse while a pool or a disk needs it.
    */
   conditions?: Condition[] | undefined;
 }
@@ -91,56 +91,56 @@ export interface CephClusterStatusMonitor {
    */
   address: string;
   /**
-   * Since when the monitor is not in the quorum.
+   * Since when the monitor has been out of the quorum.
    */
   outSince?: string | undefined;
 }
 /**
- * What the keeper has last seen.
+ * The keeper's latest observation.
  */
 export interface CephClusterStatusReport {
   /**
-   * The member that has looked.
+   * The member that made the observation.
    */
   by: string;
   /**
-   * Why it has had no answer. The rest is then what was seen before.
+   * Why Ceph did not respond. The other fields are then from the previous observation.
    */
   problem?: string | undefined;
   /**
-   * An order that Ceph has not carried out.
+   * A command that Ceph refused.
    */
   refusal?: string | undefined;
   /**
-   * The monitors that Ceph counts on.
+   * The monitors in Ceph's monitor map.
    */
   monitors?: string[] | undefined;
   /**
-   * Those of them that take part.
+   * The monitors that are in the quorum.
    */
   quorum?: string[] | undefined;
   /**
-   * How many copies pools keep.
+   * The number of copies that pools keep.
    */
   copies?: number | undefined;
   /**
-   * What no two copies share.
+   * The failure domain: no two copies share one.
    */
   failureDomain?: ('Member' | 'Disk') | undefined;
   /**
-   * Clean: all copies are in their places. Moving: some are missing or on their way. Inactive: some data cannot be used.
+   * Clean: all copies are in place. Moving: some are missing or being moved. Inactive: some data is unavailable.
    */
   data?: ('Clean' | 'Moving' | 'Inactive') | undefined;
   /**
-   * How many copies of objects are missing or on their way.
+   * The number of object copies that are missing or being moved.
    */
   misplaced?: number | undefined;
   /**
-   * Whether the CephFS is served.
+   * Whether the CephFS is available.
    */
   fileSystem?: boolean | undefined;
   /**
-   * What "ceph health" says.
+   * The output of "ceph health".
    */
   warnings?: string[] | undefined;
   /**
@@ -161,7 +161,7 @@ export interface CephClusterStatusReportOsd {
    */
   uid: string;
   /**
-   * New is one that has never been up.
+   * The state of the OSD. New means that it has never been up.
    */
   state: 'New' | 'Up' | 'Down';
 }

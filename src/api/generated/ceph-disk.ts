@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A disk of a member that holds data of the CephCluster. It has to be empty, and is formatted once. When the object is deleted, its data goes to other disks first, and then the disk is made empty. With the annotation muster.dev/force-removal set to "true" it does not wait for that, and data that only it has is lost.
+ * A member's disk that stores data of the CephCluster. It must be empty, and is formatted once. When the object is deleted, its data first moves to other disks, and then the disk is wiped. With the annotation muster.dev/force-removal set to "true", deletion does not wait, and data without another copy is lost.
  */
 export interface CephDisk {
   apiVersion: string;
@@ -12,7 +12,7 @@ export interface CephDisk {
   status?: CephDiskStatus | undefined;
 }
 /**
- * Which disk.
+ * The disk to use.
  */
 export interface CephDiskSpec {
   /**
@@ -20,7 +20,7 @@ export interface CephDiskSpec {
    */
   member: string;
   /**
-   * The disk or partition, best by a name in /dev/disk/by-id. Cannot be changed.
+   * The disk or partition, preferably by its name in /dev/disk/by-id. Cannot be changed.
    */
   path: string;
 }
@@ -29,11 +29,11 @@ export interface CephDiskSpec {
  */
 export interface CephDiskStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * Its number in Ceph, once it has been up. From then on no disk is formatted for it.
+   * The OSD number, once the OSD has been up. From then on, no disk is formatted for this object.
    */
   osd?: number | undefined;
   /**

@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A named set of members, a target for placement: those with a certain disk, a certain CPU, a certain owner. Members say in spec.groups which groups they belong to. Every member starts in the group "default".
+ * A named set of members that placement can target, such as those with a certain disk, CPU or owner. Members list their groups in spec.groups. Every member starts in the group "default".
  */
 export interface ClusterGroup {
   apiVersion: string;
@@ -12,11 +12,11 @@ export interface ClusterGroup {
   status?: ClusterGroupStatus | undefined;
 }
 /**
- * What you want of this group.
+ * The desired state of the group.
  */
 export interface ClusterGroupSpec {
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
 }
@@ -25,11 +25,11 @@ export interface ClusterGroupSpec {
  */
 export interface ClusterGroupStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * InUse is True while a member or an instance names the group. Each condition has one owner and says in its message what is missing and what would help.
+   * InUse is True while a member or an instance refers to the group.
    */
   conditions?: Condition[] | undefined;
 }

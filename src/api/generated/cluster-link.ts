@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Trust between this cluster and another one. One side issues a token, the other takes it; then each knows the other by a key that serves this link alone. Deleting it revokes it.
+ * A trust relationship with another cluster. One side issues a token and the other uses it; each then authenticates the other by a key that is used only for this link. Deleting the link revokes it.
  */
 export interface ClusterLink {
   apiVersion: string;
@@ -12,44 +12,44 @@ export interface ClusterLink {
   status?: ClusterLinkStatus | undefined;
 }
 /**
- * The trust that you want.
+ * The desired link.
  */
 export interface ClusterLinkSpec {
   /**
-   * bidirectional: each side may log in to the other. unidirectional: we may log in there, they may not here. inbound: the other end of that, which issues the token. public: we know their authority and use what they offer to everybody. Default bidirectional.
+   * bidirectional: each side may log in to the other. unidirectional: this cluster may log in to the other, but not the reverse. inbound: the other end of a unidirectional link, which issues the token. public: this cluster trusts the other's CA and uses only its public resources. Default bidirectional.
    */
   type?: ('bidirectional' | 'unidirectional' | 'inbound' | 'public') | undefined;
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   /**
-   * Where to reach the other cluster, each host:port. Needed for the type public. Otherwise only where the addresses that the other cluster tells are of no use here, as behind NAT: then these alone count.
+   * Addresses of the other cluster, each host:port. Required for the type public. Otherwise set them only if the addresses that the other cluster advertises are unreachable, for example behind NAT; only these are then used.
    *
    * @minItems 1
    * @maxItems 100
    */
   addresses?: string[] | undefined;
   /**
-   * For the type public: the SHA-256 of the certificate of the other cluster's authority, in hex. Writing it here confirms what status.fingerprint shows. Later authorities are learnt from the other cluster.
+   * For the type public: the SHA-256 of the other cluster's CA certificate, in hex. Set it to confirm the value in status.fingerprint. Later CAs are fetched from the other cluster.
    */
   fingerprint?: string | undefined;
   /**
-   * The name of a Secret in namespace muster-system with the key "token": the token that the other cluster issued for this link. Left out on the side that issues it. It may go once the link is active.
+   * The name of a Secret in namespace muster-system whose key "token" contains the token that the other cluster issued for this link. Omit it on the issuing side. The Secret may be deleted once the link is active.
    */
   tokenSecret?: string | undefined;
   /**
-   * How long after the making of the link its token is good: a number and one of the units S, M, H, d and w. Default 15d.
+   * How long the token is valid after the link is created: a number and one of the units S, M, H, d and w. Default 15d.
    */
   tokenExpiry?: string | undefined;
   /**
-   * The groups, as RBAC bindings name them, that the other cluster belongs to here. None by default, so it may do nothing. Only who may impersonate a group may name it. Not for type unidirectional or public.
+   * The RBAC groups that the other cluster belongs to in this cluster. Default none, which gives it no permissions. Listing a group requires permission to impersonate it. Not for type unidirectional or public.
    *
    * @maxItems 64
    */
   groups?: string[] | undefined;
   /**
-   * Lets virtual machines move live over this link, if the other side says so too. The other cluster then sees their memory, and a QEMU here reads what that cluster sends. Default false.
+   * Allows live moves of virtual machines over this link, if the other side allows them too. The other cluster then sees their memory, and a local QEMU reads data from that cluster. Default false.
    */
   liveMoves?: boolean | undefined;
   failover?: ClusterLinkFailover | undefined;
@@ -63,15 +63,15 @@ export interface ClusterLinkSpec {
     | undefined;
 }
 /**
- * Lets this cluster switch off every member of the other one when that has fallen silent, by FenceDevices with spec.remote, and then promote the standby namespaces whose leader there names it as the heir.
+ * Lets this cluster power off every member of the other cluster when it stops responding, using FenceDevices with spec.remote. It then promotes the standby namespaces whose leaders name this cluster as their heir (failover target).
  */
 export interface ClusterLinkFailover {
   /**
-   * For how long no member of the other cluster has to answer.
+   * How long all members of the other cluster must be unreachable.
    */
   afterSeconds: number;
   /**
-   * Nothing is switched off while a replica that would start is older. Default 86400, a day.
+   * Failover does not begin while any replica that would start is older than this. Default 86400 (one day).
    */
   maxAgeSeconds?: number | undefined;
 }
@@ -80,49 +80,49 @@ export interface ClusterLinkFailover {
  */
 export interface ClusterLinkStatus {
   /**
-   * The type that counts, also where spec names none.
+   * The effective type, also if the spec sets none.
    */
   type?: string | undefined;
   /**
-   * While the link waits for the other cluster: the Secret in namespace muster-system whose key "token" is to be given to it.
+   * While the link is pending: the Secret in namespace muster-system whose key "token" must be given to the other cluster.
    */
   tokenSecret?: string | undefined;
   /**
-   * How many of the members are Active, of how many, as in 2/3.
+   * Active members out of all members, as in 2/3.
    */
   activeMembers?: string | undefined;
   /**
-   * pending: the token is not used yet, or the fingerprint not confirmed. active: both sides know each other.
+   * pending: the token has not been used, or the fingerprint is not confirmed. active: both sides have authenticated each other.
    */
   identityStatus?: ('pending' | 'active') | undefined;
   /**
-   * Where the other cluster's members are reached now, each host:port. LXD: volatile.addresses.
+   * The current addresses of the other cluster's members, each host:port. LXD: volatile.addresses.
    */
   addresses?: string[] | undefined;
   /**
-   * The SHA-256 in hex of the other cluster's key for this link; for the type public, of its authority.
+   * The SHA-256 in hex of the other cluster's key for this link; for the type public, of its CA.
    */
   fingerprint?: string | undefined;
   estate?: ClusterLinkStatusEstate | undefined;
   /**
-   * What each member of the other cluster answered when last asked.
+   * The last response of each member of the other cluster.
    */
   members?: ClusterLinkStatusMember[] | undefined;
   /**
-   * Ready is True while at least one remote member is Active, and FailoverArmed while spec.failover has all that it needs. Each condition has one owner and says in its message what is missing and what would help.
+   * Ready is True while at least one remote member is Active. FailoverArmed is True while all requirements of spec.failover are met.
    */
   conditions?: Condition[] | undefined;
 }
 /**
- * What the other cluster has last said that this one may take over. Absent when that is nothing.
+ * What this cluster may take over in a failover, as last reported by the other cluster. Absent if there is nothing.
  */
 export interface ClusterLinkStatusEstate {
   /**
-   * Those that are the leader there, and name this cluster as their heir.
+   * The leader namespaces in the other cluster that name this cluster as their heir.
    */
   namespaces: string[];
   /**
-   * All its members, each of which has to be switched off for that.
+   * All members of the other cluster; each must be powered off before a failover.
    */
   members: string[];
 }
@@ -135,11 +135,11 @@ export interface ClusterLinkStatusMember {
    */
   name?: string | undefined;
   /**
-   * Where it was asked, host:port.
+   * The address that was probed, host:port.
    */
   address: string;
   /**
-   * Active: it answers and trusts us. Unauthenticated: it answers and does not trust us. Unreachable: no answer.
+   * Active: it responds and trusts this cluster. Unauthenticated: it responds, but does not trust this cluster. Unreachable: it does not respond.
    */
   state: 'Active' | 'Unauthenticated' | 'Unreachable';
   /**

@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * The settings that hold for the whole cluster. There is exactly one, named "cluster"; `musterd init` creates it. A field that is left out has its documented default, also after an upgrade changes that default.
+ * The cluster-wide settings. There is exactly one Cluster, named "cluster", which `musterd init` creates. An omitted field has its documented default, even if an upgrade changes that default.
  */
 export interface Cluster {
   apiVersion: string;
@@ -12,62 +12,62 @@ export interface Cluster {
   status?: ClusterStatus | undefined;
 }
 /**
- * The settings that you want.
+ * The desired settings.
  */
 export interface ClusterSpec {
   /**
-   * The port at which members serve NetworkZones, once there is one. Default 8853. LXD: core.dns_address.
+   * The port on which members serve NetworkZones, if there are any. Default 8853. LXD: core.dns_address.
    */
   zonePort?: number | undefined;
   /**
-   * How many members hold a voting copy of the database. An odd number of 3 or more; default 3. With one or two members there is one voter. 3 voters survive the loss of one, 5 of two. LXD: cluster.max_voters.
+   * The number of database voters: an odd number of 3 or more; default 3. A cluster of one or two members has one voter. 3 voters survive the loss of one, and 5 the loss of two. LXD: cluster.max_voters.
    */
   maxVoters?: number | undefined;
   /**
-   * How many members hold a copy of the database without a vote, ready to become a voter; 0 to 5, default 2. LXD: cluster.max_standby.
+   * The number of Raft stand-bys, which replicate the database without voting and can replace a voter; 0 to 5, default 2. LXD: cluster.max_standby.
    */
   maxStandby?: number | undefined;
   /**
-   * A member from which nothing was heard for this many seconds is Offline. At least 11; default 20. Liveness is checked at half this interval or oftener. LXD: cluster.offline_threshold.
+   * A member without a heartbeat for this many seconds is Offline. At least 11; default 20. Liveness is checked at least twice in this interval. LXD: cluster.offline_threshold.
    */
   offlineThresholdSeconds?: number | undefined;
   /**
-   * After how many seconds of silence a member has failed, and healing of its healable instances begins; never sooner than it is Offline. 0, the default, turns healing off. LXD: cluster.healing_threshold.
+   * Seconds without a heartbeat after which a member counts as failed and its healable instances are healed; never before it is Offline. 0, the default, disables healing. LXD: cluster.healing_threshold.
    */
   healingThresholdSeconds?: number | undefined;
   healing?: ClusterHealing | undefined;
   /**
-   * On how many members each image is kept; -1 for all of them, default 3. A cluster of fewer members keeps it on every one. Lowering the number deletes nothing. LXD: cluster.images_minimal_replica.
+   * The number of members that keep a copy of each image; -1 for all, default 3. A smaller cluster keeps a copy on every member. Lowering the number deletes nothing. LXD: cluster.images_minimal_replica.
    */
   imagesMinimalReplica?: number | undefined;
   /**
-   * Every how many hours the remote of an Image with autoUpdate is asked for a newer version; default 6, 0 for never. LXD: images.auto_update_interval.
+   * Hours between update checks for Images with autoUpdate; default 6, 0 for never. LXD: images.auto_update_interval.
    */
   imagesAutoUpdateHours?: number | undefined;
   /**
-   * After how many days without an instance a cached Image is deleted; default 10, 0 for never. LXD: images.remote_cache_expiry.
+   * Days after which an unused cached Image is deleted; default 10, 0 for never. LXD: images.remote_cache_expiry.
    */
   imagesCacheExpiryDays?: number | undefined;
   rebalancing?: ClusterRebalancing | undefined;
   /**
-   * How long a join token is good for: numbers with the units S, M, H, d, w, m (months) and y, each unit at most once, as in "1d 3H". Default "3H"; empty for ever. LXD: cluster.join_token_expiry.
+   * The lifetime of a join token: numbers with the units S, M, H, d, w, m (months) and y, each unit at most once, as in "1d 3H". Default "3H"; empty for no expiry. LXD: cluster.join_token_expiry.
    */
   joinTokenExpiry?: string | undefined;
   placement?: ClusterPlacement | undefined;
   /**
-   * Where GitRepositories of all namespaces may be fetched from although it is not on the public Internet. Passwords are sent over http:// only to these.
+   * Servers outside the public Internet from which GitRepositories in all namespaces may be fetched. Passwords are sent over http:// only to these.
    *
    * @maxItems 100
    */
   gitServers?: string[] | undefined;
   /**
-   * What instances may have of their members beyond their own disk, addresses and share. Without an entry here nobody gets any of it, whatever an Instance or Profile says. What is taken back stays with what runs until its next start. A Restriction can forbid a namespace more. LXD: restricted.devices.disk.paths.
+   * Grants instances access to host resources. Without a grant, an instance gets none, whatever its spec or profiles request. A running instance keeps revoked access until its next start. A Restriction can limit a namespace further. LXD: restricted.devices.disk.paths.
    *
    * @maxItems 500
    */
   hostAccess?: ClusterHostAcces[] | undefined;
   /**
-   * The processor that virtual machines see, so that they can move live between unlike members. A machine takes the first entry that fits the member on which it boots, and keeps it until it is stopped. Without one it sees the processor of that member.
+   * The CPU model that virtual machines see, so that they can move live between different hosts. A VM uses the first entry that matches the member on which it boots, and keeps it until it stops. Without a match it sees the host's CPU.
    *
    * @maxItems 64
    */
@@ -80,48 +80,48 @@ export interface ClusterSpec {
   proxy?: ClusterProxy | undefined;
 }
 /**
- * How much is healed at once, and on what proof.
+ * Concurrency and fencing requirements of healing.
  */
 export interface ClusterHealing {
   /**
-   * How many members are fenced at a time; the others wait for their turn. Default 1.
+   * The number of members that are fenced at a time; the others wait. Default 1.
    */
   maxMembers?: number | undefined;
   /**
-   * How many healed instances are being made and started at a time. Default 10.
+   * The number of healed instances that are created and started at a time. Default 10.
    */
   maxInstances?: number | undefined;
   /**
-   * Whether it takes a watchdog, a FenceDevice or the word of a person before instances start elsewhere. Default false: the end of their run leases is enough, on a member without a FenceDevice.
+   * Requires a watchdog, a FenceDevice or an operator's confirmation before instances start elsewhere. Default false: on a member without a FenceDevice, the expiry of the run leases is enough.
    */
   requireFencing?: boolean | undefined;
 }
 /**
- * Moves instances from the fullest member to emptier ones. A member's load is the mean of the shares of its CPUs and memory that instances reserve.
+ * Moves instances from the most loaded member to less loaded ones. A member's load is the mean of the shares of its CPUs and memory that instances reserve.
  */
 export interface ClusterRebalancing {
   /**
-   * Whether it happens. Each move restarts an instance. Default false.
+   * Enables rebalancing. Each move restarts an instance. Default false.
    */
   enabled?: boolean | undefined;
   /**
-   * By how many points the loads of two members must differ; default 20. Incus: cluster.rebalance.threshold.
+   * The minimum difference between two members' loads, in percentage points; default 20. Incus: cluster.rebalance.threshold.
    */
   thresholdPercent?: number | undefined;
   /**
-   * For how long they must have differed so; default 300.
+   * How long the difference must last; default 300.
    */
   holdSeconds?: number | undefined;
   /**
-   * By how many points a move must narrow the difference; default 2.
+   * The minimum by which a move must reduce the difference, in percentage points; default 2.
    */
   minimumGainPercent?: number | undefined;
   /**
-   * For how long an instance is left alone after a move; default 21600, six hours. Incus: cluster.rebalance.cooldown.
+   * How long an instance is exempt from rebalancing after a move; default 21600 (six hours). Incus: cluster.rebalance.cooldown.
    */
   cooldownSeconds?: number | undefined;
   /**
-   * How many instances move in one round, after which the hold time begins anew; default 1. Incus: cluster.rebalance.batch.
+   * The number of moves in one round, after which holdSeconds starts again; default 1. Incus: cluster.rebalance.batch.
    */
   maxMoves?: number | undefined;
 }
@@ -130,25 +130,25 @@ export interface ClusterRebalancing {
  */
 export interface ClusterPlacement {
   /**
-   * How much of a member's CPUs the resources.cpus of its instances may add up to; default 1000.
+   * The limit for the sum of resources.cpus on a member, as a percentage of its CPUs; default 1000.
    */
   cpuPercent?: number | undefined;
   /**
-   * How much of the memory that a member has for instances their resources.memory may add up to; default 100.
+   * The limit for the sum of resources.memory on a member, as a percentage of its memory for instances; default 100.
    */
   memoryPercent?: number | undefined;
   /**
-   * How much of a member's part of a pool the sizes of root disks and volumes may add up to; default 100.
+   * The limit for the sum of root disk and volume sizes in a pool on a member, as a percentage of the pool's size; default 100.
    */
   diskPercent?: number | undefined;
   /**
-   * Each has to be true for a member to be chosen. They are not asked when an instance names its member. LXD: instances.placement.scriptlet.
+   * Expressions that must all be true for a member to be chosen. They are skipped when an instance names its member. LXD: instances.placement.scriptlet.
    *
    * @maxItems 8
    */
   filters?: ClusterPlacementFilter[] | undefined;
   /**
-   * The member with the highest score is preferred; a later one decides between equals.
+   * The member with the highest score is preferred; later scores break ties.
    *
    * @maxItems 8
    */
@@ -159,11 +159,11 @@ export interface ClusterPlacement {
  */
 export interface ClusterPlacementFilter {
   /**
-   * What explanations call it.
+   * The name shown in placement explanations.
    */
   name: string;
   /**
-   * CEL of type bool over member, instance and reason.
+   * A CEL expression of type bool over member, instance and reason.
    */
   expression: string;
 }
@@ -172,86 +172,86 @@ export interface ClusterPlacementFilter {
  */
 export interface ClusterPlacementScore {
   /**
-   * What explanations call it.
+   * The name shown in placement explanations.
    */
   name: string;
   /**
-   * CEL of type int over member, instance and reason.
+   * A CEL expression of type int over member, instance and reason.
    */
   expression: string;
 }
 /**
- * What some instances may have.
+ * A grant for some instances.
  */
 export interface ClusterHostAcces {
   /**
-   * Which ones, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all.
+   * The instances that get the grant, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all.
    *
    * @minItems 1
    * @maxItems 500
    */
   instances: string[];
   /**
-   * Folders of the members that their disks may show, with everything below them. Links in them lead nowhere.
+   * Host directories that disk devices may mount, including everything below them. Symbolic links in these paths are not followed.
    *
    * @maxItems 100
    */
   paths?: string[] | undefined;
   /**
-   * Device nodes of the members that they may use, such as /dev/ttyUSB0.
+   * Host device nodes that the instances may use, such as /dev/ttyUSB0.
    *
    * @maxItems 100
    */
   nodes?: string[] | undefined;
   /**
-   * ZFS datasets of the members that may be delegated to them, with everything below.
+   * ZFS datasets that may be delegated to the instances, including their children.
    *
    * @maxItems 100
    */
   datasets?: string[] | undefined;
   /**
-   * Graphics cards of the members that they may use.
+   * GPUs that the instances may use.
    *
    * @maxItems 100
    */
   gpus?: string[] | undefined;
   /**
-   * PCI devices of the members that virtual machines may take.
+   * PCI devices that may be passed through to virtual machines.
    *
    * @maxItems 100
    */
   pci?: string[] | undefined;
   /**
-   * USB devices of the members that they may use.
+   * USB devices that the instances may use.
    *
    * @maxItems 100
    */
   usb?: string[] | undefined;
   /**
-   * Whether containers may have an emulated TPM, which is a device of the member's kernel.
+   * Allows containers an emulated TPM, which is a device of the host's kernel.
    */
   tpm?: boolean | undefined;
   /**
-   * Addresses of the members at which their proxies may listen, or to which they may connect, each as the proxy writes it, such as "tcp:0.0.0.0:8080". A range of ports allows each part of it.
+   * Host addresses that proxy devices may listen on or connect to, written as in the device, such as "tcp:0.0.0.0:8080". A port range also allows any part of the range.
    *
    * @maxItems 100
    */
   addresses?: string[] | undefined;
   /**
-   * Whether virtual machines may take their memory from the huge pages that a member has set aside.
+   * Allows virtual machines to use the huge pages that a member has reserved.
    */
   hugePages?: boolean | undefined;
   /**
-   * Whether containers may run inside them. What runs inside sees more of the kernel, which is the member's.
+   * Allows nested containers. Nesting exposes more of the host's kernel to the instance.
    */
   nesting?: boolean | undefined;
   /**
-   * Whether root inside them may be root on the member. Allow it only to whom you would give the member itself.
+   * Allows privileged containers, whose root is the host's root. Grant this only to users whom you would trust with the host itself.
    */
   privileged?: boolean | undefined;
 }
 /**
- * A processor, and the members that offer it.
+ * A CPU model, and the members that offer it.
  */
 export interface ClusterCpuBaseline {
   /**
@@ -259,72 +259,72 @@ export interface ClusterCpuBaseline {
    */
   model: string;
   /**
-   * Only for the members of this group. By default for all.
+   * Applies only to the members of this group. Default: all members.
    */
   clusterGroup?: string | undefined;
 }
 /**
- * A certificate from an ACME authority such as Let's Encrypt, which every member shows to clients that ask for one of the domains. It is renewed when a third of its life is left. LXD: acme.*.
+ * A certificate from an ACME CA such as Let's Encrypt, which every member serves to clients that request one of the domains. It is renewed when a third of its lifetime is left. LXD: acme.*.
  */
 export interface ClusterAcme {
   /**
-   * The names that the certificate carries. Without any, none is asked for or shown.
+   * The DNS names of the certificate. Without any, no certificate is requested or served.
    *
    * @maxItems 20
    */
   domains?: string[] | undefined;
   /**
-   * That you agree to the authority's terms of service. Nothing is asked for until it is true.
+   * Confirms that you agree to the CA's terms of service. No certificate is requested until this is true.
    */
   agreeToTerms?: boolean | undefined;
   /**
-   * Where the authority may write to you. Default nowhere.
+   * A contact address for the CA. Default none.
    */
   email?: string | undefined;
   /**
-   * The directory of the authority, https. Default that of Let's Encrypt.
+   * The https URL of the ACME directory. Default: Let's Encrypt.
    */
   directoryURL?: string | undefined;
   /**
-   * The authorities in PEM that vouch for the server of directoryURL. Default those of the host.
+   * CA certificates in PEM that verify the server of directoryURL. Default: the host's CAs.
    */
   caBundle?: string | undefined;
   /**
-   * Where every member answers HTTP-01, on all its addresses. The authority asks port 80 of the domain, so another one needs something in between. Default 80.
+   * The port on which every member answers HTTP-01 challenges, on all its addresses. The CA always connects to port 80, so another port needs a forward or proxy. Default 80.
    */
   httpPort?: number | undefined;
   /**
-   * Chooses DNS-01: the name of a program that root has put into the folder acme-hooks of the data directory, on every member that can lead. It is run with "present" or "cleanup", the name of a TXT record and its value.
+   * Selects DNS-01: the name of a program that root has installed in acme-hooks in the data directory, on every member that can become the leader. Its arguments are "present" or "cleanup", the name of a TXT record, and its value.
    */
   dnsHook?: string | undefined;
   /**
-   * How long the name servers may take after the hook until all have the record. Default 60.
+   * How long to wait after the hook for the record to reach all name servers. Default 60.
    */
   dnsWaitSeconds?: number | undefined;
 }
 /**
- * One more address for the API, which is always held by a member that is ready: when that one fails, another takes it. Each member that can hold it runs keepalived for it, which has to be installed there; the condition VirtualAddress of the Member says how it stands. It is for clients only.
+ * A virtual IP address for API clients, held by a ready member; if that member fails, another takes over. Members that can hold it run keepalived, which must be installed. The Member's VirtualAddress condition reports the state.
  */
 export interface ClusterVirtualAddress {
   /**
-   * An IPv4 or IPv6 address that nobody else uses, in a subnet of the members that may hold it.
+   * An unused IPv4 or IPv6 address in a subnet of the members that may hold it.
    */
   address: string;
   /**
-   * The port of the API there. Default 8443.
+   * The API port at that address. Default 8443.
    */
   port?: number | undefined;
   /**
-   * The interface of the members that gets the address. Default: on each member the one that has an address in the same subnet; a member without one never holds it.
+   * The interface that gets the address. Default: on each member, the one with an address in the same subnet; a member without one never holds the address.
    */
   interface?: string | undefined;
   /**
-   * The VRRP virtual router, 1 to 255: to be chosen where other routers on that network use VRRP too. Default 51.
+   * The VRRP virtual router ID, 1 to 255. Set it if other routers on the network also use VRRP. Default 51.
    */
   routerID?: number | undefined;
 }
 /**
- * An OVN that somebody else runs, for the networks of type ovn. For ssl addresses the Secret ovn-client in muster-system holds ca.crt, tls.crt and tls.key. Default: Muster runs OVN's databases itself.
+ * An external OVN deployment for networks of type ovn. For ssl addresses, the Secret ovn-client in muster-system must contain ca.crt, tls.crt and tls.key. Default: Muster runs the OVN databases.
  */
 export interface ClusterOvn {
   /**
@@ -343,28 +343,28 @@ export interface ClusterOvn {
   southbound: string[];
 }
 /**
- * Updates the packages of all hosts, one after the other: each is evacuated, updated, rebooted if that is needed, and restored. Taken away, it ends where it is.
+ * Updates the packages of all hosts, one at a time: each is evacuated, updated, rebooted if needed, and restored. Removing this field stops the upgrade at its current step.
  */
 export interface ClusterUpgrade {
   /**
-   * Any text, such as the time. A new one begins an upgrade, or lets one go on that has paused.
+   * Any string, such as the time. A new value starts an upgrade, or resumes a paused one.
    */
   request: string;
   /**
-   * Whether a cluster of one member is upgraded, whose instances and API stop meanwhile. Default false.
+   * Allows the upgrade of a single-member cluster, which stops its instances and API. Default false.
    */
   allowDowntime?: boolean | undefined;
 }
 /**
- * An identity provider whose ID tokens log people in, besides client certificates and tokens of ServiceAccounts. Names and groups that begin with "system:" are never taken from it. LXD: oidc.*.
+ * An OpenID Connect provider whose ID tokens authenticate users, in addition to client certificates and ServiceAccount tokens. User and group names that begin with "system:" are never accepted from it. LXD: oidc.*.
  */
 export interface ClusterOidc {
   /**
-   * Where the provider is, https. Its configuration is read from .well-known/openid-configuration below it, and "iss" of the tokens must be the same text.
+   * The provider's https URL. Its configuration is read from .well-known/openid-configuration below it, and the tokens' "iss" claim must match it exactly.
    */
   issuerURL: string;
   /**
-   * For whom the tokens must be issued ("aud").
+   * The required audience ("aud") of the tokens.
    */
   clientID: string;
   /**
@@ -376,7 +376,7 @@ export interface ClusterOidc {
    */
   usernameClaim?: string | undefined;
   /**
-   * Put before the name; "-" is none. Default: the issuer and "#", and none for the claim email.
+   * A prefix for user names; "-" for none. Default: the issuer followed by "#", or none if the claim is email.
    */
   usernamePrefix?: string | undefined;
   /**
@@ -384,17 +384,17 @@ export interface ClusterOidc {
    */
   groupsClaim?: string | undefined;
   /**
-   * Put before each group. Default none.
+   * A prefix for group names. Default none.
    */
   groupsPrefix?: string | undefined;
   /**
-   * Puts those who are in a group of the provider into groups of the cluster too, from their next request on. LXD: lxc auth identity-provider-group.
+   * Maps the provider's groups to additional groups in the cluster, from each user's next request on. LXD: lxc auth identity-provider-group.
    *
    * @maxItems 500
    */
   groupMappings?: ClusterOidcGroupMapping[] | undefined;
   /**
-   * The authorities in PEM that vouch for the provider. Default those of the host.
+   * CA certificates in PEM that verify the provider. Default: the host's CAs.
    */
   caBundle?: string | undefined;
 }
@@ -403,11 +403,11 @@ export interface ClusterOidc {
  */
 export interface ClusterOidcGroupMapping {
   /**
-   * As it stands in the claim, without groupsPrefix.
+   * The group as it appears in the claim, without groupsPrefix.
    */
   providerGroup: string;
   /**
-   * The groups that its users are in.
+   * The cluster groups that its users get.
    *
    * @maxItems 64
    */
@@ -441,7 +441,7 @@ export interface ClusterProxy {
  */
 export interface ClusterStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
@@ -449,39 +449,39 @@ export interface ClusterStatus {
    */
   id?: string | undefined;
   /**
-   * What all members can do, as a number that rises from release to release. It follows when the last live member has been upgraded, and never falls.
+   * The feature level that all members support, which increases with releases. It is raised when the last live member has been upgraded, and never decreases.
    */
   featureLevel?: number | undefined;
   /**
-   * The name of the member that leads the database and runs the controllers.
+   * The name of the database leader, which also runs the controllers.
    */
   leader?: string | undefined;
   /**
-   * How many members the cluster has, in whatever state.
+   * The number of members, in any state.
    */
   memberCount?: number | undefined;
   ovn?: ClusterStatusOvn | undefined;
   acme?: ClusterStatusAcme | undefined;
   upgrade?: ClusterStatusUpgrade | undefined;
   /**
-   * How many members vote in the database, the leader included.
+   * The number of database voters, including the leader.
    */
   voterCount?: number | undefined;
   /**
-   * Ready is True when as many members vote and stand by as the settings ask for and the cluster's size allows. Each condition has one owner and says in its message what is missing and what would help.
+   * Ready is True when the cluster has as many voters and stand-bys as the settings require and its size allows.
    */
   conditions?: Condition[] | undefined;
 }
 /**
- * How OVN is run; absent while there is no network of type ovn.
+ * The state of OVN; absent while there is no network of type ovn.
  */
 export interface ClusterStatusOvn {
   /**
-   * Of the databases that Muster runs. Another one means that they were founded anew.
+   * Identifies the databases that Muster runs. A new value means that they were recreated.
    */
   id?: string | undefined;
   /**
-   * The certificate of OVN's own authority, in PEM.
+   * OVN's own CA certificate, in PEM.
    */
   authority?: string | undefined;
   /**
@@ -489,16 +489,16 @@ export interface ClusterStatusOvn {
    */
   databases?: ClusterStatusOvnDatabase[] | undefined;
   /**
-   * Servers that the databases still count on, and are to forget.
+   * Servers that are still in the databases' Raft configuration, and will be removed.
    */
   retired?: string[] | undefined;
   /**
-   * Where the tunnels of the members end. No instance may send to a tunnel there.
+   * The members' tunnel endpoints. Instances may not send tunnel traffic to them.
    */
   tunnelAddresses?: string[] | undefined;
 }
 /**
- * One of them.
+ * One entry.
  */
 export interface ClusterStatusOvnDatabase {
   /**
@@ -510,57 +510,57 @@ export interface ClusterStatusOvnDatabase {
    */
   address: string;
   /**
-   * When it was chosen. What it has from an earlier time is void.
+   * When the member was chosen. Any older database files on it are invalid.
    */
   since: string;
   /**
-   * Whether it is to make the databases, which the others then join.
+   * Whether this member bootstraps the databases, which the others then join.
    */
   isFounder?: boolean | undefined;
 }
 /**
- * How the certificate of spec.acme stands; the condition ACMECertificateIssued says it in words.
+ * The state of the certificate for spec.acme; see also the ACMECertificateIssued condition.
  */
 export interface ClusterStatusAcme {
   /**
-   * The end of the certificate that there is.
+   * When the current certificate expires.
    */
   expiresAt?: string | undefined;
   /**
-   * When the authority is asked next.
+   * The time of the next request to the CA.
    */
   nextAttemptAt?: string | undefined;
   /**
-   * How often it has been asked since the last success, or the last change of the settings.
+   * The number of requests since the last success, or the last change of the settings.
    */
   attempts?: number | undefined;
   /**
-   * A digest of the settings with which it was asked last.
+   * A digest of the settings used for the last request.
    */
   settings?: string | undefined;
   /**
-   * The directory that has itself asked for the pause until nextAttemptAt, which no change of other settings ends.
+   * The ACME directory whose rate limit lasts until nextAttemptAt. Changing other settings does not end the wait.
    */
   limitedBy?: string | undefined;
 }
 /**
- * What has become of spec.upgrade.
+ * The progress of spec.upgrade.
  */
 export interface ClusterStatusUpgrade {
   /**
-   * What spec.upgrade.request said.
+   * The spec.upgrade.request of this upgrade.
    */
   request: string;
   /**
-   * Paused means that something has failed or taken too long; a new request lets it go on.
+   * Paused means that a step failed or timed out; a new request resumes the upgrade.
    */
   state: 'Running' | 'Paused' | 'Completed';
   /**
-   * The member whose turn it is. Absent between two of them.
+   * The member that is being upgraded. Absent between two members.
    */
   member?: string | undefined;
   /**
-   * What is being done to that member.
+   * The current step on that member.
    */
   step?: ('Evacuating' | 'Updating' | 'Rebooting' | 'Restoring') | undefined;
   /**
@@ -568,11 +568,11 @@ export interface ClusterStatusUpgrade {
    */
   since: string;
   /**
-   * What it does, what it waits for, or why it has paused.
+   * What the upgrade is doing or waiting for, or why it is paused.
    */
   message: string;
   /**
-   * The members that are upgraded.
+   * The members that have been upgraded.
    */
   done?: string[] | undefined;
 }

@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Limits how many instances of a service evacuation, restore, kubectl drain and rebalancing interrupt at a time. An instance is available while it runs, is Ready and does not move.
+ * Limits how many instances of a service may be disrupted at a time by evacuation, restore, kubectl drain and rebalancing. An instance is available while it is running, Ready and not moving.
  */
 export interface DisruptionBudget {
   apiVersion: string;
@@ -12,25 +12,25 @@ export interface DisruptionBudget {
   status?: DisruptionBudgetStatus | undefined;
 }
 /**
- * Which instances, and how many of them.
+ * The instances to protect, and the limit.
  */
 export interface DisruptionBudgetSpec {
   selector: DisruptionBudgetSelector;
   /**
-   * How many have to stay available.
+   * The number of instances that must stay available.
    */
   minAvailable?: number | undefined;
   /**
-   * How many may be unavailable, for whatever reason.
+   * The number of instances that may be unavailable, for any reason.
    */
   maxUnavailable?: number | undefined;
 }
 /**
- * The instances of the same namespace that count; an empty selector means all. Those that are stopped by their spec never count.
+ * Selects instances in the same namespace; an empty selector selects all. Instances that are stopped by their spec are never counted.
  */
 export interface DisruptionBudgetSelector {
   /**
-   * Labels that they have.
+   * Labels that the instances must have.
    */
   matchLabels?:
     | {
@@ -38,7 +38,7 @@ export interface DisruptionBudgetSelector {
       }
     | undefined;
   /**
-   * Further requirements, all of which they meet.
+   * Further requirements, all of which must match.
    *
    * @maxItems 20
    */
@@ -53,7 +53,7 @@ export interface DisruptionBudgetSelectorMatchExpression {
    */
   key: string;
   /**
-   * How it relates to the values.
+   * How the label relates to the values.
    */
   operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
   /**
@@ -68,23 +68,23 @@ export interface DisruptionBudgetSelectorMatchExpression {
  */
 export interface DisruptionBudgetStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * How many instances count.
+   * The number of instances that are counted.
    */
   expected?: number | undefined;
   /**
-   * How many of them are available.
+   * The number of those that are available.
    */
   available?: number | undefined;
   /**
-   * How many more may be interrupted now.
+   * The number of further disruptions allowed now.
    */
   disruptionsAllowed?: number | undefined;
   /**
-   * DisruptionAllowed is True while one more may be interrupted.
+   * DisruptionAllowed is True while one more instance may be disrupted.
    */
   conditions?: Condition[] | undefined;
 }

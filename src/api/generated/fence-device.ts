@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Something that can switch the host of a member off: its management controller, a power strip, a hypervisor. The instances of a member that has one are healed only when it says that the host is off. Whoever may write one can run programs as root on the leader.
+ * A device that can power off a member's host: a BMC, a PDU or a hypervisor. If a member has one, its instances are healed only after the device reports that the host is off. Anyone who may write a FenceDevice can run programs as root on the leader.
  */
 export interface FenceDevice {
   apiVersion: string;
@@ -12,20 +12,20 @@ export interface FenceDevice {
   status?: FenceDeviceStatus | undefined;
 }
 /**
- * The device, and how to speak to it.
+ * The device, and how to control it.
  */
 export interface FenceDeviceSpec {
   /**
-   * The name of the Member whose host it switches off.
+   * The name of the Member whose host it powers off.
    */
   member?: string | undefined;
   remote?: FenceDeviceRemote | undefined;
   /**
-   * A program of the package fence-agents, such as fence_ipmilan, or one of your own that behaves alike. It has to be installed on every member that can lead.
+   * A program from the package fence-agents, such as fence_ipmilan, or your own with the same interface. It must be installed on every member that can become the leader.
    */
   agent: string;
   /**
-   * What the agent reads from standard input, such as ip, username and plug; not the action.
+   * Options that the agent reads from standard input, such as ip, username and plug, but not the action.
    */
   options?:
     | {
@@ -37,7 +37,7 @@ export interface FenceDeviceSpec {
    */
   secretName?: string | undefined;
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   /**
@@ -46,7 +46,7 @@ export interface FenceDeviceSpec {
   group?: string | undefined;
 }
 /**
- * Instead of member, one of a linked cluster. Only spec.failover of that ClusterLink uses such a device.
+ * A member of a linked cluster, instead of member. Only spec.failover of that ClusterLink uses such a device.
  */
 export interface FenceDeviceRemote {
   /**
@@ -59,15 +59,15 @@ export interface FenceDeviceRemote {
   member: string;
 }
 /**
- * Ready says that the device has called its host on while the member was online. Only then is it used.
+ * Ready means that the device reported the host as on while the member was online. Only a Ready device is used.
  */
 export interface FenceDeviceStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * Statements of controllers about this object. Each has one owner.
+   * The conditions that controllers report for this object.
    */
   conditions?: Condition[] | undefined;
 }

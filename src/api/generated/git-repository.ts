@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A folder of a Git repository that the cluster keeps applied, with the rights of a ServiceAccount. Deleting it leaves its objects as they are.
+ * A directory in a Git repository that the cluster applies continuously, with the permissions of a ServiceAccount. Deleting the GitRepository keeps its objects.
  */
 export interface GitRepository {
   apiVersion: string;
@@ -12,15 +12,15 @@ export interface GitRepository {
   status?: GitRepositoryStatus | undefined;
 }
 /**
- * What is applied, and by whom.
+ * What to apply, and with which permissions.
  */
 export interface GitRepositorySpec {
   /**
-   * https://HOST/PATH, http://HOST/PATH or ssh://USER@HOST/PATH, each with a port if need be. A server that is not on the public Internet has to be among the gitServers of the Cluster.
+   * https://HOST/PATH, http://HOST/PATH or ssh://USER@HOST/PATH, each with an optional port. A server outside the public Internet must be in gitServers of the Cluster.
    */
   url: string;
   /**
-   * The branch to follow. Without it, a tag or a commit, that which the server calls its default.
+   * The branch to follow. Without a branch, tag or commit, the server's default branch is used.
    */
   branch?: string | undefined;
   /**
@@ -28,93 +28,93 @@ export interface GitRepositorySpec {
    */
   tag?: string | undefined;
   /**
-   * The commit to stay at, with all digits of its id.
+   * The commit to pin, by its full ID.
    */
   commit?: string | undefined;
   /**
-   * The folder, such as clusters/home; by default the whole repository. With a kustomization.yaml it is built by kustomize. Else all .yaml, .yml and .json files below it count.
+   * The directory, such as clusters/home; default: the whole repository. If it has a kustomization.yaml, it is built with kustomize. Otherwise all .yaml, .yml and .json files below it are applied.
    */
   path?: string | undefined;
   /**
-   * The ServiceAccount of this namespace with whose rights all is applied. Whoever writes the spec needs the right to make a token for it.
+   * The ServiceAccount in this namespace whose permissions are used to apply the objects. Writing the spec requires permission to create a token for it.
    */
   serviceAccountName: string;
   /**
-   * A Secret of this namespace: username, password and ca.crt for HTTPS, each if need be; ssh-privatekey and known_hosts for SSH.
+   * A Secret in this namespace: for HTTPS, any of username, password and ca.crt; for SSH, ssh-privatekey and known_hosts.
    */
   secretName?: string | undefined;
   /**
-   * A Secret of this namespace with the key token. With it every member answers webhooks at /muster/v1/git/NAMESPACE/NAME.
+   * A Secret in this namespace with the key token. It enables webhooks at /muster/v1/git/NAMESPACE/NAME on every member.
    */
   webhookSecretName?: string | undefined;
   /**
-   * With it a commit is applied only if one of these keys has signed it.
+   * If set, a commit is applied only if one of these keys has signed it.
    *
    * @minItems 1
    * @maxItems 50
    */
   signedBy?: string[] | undefined;
   /**
-   * How often the server is asked for a new commit. Default 60.
+   * The polling interval for new commits. Default 60.
    */
   intervalSeconds?: number | undefined;
   /**
-   * What is deleted when it leaves the folder. KeepData, the default: all but instances, volumes, snapshots, images and what holds them. The annotation muster.dev/prune of an object, always or never, goes first.
+   * Which objects are deleted when they are removed from the directory. KeepData, the default: all except instances, volumes, snapshots, images and the objects that contain them. An object's annotation muster.dev/prune, always or never, takes precedence.
    */
   prune?: ('KeepData' | 'All' | 'Nothing') | undefined;
   /**
-   * Takes a commit in which the folder has no objects, or is gone. Else such a one is refused.
+   * Accepts a commit in which the directory is empty or missing. By default such a commit is refused.
    */
   allowEmpty?: boolean | undefined;
   /**
-   * What is done about a change by somebody else. Heal, the default, puts it back. Report shows it, and leaves it until a commit changes the folder.
+   * How to handle changes made outside Git. Heal, the default, reverts them. Report shows them, and keeps them until a commit changes the directory.
    */
   drift?: ('Heal' | 'Report') | undefined;
   /**
-   * Nothing is fetched, applied or put back while this is true.
+   * While this is true, nothing is fetched, applied or reverted.
    */
   suspend?: boolean | undefined;
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
 }
 /**
- * Ready says that the newest commit is applied. Drifted says that objects differ from it.
+ * Ready means that the newest commit is applied. Drifted means that objects differ from it.
  */
 export interface GitRepositoryStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   applied?: GitRepositoryStatusApplied | undefined;
   /**
-   * How many objects are kept applied.
+   * The number of managed objects.
    */
   objectCount?: number | undefined;
   /**
-   * The last value of the annotation muster.dev/sync-request that was carried out.
+   * The last value of the annotation muster.dev/sync-request that was handled.
    */
   syncRequest?: string | undefined;
   /**
-   * Why a commit is refused, or an object not applied. The first 50.
+   * Why a commit was refused, or an object was not applied. The first 50.
    */
   problems?: string[] | undefined;
   /**
-   * The objects that differ from the commit, and are left so. The first 50.
+   * The objects that differ from the commit and were not reverted. The first 50.
    */
   drift?: GitRepositoryStatusDrift[] | undefined;
   /**
-   * Objects that have left the folder, and were not deleted. The first 50.
+   * Objects that were removed from the directory, but not deleted. The first 50.
    */
   leftOver?: string[] | undefined;
   /**
-   * Statements of controllers about this object. Each has one owner.
+   * The conditions that controllers report for this object.
    */
   conditions?: Condition[] | undefined;
 }
 /**
- * The last commit that was applied whole.
+ * The last commit that was applied completely.
  */
 export interface GitRepositoryStatusApplied {
   /**
@@ -122,7 +122,7 @@ export interface GitRepositoryStatusApplied {
    */
   id: string;
   /**
-   * Who wrote it, in their own words.
+   * The author, as stated in the commit.
    */
   author: string;
   /**
@@ -130,7 +130,7 @@ export interface GitRepositoryStatusApplied {
    */
   subject: string;
   /**
-   * The folder that was applied.
+   * The directory that was applied.
    */
   path?: string | undefined;
 }
@@ -143,11 +143,11 @@ export interface GitRepositoryStatusDrift {
    */
   object: string;
   /**
-   * The first 10 fields that differ; none where the object was deleted.
+   * The first 10 fields that differ; none if the object was deleted.
    */
   fields?: string[] | undefined;
   /**
-   * Who has set them, as managedFields says. Who removes a field leaves no name.
+   * The managers that set them, according to managedFields. Removing a field records no manager.
    */
   managers?: string[] | undefined;
 }

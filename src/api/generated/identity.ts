@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A person or a program that may log in with client certificates of its own. The name of the object is the name of the user. Deleting it voids every certificate that was given out for it, at once and on every member. What it may do is said by RBAC.
+ * A user or program that logs in with its own client certificates. The object's name is the user name. Deleting it immediately revokes all its certificates on every member. RBAC defines its permissions.
  */
 export interface Identity {
   apiVersion: string;
@@ -12,15 +12,15 @@ export interface Identity {
   status?: IdentityStatus | undefined;
 }
 /**
- * What you want of this identity.
+ * The desired state of the identity.
  */
 export interface IdentitySpec {
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   /**
-   * The groups of the user, to which roles are bound. A change counts from the next request on. Only who may impersonate a group may name it here; system:masters may do everything.
+   * The user's groups, to which roles are bound. A change applies from the next request. Listing a group requires permission to impersonate it; system:masters has all permissions.
    *
    * @maxItems 64
    */
@@ -31,7 +31,7 @@ export interface IdentitySpec {
  */
 export interface IdentityStatus {
   /**
-   * Statements of controllers about this object. Each has one owner.
+   * The conditions that controllers report for this object.
    */
   conditions?: Condition[] | undefined;
 }

@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A server that images can be fetched from, for all namespaces. Members ask it under any address that it has, also one of their own network, which an Image alone cannot have them do. LXD: a remote with the protocol simplestreams or oci.
+ * An image server for all namespaces. Members may reach it at any address, including private ones, which an Image's own URL may not use. LXD: a remote with the protocol simplestreams or oci.
  */
 export interface ImageRemote {
   apiVersion: string;
@@ -16,19 +16,19 @@ export interface ImageRemote {
  */
 export interface ImageRemoteSpec {
   /**
-   * The folder that has streams/v1/index.json in it; of a registry, what the names of its images begin with. With http:// whoever is on the way can change what is fetched.
+   * The URL that contains streams/v1/index.json; for a registry, the prefix of its image names. With http://, anyone on the network path can change what is downloaded.
    */
   url: string;
   /**
-   * simplestreams: a server of system images. oci: a registry of application images, which are fetched with the Secret registry-credentials of the Image's namespace if there is one. Default simplestreams.
+   * simplestreams: a server of system images. oci: a registry of application images, which uses the Secret registry-credentials in the Image's namespace if it exists. Default simplestreams.
    */
   protocol?: ('simplestreams' | 'oci') | undefined;
   /**
-   * The authorities in PEM that vouch for the server. Default those of the host.
+   * CA certificates in PEM that verify the server. Default: the host's CAs.
    */
   caBundle?: string | undefined;
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
 }
@@ -37,7 +37,7 @@ export interface ImageRemoteSpec {
  */
 export interface ImageRemoteStatus {
   /**
-   * Statements of controllers about this object. Each has one owner.
+   * The conditions that controllers report for this object.
    */
   conditions?: Condition[] | undefined;
 }

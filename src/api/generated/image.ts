@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A root file system that instances are made from, known by the SHA-256 of its file and kept on as many members as Cluster's imagesMinimalReplica says. The sub-resource content is the file itself.
+ * A root file system or disk from which instances are created. It is identified by the SHA-256 of its file, and replicated to as many members as the Cluster's imagesMinimalReplica requires. The sub-resource content is the file itself.
  */
 export interface Image {
   apiVersion: string;
@@ -12,53 +12,53 @@ export interface Image {
   status?: ImageStatus | undefined;
 }
 /**
- * The image that you want.
+ * The desired image.
  */
 export interface ImageSpec {
   source: ImageSource;
   /**
-   * What the file must be, as "sha256:" and 64 hex digits. Any other file is refused, and the file is read even if a member has this content already. Left out, whatever the file is is taken, and status.digest says what it was. LXD: fingerprint.
+   * The required digest of the file, as "sha256:" and 64 hex digits. Any other file is refused, and the file is read even if a member already has this content. If omitted, any file is accepted, and status.digest reports its digest. LXD: fingerprint.
    */
   digest?: string | undefined;
   /**
-   * What can be made of it, container or virtual-machine. Default container.
+   * The instance type that it is for: container or virtual-machine. Default container.
    */
   type?: ('container' | 'virtual-machine') | undefined;
   /**
-   * Whether a newer version is fetched when its remote has one, as often as Cluster's imagesAutoUpdateHours says. Instances keep their disks, unless they have rebuildOnImageUpdate. Default false. LXD: auto_update.
+   * Downloads newer versions from the remote, checking as often as the Cluster's imagesAutoUpdateHours specifies. Instances keep their disks, unless they have rebuildOnImageUpdate. Default false. LXD: auto_update.
    */
   autoUpdate?: boolean | undefined;
   /**
-   * Any text, such as the time: whenever it changes, the remote is asked for a newer version at once, or the snapshot in spec.source is published again. LXD: lxc image refresh, lxc publish --reuse.
+   * Any string, such as the time. Each change immediately checks the remote for a newer version, or publishes the snapshot in spec.source again. LXD: lxc image refresh, lxc publish --reuse.
    */
   refresh?: string | undefined;
   /**
-   * Whether it is deleted when no instance has referred to it for Cluster's imagesCacheExpiryDays. Default false; "muster launch" sets it on what it fetches. LXD: cached.
+   * Deletes the image when no instance has used it for the Cluster's imagesCacheExpiryDays. Default false; "muster launch" sets it on the images that it downloads. LXD: cached.
    */
   cached?: boolean | undefined;
   /**
-   * From this time on it is deleted, as soon as no instance refers to it. Default never.
+   * After this time, the image is deleted as soon as no instance refers to it. Default never.
    */
   expiresAt?: string | undefined;
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
 }
 /**
- * Where the image comes from the first time: a file and the member that has it, a url, an alias of a remote, or a snapshot. Afterwards members fetch it from one another.
+ * Where the image is first imported from: a file on a member, a url, an alias on a remote, or a snapshot. Afterwards members fetch it from each other.
  */
 export interface ImageSource {
   /**
-   * The name of a file in the folder "import/NAMESPACE" of that member's data directory, where NAMESPACE is the image's own: a unified image tarball with metadata.yaml and rootfs/. No slashes, and no links. The file may go once the condition Imported is True.
+   * The name of a file in "import/NAMESPACE" in that member's data directory, where NAMESPACE is the image's namespace: a unified image tarball with metadata.yaml and rootfs/. It must contain no slashes, and must not be a link. The file may be deleted once the Imported condition is True.
    */
   file?: string | undefined;
   /**
-   * The name of the Member that has the file. Without one the cluster chooses, as status.importer says, and the file is sent to the sub-resource content.
+   * The name of the Member that has the file. If omitted, the cluster chooses one (status.importer), and the file is uploaded to the sub-resource content.
    */
   member?: string | undefined;
   /**
-   * The address of a unified image tarball. Its host has to be one of the public Internet, unless the url lies below that of an ImageRemote. With http:// the digest has to be said as well.
+   * The URL of a unified image tarball. Its host must be on the public Internet, unless the URL is below that of an ImageRemote. http:// also requires the digest.
    */
   url?: string | undefined;
   /**
@@ -66,11 +66,11 @@ export interface ImageSource {
    */
   remote?: string | undefined;
   /**
-   * What the image is called there, such as debian/13 or 24.04: the newest version of it when it is fetched, or the one that has spec.digest. It is the one for the architecture of the member that fetches it; debian/13/arm64 says another. A fingerprint, or a unique prefix of one, names one version. In a registry it is NAME, NAME:TAG or NAME@sha256:DIGEST.
+   * The image's alias on the remote, such as debian/13 or 24.04. It selects the newest version at the time of the download, or the one with spec.digest, for the architecture of the member that downloads it; debian/13/arm64 selects another architecture. A fingerprint, or a unique prefix of one, selects one version. In a registry, write NAME, NAME:TAG or NAME@sha256:DIGEST.
    */
   alias?: string | undefined;
   /**
-   * The name of a Snapshot of the same namespace, whose disk it gets. The snapshot may go once the condition Imported is True.
+   * The name of a Snapshot in the same namespace to create the image from. The snapshot may be deleted once the Imported condition is True.
    */
   snapshot?: string | undefined;
 }
@@ -79,11 +79,11 @@ export interface ImageSource {
  */
 export interface ImageStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * What can be made of it, container or virtual-machine; also where the spec leaves it out.
+   * The effective type, container or virtual-machine, also if the spec omits it.
    */
   type?: ('container' | 'virtual-machine') | undefined;
   /**
@@ -91,11 +91,11 @@ export interface ImageStatus {
    */
   digest?: string | undefined;
   /**
-   * Of an image that is two files, the size of the first one, which holds its metadata. The digest and the content are those of both, one after the other.
+   * For a split image, the size of the first file, which contains the metadata. The digest and the content cover both files, concatenated.
    */
   metadataBytes?: number | undefined;
   /**
-   * The member that gets it from its url, remote or snapshot. Set by the controller.
+   * The member that imports it from its url, remote or snapshot. Set by the controller.
    */
   importer?: string | undefined;
   /**
@@ -107,7 +107,7 @@ export interface ImageStatus {
    */
   architecture?: string | undefined;
   /**
-   * When its author made it, from its metadata.
+   * When the image was built, from its metadata.
    */
   createdAt?: string | undefined;
   /**
@@ -123,11 +123,11 @@ export interface ImageStatus {
    */
   templates?: string[] | undefined;
   /**
-   * When its remote was last asked for a newer version. The condition UpToDate has the result.
+   * When the remote was last checked for a newer version. The UpToDate condition has the result.
    */
   checkedAt?: string | undefined;
   /**
-   * What spec.refresh said at that time.
+   * The value of spec.refresh at that time.
    */
   refreshed?: string | undefined;
   /**
@@ -139,7 +139,7 @@ export interface ImageStatus {
    */
   members?: ImageStatusMember[] | undefined;
   /**
-   * Imported is that of the member that gets it from its source; Replicated is True when every wanted member has its copy; Ready when at least one has; InUse while instances are made from it. Each condition has one owner and says in its message what is missing and what would help.
+   * Imported is reported by the member that imports the image. Replicated is True when every chosen member has a copy, and Ready when at least one has. InUse is True while instances use the image.
    */
   conditions?: Condition[] | undefined;
 }
@@ -152,11 +152,11 @@ export interface ImageStatusMember {
    */
   name: string;
   /**
-   * Ready: complete and checked. Fetching: being copied from another member. Failed: it could not be had; tried again.
+   * Ready: complete and verified. Fetching: being copied from another member. Failed: the copy failed, and will be retried.
    */
   state: 'Ready' | 'Fetching' | 'Failed';
   /**
-   * How far it is, or what went wrong, in one sentence.
+   * The progress, or what went wrong.
    */
   message?: string | undefined;
 }

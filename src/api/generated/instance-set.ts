@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Keeps a number of instances of one template. When the template changes they are deleted, with their root disks, and made anew, one after the other.
+ * Maintains a number of instances from one template. When the template changes, they are deleted with their root disks and recreated, one at a time.
  */
 export interface InstanceSet {
   apiVersion: string;
@@ -12,27 +12,27 @@ export interface InstanceSet {
   status?: InstanceSetStatus | undefined;
 }
 /**
- * The instances that you want.
+ * The desired instances.
  */
 export interface InstanceSetSpec {
   /**
-   * How many, 0 to 1000. When it is lowered, those with the highest numbers are deleted.
+   * The number of instances, 0 to 1000. Lowering it deletes those with the highest numbers.
    */
   replicas: number;
   template: InstanceSetTemplate;
 }
 /**
- * What each of them is made from.
+ * The template for each instance.
  */
 export interface InstanceSetTemplate {
   metadata?: InstanceSetTemplateMetadata | undefined;
   /**
-   * The spec of an Instance, and checked as one; see "kubectl explain instance.spec". A PlacementGroup in its placement spreads them over the members.
+   * An Instance spec, validated as one; see "kubectl explain instance.spec". A PlacementGroup in its placement spreads the instances over the members.
    */
   spec: object;
 }
 /**
- * What each has besides its name.
+ * Metadata for each instance.
  */
 export interface InstanceSetTemplateMetadata {
   /**
@@ -49,27 +49,27 @@ export interface InstanceSetTemplateMetadata {
  */
 export interface InstanceSetStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * How many instances it has.
+   * The current number of instances.
    */
   replicas?: number | undefined;
   /**
-   * How many of them were made from the present template.
+   * The number of instances that were created from the current template.
    */
   updatedReplicas?: number | undefined;
   /**
-   * How many of them are as their spec wants them, also one that was told to stop.
+   * The number of instances that match their spec, including those that are stopped on request.
    */
   readyReplicas?: number | undefined;
   /**
-   * The label selector that finds them.
+   * The label selector of the instances.
    */
   selector?: string | undefined;
   /**
-   * Ready is True when it has as many as wanted, all of the present template and ready.
+   * Ready is True when the desired number of instances exist, and all are ready and have the current template.
    */
   conditions?: Condition[] | undefined;
 }

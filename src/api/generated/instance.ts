@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A system container or virtual machine: a whole Linux with its own init, made from an image and placed on one member. It stays there until it is moved; while musterd restarts it keeps running.
+ * A system container or virtual machine, created from an image and placed on one member. It stays on that member until it is moved, and keeps running while musterd restarts.
  */
 export interface Instance {
   apiVersion: string;
@@ -12,43 +12,43 @@ export interface Instance {
   status?: InstanceStatus | undefined;
 }
 /**
- * The instance that you want.
+ * The desired instance.
  */
 export interface InstanceSpec {
   /**
-   * container: shares the member's kernel. virtual-machine: has its own. Default container. Cannot be changed.
+   * container: shares the host's kernel. virtual-machine: has its own. Default container. Cannot be changed.
    */
   type?: ('container' | 'virtual-machine') | undefined;
   /**
-   * The name of an Image in the same namespace. Used once, when the instance is made; afterwards it can be changed only with rebuild or rebuildOnImageUpdate. A virtual machine without one begins with an empty disk.
+   * The name of an Image in the same namespace. It is used when the instance is created, and can be changed later only with rebuild or rebuildOnImageUpdate. A virtual machine without an image starts with an empty disk.
    */
   image?: string | undefined;
   /**
-   * The Profiles of the same namespace that it builds on, in order; a later one wins over an earlier one and the instance's own settings over all. Default: the profile "default"; an empty list for none.
+   * The Profiles in the same namespace to apply, in order. A later profile overrides an earlier one, and the instance's own settings override all. Default: the profile "default"; an empty list for none.
    *
    * @maxItems 50
    */
   profiles?: string[] | undefined;
   /**
-   * Whether it should run. Default true. Set to false it is shut down; back to true, started again. LXD: lxc start and stop.
+   * Whether the instance should run. Default true. false shuts it down, and true starts it again. LXD: lxc start and stop.
    */
   running?: boolean | undefined;
   /**
-   * Set by a Transfer or by "muster adopt": it does not run, whatever running says, because its disk has not arrived from another cluster or is leaving for one. Take it away only when you know that it does not run there.
+   * Set by a Transfer or by "muster adopt". It keeps the instance stopped, regardless of running, while its disk is transferred to or from another cluster. Remove it only if you know that the instance is not running there.
    */
   hold?: string | undefined;
   live?: InstanceLive | undefined;
   /**
-   * Whether a virtual machine that is stopped keeps its memory on its disk, and goes on from there at its next start. Default false. LXD: lxc stop --stateful.
+   * Saves a virtual machine's memory state to its disk when it stops, and resumes from it at the next start. Default false. LXD: lxc stop --stateful.
    */
   statefulStop?: boolean | undefined;
   /**
-   * Whether it pauses while it runs: its processes keep their memory and get no further. Default false. LXD: lxc pause.
+   * Pauses the running instance: its processes keep their memory, but do not run. Default false. LXD: lxc pause.
    */
   frozen?: boolean | undefined;
   from?: InstanceFrom | undefined;
   /**
-   * The name of an Instance of the same namespace whose root disk and snapshots this one takes over. That one is stopped and then deleted, which takes the right to delete it. Used once. LXD: lxc rename.
+   * The name of an Instance in the same namespace whose root disk and snapshots this one takes over. That instance is stopped and then deleted, which requires permission to delete it. Used once. LXD: lxc rename.
    */
   renamedFrom?: string | undefined;
   /**
@@ -56,18 +56,18 @@ export interface InstanceSpec {
    */
   moveToPool?: string | undefined;
   /**
-   * Any text, such as the time. Whenever it changes, the instance is stopped, its root disk is made anew from the image, and it is started again if it should run. What was on the root disk is lost; snapshots and volumes stay. Taking it away does nothing. LXD: lxc rebuild.
+   * Any string, such as the time. Each change stops the instance, recreates its root disk from the image, and starts it again if it should run. The root disk's data is lost; snapshots and volumes are kept. Removing the field has no effect. LXD: lxc rebuild.
    */
   rebuild?: string | undefined;
   /**
-   * Whether it is shut down and rebuilt whenever its Image has other content than its root disk was made from: after an update, or when image names another. What was on the root disk is lost; snapshots and volumes stay. It waits while security.protectedFromDeletion is set. Default false.
+   * Shuts the instance down and rebuilds it whenever its Image differs from the one that its root disk was created from: after an update, or when image names another. The root disk's data is lost; snapshots and volumes are kept. The rebuild waits while security.protectedFromDeletion is set. Default false.
    */
   rebuildOnImageUpdate?: boolean | undefined;
   application?: InstanceApplication | undefined;
   restore?: InstanceRestore | undefined;
   snapshots?: InstanceSnapshots | undefined;
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   /**
@@ -89,13 +89,13 @@ export interface InstanceSpec {
     | undefined;
   placement?: InstancePlacement | undefined;
   /**
-   * What happens to the instance when its member is evacuated. refresh-migrate: copied while it runs, and stopped only for the last changes. migrate: stopped, then moved. stop: shut down until the member is restored. force-stop: the same, but killed. auto, the default: refresh-migrate, or stop if it has devices of its member. What no other member can take is stopped. live-migrate: a virtual machine with migration.stateful keeps running, as with auto; others move as with refresh-migrate. stateful-stop: as stop, but a virtual machine keeps its memory. LXD: cluster.evacuate.
+   * What happens to the instance when its member is evacuated. auto, the default: refresh-migrate, or stop if it uses host devices. refresh-migrate: copied while it runs, and stopped only for the last changes. migrate: stopped, then moved. live-migrate: a virtual machine with migration.stateful keeps running, as with auto; others use refresh-migrate. stop: shut down until the member is restored. force-stop: the same, but killed. stateful-stop: like stop, but a virtual machine saves its memory state. An instance that no other member can take is stopped. LXD: cluster.evacuate.
    */
   evacuation?:
     | ('auto' | 'migrate' | 'live-migrate' | 'stop' | 'stateful-stop' | 'force-stop' | 'refresh-migrate')
     | undefined;
   /**
-   * What happens to it when its member fails, in a cluster with a healingThresholdSeconds. auto, the default: it starts on another member if its root disk is in a shared pool or has a standby copy. recreate: with neither, it is made anew from its image, and what was on its root disk is lost. never: it stays. What can be healed, its member kills after 30 seconds without the cluster. The condition Healable says whether anything stands in the way.
+   * What happens to the instance when its member fails, if the Cluster has a healingThresholdSeconds. auto, the default: it starts on another member if its root disk is in a shared pool or has a standby copy. recreate: without either, it is recreated from its image, and the root disk's data is lost. never: it is not healed. A member kills its healable instances after 30 seconds without contact to the cluster. The Healable condition reports any obstacle.
    */
   healing?: ('auto' | 'never' | 'recreate') | undefined;
   standby?: InstanceStandby | undefined;
@@ -106,7 +106,7 @@ export interface InstanceSpec {
   security?: InstanceSecurity | undefined;
   migration?: InstanceMigration | undefined;
   /**
-   * Further settings by key: "environment." and the name of a variable that everything inside sees, "user." and a name for your own use. Other keys are refused: those of LXD are fields here, or not served. The instance's own value wins over its profiles', a later profile's over an earlier one's.
+   * Additional settings: "environment.NAME" sets an environment variable in the instance, and "user.NAME" is for your own use. Other keys are refused: LXD's keys are either fields here, or not supported. The instance's own value overrides its profiles', and a later profile overrides an earlier one.
    */
   config?:
     | {
@@ -114,7 +114,7 @@ export interface InstanceSpec {
       }
     | undefined;
   /**
-   * Disks, network cards and so on, by a name of your choice. A device of the same name in a later profile, or in the instance itself, takes the place of the earlier one as a whole.
+   * Disks, NICs and other devices, by a name of your choice. A device with the same name in a later profile, or in the instance, replaces the earlier one completely.
    */
   devices?:
     | {
@@ -123,11 +123,11 @@ export interface InstanceSpec {
     | undefined;
 }
 /**
- * Set by a Transfer that moves it live, and only of meaning with hold. The original then runs on until it is ended, and the copy stays frozen.
+ * Set by a Transfer for a live move; only meaningful with hold. The original keeps running until it is terminated, and the copy stays frozen.
  */
 export interface InstanceLive {
   /**
-   * Send: the other cluster may fetch it. End: that has it, so it is ended here if it has not run since. Receive: it is fetched from there.
+   * Send: the other cluster may fetch the VM. End: the other cluster has it, so it is terminated here if it has not run since. Receive: it is fetched from the other cluster.
    */
   step: 'Send' | 'End' | 'Receive';
   /**
@@ -144,7 +144,7 @@ export interface InstanceLive {
   uid?: string | undefined;
 }
 /**
- * What its root disk begins with, instead of the image: a Snapshot of the same namespace. The instance goes to the member that has it, unless placement says otherwise. With a Transfer it begins empty, and gets its disk from another cluster; with an Adoption from "muster adopt". Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW.
+ * The source of the root disk, instead of the image: a Snapshot in the same namespace. The instance is placed on the snapshot's member, unless placement specifies another. With a Transfer or an Adoption, the disk starts empty and is filled from another cluster or by "muster adopt". Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW.
  */
 export interface InstanceFrom {
   /**
@@ -157,23 +157,23 @@ export interface InstanceFrom {
   name: string;
 }
 /**
- * What a container runs in place of an init. An image of a registry says all of this itself; what is said here wins, from the next start on. Its environment is in config.
+ * The application that a container runs instead of an init. An OCI image provides defaults for these fields; values set here override them from the next start. Set the environment in config.
  */
 export interface InstanceApplication {
   /**
-   * The program and its first arguments, without a shell. Replaces the image's entry point, and its arguments too. Incus: oci.entrypoint.
+   * The program and its first arguments, without a shell. Replaces the image's entry point and its arguments. Incus: oci.entrypoint.
    *
    * @maxItems 256
    */
   command?: string[] | undefined;
   /**
-   * What follows the entry point. Replaces what the image calls its command.
+   * The arguments after the entry point. Replaces the image's command.
    *
    * @maxItems 256
    */
   args?: string[] | undefined;
   /**
-   * The folder that it starts in, which is made if it is missing. Incus: oci.cwd.
+   * The working directory, which is created if it is missing. Incus: oci.cwd.
    */
   workingDir?: string | undefined;
   /**
@@ -181,16 +181,16 @@ export interface InstanceApplication {
    */
   user?: string | undefined;
   /**
-   * A number, or a name in the image's /etc/group. Default those of the user. Incus: oci.gid.
+   * A number, or a name in the image's /etc/group. Default: the user's groups. Incus: oci.gid.
    */
   group?: string | undefined;
   /**
-   * What asks it to end, such as SIGQUIT. Default that of the image, else SIGTERM.
+   * The signal that stops the application, such as SIGQUIT. Default: the image's, or SIGTERM.
    */
   stopSignal?: string | undefined;
 }
 /**
- * Goes back to a Snapshot of this instance, once whenever this changes: it is stopped, its root disk becomes what the snapshot holds, and it is started again if it should run. What was written since is lost. Leave it there or take it away, neither does anything. LXD: lxc restore.
+ * Restores a Snapshot of this instance, once for each change of this field: the instance is stopped, its root disk is replaced by the snapshot, and it is started again if it should run. Later changes to the disk are lost. Keeping or removing the field has no effect. LXD: lxc restore.
  */
 export interface InstanceRestore {
   /**
@@ -198,61 +198,61 @@ export interface InstanceRestore {
    */
   snapshot: string;
   /**
-   * Any text, such as the time: another one restores the same snapshot once more.
+   * Any string, such as the time. A new value restores the same snapshot again.
    */
   request?: string | undefined;
 }
 /**
- * Snapshots that are taken of it by themselves.
+ * Scheduled snapshots.
  */
 export interface InstanceSnapshots {
   /**
-   * When, in UTC: five fields as cron has them (minute, hour, day of the month, month, day of the week), or @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; several separated by ", ". LXD: snapshots.schedule.
+   * The schedule in UTC: five cron fields (minute, hour, day of the month, month, day of the week), or @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; separate several with ", ". LXD: snapshots.schedule.
    */
   schedule?: string | undefined;
   /**
-   * How long each is kept, such as "7d" or "1w 12H"; the units are S, M, H, d, w, m, y. Default for ever. LXD: snapshots.expiry.
+   * How long each snapshot is kept, such as "7d" or "1w 12H"; the units are S, M, H, d, w, m, y. Default: forever. LXD: snapshots.expiry.
    */
   expiry?: string | undefined;
   /**
-   * Whether they are taken also while it does not run. Default false. LXD: snapshots.schedule.stopped.
+   * Also takes snapshots while the instance is stopped. Default false. LXD: snapshots.schedule.stopped.
    */
   whenStopped?: boolean | undefined;
 }
 /**
- * Where it goes when it is placed. Without any of these, to the member with the fewest instances. A change of member or clusterGroup moves it; other changes do not.
+ * Controls which member the instance is placed on. Default: the member with the fewest instances. Changing member or clusterGroup moves the instance; other changes do not.
  */
 export interface InstancePlacement {
   /**
-   * The name of a Member: there and nowhere else, whatever its scheduling mode and the other fields here say. It has to have the architecture, the devices and the room. An instance that is elsewhere moves there with its snapshots as soon as that member is available. LXD: --target=MEMBER.
+   * Pins the instance to this Member, regardless of the member's scheduling mode and the other placement fields. The member must have the architecture, devices and capacity. An instance on another member moves there with its snapshots as soon as the member is available. LXD: --target=MEMBER.
    */
   member?: string | undefined;
   /**
-   * The name of a ClusterGroup: on one of its members. LXD: --target=@GROUP.
+   * Places the instance on a member of this ClusterGroup. LXD: --target=@GROUP.
    */
   clusterGroup?: string | undefined;
   /**
-   * The name of a PlacementGroup in the same namespace: as its rule says. LXD: placement.group.
+   * Applies the policy of this PlacementGroup in the same namespace. LXD: placement.group.
    */
   placementGroup?: string | undefined;
   /**
-   * When room becomes free, the waiting instances of a namespace get it from the highest priority down; default 0. Nothing that has a member is displaced.
+   * When capacity becomes free, the namespace's pending instances get it in order of descending priority; default 0. Placed instances are never preempted.
    */
   priority?: number | undefined;
   /**
-   * The labels that its member has to have, or should have. Kubernetes: nodeAffinity.
+   * Required or preferred labels of the member. Kubernetes: nodeAffinity.
    *
    * @maxItems 8
    */
   memberAffinity?: InstancePlacementMemberAffinity[] | undefined;
   /**
-   * Instances of the same namespace that it is placed with. Kubernetes: podAffinity.
+   * Instances in the same namespace to place this one with. Kubernetes: podAffinity.
    *
    * @maxItems 8
    */
   affinity?: InstancePlacementAffinity[] | undefined;
   /**
-   * Instances of the same namespace that it is kept apart from; a requirement also binds those that come later. Kubernetes: podAntiAffinity.
+   * Instances in the same namespace to keep this one apart from; a requirement also applies to instances that are placed later. Kubernetes: podAntiAffinity.
    *
    * @maxItems 8
    */
@@ -265,7 +265,7 @@ export interface InstancePlacement {
   topologySpreadConstraints?: InstancePlacementTopologySpreadConstraint[] | undefined;
 }
 /**
- * Some members.
+ * One affinity term.
  */
 export interface InstancePlacementMemberAffinity {
   labelSelector: InstancePlacementMemberAffinityLabelSelector;
@@ -275,11 +275,11 @@ export interface InstancePlacementMemberAffinity {
   weight?: number | undefined;
 }
 /**
- * Selects by labels, as in Kubernetes. An empty one selects all.
+ * A Kubernetes label selector. An empty one selects everything.
  */
 export interface InstancePlacementMemberAffinityLabelSelector {
   /**
-   * Labels that have to be there with these values.
+   * Labels that must have these values.
    */
   matchLabels?:
     | {
@@ -287,7 +287,7 @@ export interface InstancePlacementMemberAffinityLabelSelector {
       }
     | undefined;
   /**
-   * Requirements that all have to hold.
+   * Requirements that must all match.
    *
    * @maxItems 8
    */
@@ -302,7 +302,7 @@ export interface InstancePlacementMemberAffinityLabelSelectorMatchExpression {
    */
   key: string;
   /**
-   * What has to be so.
+   * The operator.
    */
   operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
   /**
@@ -313,12 +313,12 @@ export interface InstancePlacementMemberAffinityLabelSelectorMatchExpression {
   values?: string[] | undefined;
 }
 /**
- * Some instances, and what counts as being with them.
+ * A set of instances, and the topology that defines co-location.
  */
 export interface InstancePlacementAffinity {
   labelSelector: InstancePlacementAffinityLabelSelector;
   /**
-   * A label of members; those with the same value are one place. Every member has kubernetes.io/hostname, and its failure domain as topology.kubernetes.io/zone.
+   * A member label; members with the same value form one topology domain. Every member has kubernetes.io/hostname, and its failure domain as topology.kubernetes.io/zone.
    */
   topologyKey: string;
   /**
@@ -327,11 +327,11 @@ export interface InstancePlacementAffinity {
   weight?: number | undefined;
 }
 /**
- * Selects by labels, as in Kubernetes. An empty one selects all.
+ * A Kubernetes label selector. An empty one selects everything.
  */
 export interface InstancePlacementAffinityLabelSelector {
   /**
-   * Labels that have to be there with these values.
+   * Labels that must have these values.
    */
   matchLabels?:
     | {
@@ -339,7 +339,7 @@ export interface InstancePlacementAffinityLabelSelector {
       }
     | undefined;
   /**
-   * Requirements that all have to hold.
+   * Requirements that must all match.
    *
    * @maxItems 8
    */
@@ -354,7 +354,7 @@ export interface InstancePlacementAffinityLabelSelectorMatchExpression {
    */
   key: string;
   /**
-   * What has to be so.
+   * The operator.
    */
   operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
   /**
@@ -365,12 +365,12 @@ export interface InstancePlacementAffinityLabelSelectorMatchExpression {
   values?: string[] | undefined;
 }
 /**
- * Some instances, and what counts as being with them.
+ * A set of instances, and the topology that defines co-location.
  */
 export interface InstancePlacementAntiAffinity {
   labelSelector: InstancePlacementAntiAffinityLabelSelector;
   /**
-   * A label of members; those with the same value are one place. Every member has kubernetes.io/hostname, and its failure domain as topology.kubernetes.io/zone.
+   * A member label; members with the same value form one topology domain. Every member has kubernetes.io/hostname, and its failure domain as topology.kubernetes.io/zone.
    */
   topologyKey: string;
   /**
@@ -379,11 +379,11 @@ export interface InstancePlacementAntiAffinity {
   weight?: number | undefined;
 }
 /**
- * Selects by labels, as in Kubernetes. An empty one selects all.
+ * A Kubernetes label selector. An empty one selects everything.
  */
 export interface InstancePlacementAntiAffinityLabelSelector {
   /**
-   * Labels that have to be there with these values.
+   * Labels that must have these values.
    */
   matchLabels?:
     | {
@@ -391,7 +391,7 @@ export interface InstancePlacementAntiAffinityLabelSelector {
       }
     | undefined;
   /**
-   * Requirements that all have to hold.
+   * Requirements that must all match.
    *
    * @maxItems 8
    */
@@ -406,7 +406,7 @@ export interface InstancePlacementAntiAffinityLabelSelectorMatchExpression {
    */
   key: string;
   /**
-   * What has to be so.
+   * The operator.
    */
   operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
   /**
@@ -417,29 +417,29 @@ export interface InstancePlacementAntiAffinityLabelSelectorMatchExpression {
   values?: string[] | undefined;
 }
 /**
- * Some instances, and what they are spread over.
+ * A set of instances, and the topology to spread them over.
  */
 export interface InstancePlacementTopologySpreadConstraint {
   labelSelector: InstancePlacementTopologySpreadConstraintLabelSelector;
   /**
-   * A label of members; those with the same value are one place. Every member has kubernetes.io/hostname, and its failure domain as topology.kubernetes.io/zone.
+   * A member label; members with the same value form one topology domain. Every member has kubernetes.io/hostname, and its failure domain as topology.kubernetes.io/zone.
    */
   topologyKey: string;
   /**
-   * How many more of them its place may have than the emptiest place that it could go to.
+   * The maximum difference between the number of these instances in the chosen domain and in the emptiest eligible domain.
    */
   maxSkew: number;
   /**
-   * DoNotSchedule, the default: it waits. ScheduleAnyway: the emptiest place is only preferred.
+   * DoNotSchedule, the default: the instance waits. ScheduleAnyway: the emptiest domain is only preferred.
    */
   whenUnsatisfiable?: ('DoNotSchedule' | 'ScheduleAnyway') | undefined;
 }
 /**
- * Selects by labels, as in Kubernetes. An empty one selects all.
+ * A Kubernetes label selector. An empty one selects everything.
  */
 export interface InstancePlacementTopologySpreadConstraintLabelSelector {
   /**
-   * Labels that have to be there with these values.
+   * Labels that must have these values.
    */
   matchLabels?:
     | {
@@ -447,7 +447,7 @@ export interface InstancePlacementTopologySpreadConstraintLabelSelector {
       }
     | undefined;
   /**
-   * Requirements that all have to hold.
+   * Requirements that must all match.
    *
    * @maxItems 8
    */
@@ -462,7 +462,7 @@ export interface InstancePlacementTopologySpreadConstraintLabelSelectorMatchExpr
    */
   key: string;
   /**
-   * What has to be so.
+   * The operator.
    */
   operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
   /**
@@ -473,60 +473,60 @@ export interface InstancePlacementTopologySpreadConstraintLabelSelectorMatchExpr
   values?: string[] | undefined;
 }
 /**
- * Keeps a copy of its root disk, and of the volumes that it alone uses, on another member, from which it is healed. Not with a root disk in a shared pool.
+ * Keeps a standby copy of the root disk, and of the volumes that only this instance uses, on another member for healing. Not supported for a root disk in a shared pool.
  */
 export interface InstanceStandby {
   /**
-   * How often the copy is brought up to date.
+   * The interval between updates of the copy.
    */
   everySeconds: number;
   /**
-   * The most that a healing may lose. It is not healed from a copy that was older when its member went offline. Default twice everySeconds, and five minutes.
+   * The maximum data loss in healing. A copy that was older than this when the member went offline is not used. Default: twice everySeconds plus five minutes.
    */
   maxAgeSeconds?: number | undefined;
   /**
-   * The Member that keeps the copy, unless the instance itself is there. By default placement chooses.
+   * The Member that keeps the copy, unless the instance itself is on it. By default the scheduler chooses.
    */
   member?: string | undefined;
 }
 /**
- * How much of its member it may use.
+ * Resource limits.
  */
 export interface InstanceResources {
   /**
-   * How many CPUs it may use, 1 to 4096. A container is pinned to that many. Default: all of the member's, and 1 for a VM. LXD: limits.cpu.
+   * The number of CPUs, 1 to 4096. A container is pinned to that many. Default: all of the host's, or 1 for a VM. LXD: limits.cpu.
    */
   cpus?: number | undefined;
   /**
-   * Which of its member's CPUs it may use, such as "0-3,7". Default: any. LXD: limits.cpu with a set.
+   * The host CPUs that the instance may use, such as "0-3,7". Default: any. LXD: limits.cpu with a set.
    */
   cpuSet?: string | undefined;
   /**
-   * Its share of the CPUs. "50%" counts when others want them too: it gets half of what one without an allowance gets. "25ms/100ms" always holds: so much time in so much. Default 100%. LXD: limits.cpu.allowance.
+   * The instance's CPU share. A percentage applies only under contention: "50%" gets half as much as an instance without an allowance. "25ms/100ms" is a hard limit: that much CPU time in each period. Default 100%. LXD: limits.cpu.allowance.
    */
   cpuAllowance?: string | undefined;
   /**
-   * Who goes first among instances with the same allowance, 0 to 10; default 10. LXD: limits.cpu.priority.
+   * The scheduling priority among instances with the same allowance, 0 to 10; default 10. LXD: limits.cpu.priority.
    */
   cpuPriority?: number | undefined;
   /**
-   * How much memory it may use: a number with Ki, Mi, Gi, Ti (powers of 1024) or k, M, G, T (of 1000), with or without a closing B: "512Mi", "512MiB", "2GB". Default: all of the member's, and 1GiB for a virtual machine. LXD: limits.memory.
+   * The memory limit: a number with Ki, Mi, Gi, Ti (powers of 1024) or k, M, G, T (powers of 1000), and an optional B: "512Mi", "512MiB", "2GB". Default: all of the host's memory, or 1GiB for a virtual machine. LXD: limits.memory.
    */
   memory?: string | undefined;
   /**
-   * From how much memory on it is slowed down and has to give back what it can do without, written as memory is. Default: none. LXD: limits.memory with limits.memory.enforce=soft.
+   * A soft memory limit, in the same format as memory. Above it, the instance is throttled and its memory is reclaimed. Default: none. LXD: limits.memory with limits.memory.enforce=soft.
    */
   softMemory?: string | undefined;
   /**
-   * Whether the memory of a virtual machine is taken from the huge pages of its member. Default false; containers take no notice. The hostAccess of the Cluster has to allow it. LXD: limits.memory.hugepages.
+   * Backs a virtual machine's memory with the host's huge pages. Default false; no effect on containers. Requires a grant in hostAccess of the Cluster. LXD: limits.memory.hugepages.
    */
   hugePages?: boolean | undefined;
   /**
-   * How much swap it may use besides its memory, written as that is; 0 for none. Default: as much as its member has. It takes a limit of the memory as well. LXD: limits.memory.swap, where false is 0.
+   * The swap limit, in addition to memory and in the same format; 0 for none. Default: all of the host's swap. Requires a memory limit. LXD: limits.memory.swap, where false is 0.
    */
   swap?: string | undefined;
   /**
-   * How many processes and threads it may have at a time. Default: a quarter of what all instances of its member may have together, at most 16384. LXD: limits.processes.
+   * The maximum number of processes and threads. Default: a quarter of the limit for all instances on the member, at most 16384. LXD: limits.processes.
    */
   processes?: number | undefined;
 }
@@ -535,11 +535,11 @@ export interface InstanceResources {
  */
 export interface InstanceCloudInit {
   /**
-   * For the one who owns the instance, such as a text that begins with "#cloud-config". LXD: cloud-init.user-data.
+   * The user data, such as a document that begins with "#cloud-config". LXD: cloud-init.user-data.
    */
   userData?: string | undefined;
   /**
-   * The same from whoever runs the cluster; user data wins. LXD: cloud-init.vendor-data.
+   * The vendor data, usually from the cluster's operator; user data overrides it. LXD: cloud-init.vendor-data.
    */
   vendorData?: string | undefined;
   /**
@@ -548,48 +548,48 @@ export interface InstanceCloudInit {
   networkConfig?: string | undefined;
 }
 /**
- * When what runs inside is ready. The instance is Ready only then; it is started and stopped regardless.
+ * A readiness probe. The instance is Ready only when it succeeds; it does not affect starting or stopping.
  */
 export interface InstanceReadiness {
   /**
-   * A program inside with its arguments, run as root, that has to end with 0 within 10 seconds. It is run again every second or less often until it does, and then twice a minute.
+   * A program with its arguments, run as root in the instance, that must exit with 0 within 10 seconds. It is retried at most once a second until it succeeds, and then runs twice a minute.
    *
    * @minItems 1
    * @maxItems 100
    */
   command?: string[] | undefined;
   /**
-   * Something inside has to listen at this TCP port.
+   * A TCP port on which something in the instance must be listening.
    */
   port?: number | undefined;
 }
 /**
- * In which order a namespace's instances start with their member, and how long one may take to stop.
+ * The start order of a namespace's instances on a member, and the shutdown timeout.
  */
 export interface InstanceBoot {
   /**
-   * Where several instances start, move or stop together, those with a higher number start first and stop last; default 0. Those of one number go together. LXD: boot.autostart.priority.
+   * When several instances start, move or stop together, those with a higher priority start first and stop last; default 0. Instances with the same priority run in parallel. LXD: boot.autostart.priority.
    */
   priority?: number | undefined;
   /**
-   * How long those of a lower priority wait after this one was started, 0 to 3600; default 0. LXD: boot.autostart.delay.
+   * How long instances with a lower priority wait after this one has started, 0 to 3600; default 0. LXD: boot.autostart.delay.
    */
   delaySeconds?: number | undefined;
   /**
-   * How long it may take to shut down before it is killed, 0 to 3600; default 30. LXD: boot.host_shutdown_timeout.
+   * How long the instance may take to shut down before it is killed, 0 to 3600; default 30. LXD: boot.host_shutdown_timeout.
    */
   stopSeconds?: number | undefined;
 }
 /**
- * What it may do to the member, and what may be done to it.
+ * Privileges and protections.
  */
 export interface InstanceSecurity {
   /**
-   * Whether containers can run inside it, also those of Docker. The hostAccess of the Cluster has to allow it. Default false. LXD: security.nesting.
+   * Allows nested containers, including Docker. Requires a grant in hostAccess of the Cluster. Default false. LXD: security.nesting.
    */
   nesting?: boolean | undefined;
   /**
-   * Whether root inside is root on the member, who may well get out. The hostAccess of the Cluster has to allow it. Default false: inside, root has the id of a nobody. LXD: security.privileged.
+   * Runs the container with the host's root as its root, which can escape to the host. Requires a grant in hostAccess of the Cluster. Default false: the container's root is an unprivileged user on the host. LXD: security.privileged.
    */
   privileged?: boolean | undefined;
   /**
@@ -597,41 +597,41 @@ export interface InstanceSecurity {
    */
   idmapSize?: number | undefined;
   /**
-   * Whether a virtual machine boots only what is signed with Microsoft's keys, as the boot loaders of the large distributions are. Default false; containers take no notice. LXD: security.secureboot.
+   * Enables UEFI Secure Boot with Microsoft's keys, which sign the boot loaders of the major distributions. Default false; no effect on containers. LXD: security.secureboot.
    */
   secureBoot?: boolean | undefined;
   /**
-   * Whether deleting it is refused, and deleting its namespace with it. Default false. LXD: security.protection.delete.
+   * Refuses the deletion of the instance, and of its namespace. Default false. LXD: security.protection.delete.
    */
   protectedFromDeletion?: boolean | undefined;
   /**
-   * Whether it stays stopped whatever running says. What runs already runs on. Default false. LXD: security.protection.start.
+   * Prevents the instance from starting, regardless of running. A running instance is not stopped. Default false. LXD: security.protection.start.
    */
   protectedFromStart?: boolean | undefined;
 }
 /**
- * How it moves from member to member.
+ * Settings for moves between members.
  */
 export interface InstanceMigration {
   /**
-   * Whether a virtual machine keeps running while it moves. Default false; containers take no notice. LXD: migration.stateful.
+   * Moves a virtual machine live. Default false; no effect on containers. LXD: migration.stateful.
    */
   stateful?: boolean | undefined;
   /**
-   * How fast a live move may send disk and memory together while the machine runs, such as "500Mbit" or "2Gbit". Default: no limit.
+   * The bandwidth limit of a live move, for disk and memory together while the VM runs, such as "500Mbit" or "2Gbit". Default: no limit.
    */
   bandwidth?: string | undefined;
   /**
-   * How long a live move may pause the machine before the hand-over, 100 to 600000; default 10000. After that the move fails, and the machine goes on where it was.
+   * How long a live move may pause the VM before the handover, 100 to 600000; default 10000. After that the move fails, and the VM resumes on the source.
    */
   maxPauseMilliseconds?: number | undefined;
 }
 /**
- * One device. What its type needs stands under the field of that name.
+ * One device. Its settings are in the field named after its type.
  */
 export interface InstanceDevice {
   /**
-   * What it is. none leaves out the device of that name that a profile brings.
+   * The device type. none masks a profile's device with the same name.
    */
   type:
     | 'none'
@@ -660,89 +660,89 @@ export interface InstanceDevice {
  */
 export interface InstanceDeviceDisk {
   /**
-   * Where it is mounted inside. "/" is the root disk. A block or iso volume has none. LXD: path.
+   * The mount path in the instance. "/" is the root disk. A block or iso volume has none. LXD: path.
    */
   path?: string | undefined;
   /**
-   * A folder of its member, as far as the hostAccess of the Cluster allows it, or "tmpfs:" for one in memory that is empty at each start. Every disk but the root disk needs one. LXD: source.
+   * A host directory that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system that is empty at each start. Every disk except the root disk needs a source or a volume. LXD: source.
    */
   source?: string | undefined;
   /**
-   * The StorageVolume of the same namespace that is there. Several instances of its member may have it at the same time. LXD: source, with pool.
+   * The StorageVolume in the same namespace to attach. Several instances on its member may use it at the same time. LXD: source, with pool.
    */
   volume?: string | undefined;
   /**
-   * How much it may hold, written as the memory of an instance is, also while it runs. A tmpfs needs one, which counts as memory. The root disk can have one on btrfs or with project quotas, and the image counts as well; default as much as there is. That of a virtual machine can have one in any pool, default 10GiB, and only grows. LXD: size.
+   * The size limit, in the same format as an instance's memory; it can be changed while the instance runs. A tmpfs requires a size, which counts as memory. A container's root disk can have one on btrfs or with project quotas, and the image counts towards it; default unlimited. A virtual machine's root disk can have one in any pool, default 10GiB, and can only grow. LXD: size.
    */
   size?: string | undefined;
   /**
-   * A virtual machine tries its root disk and its block and iso volumes from the highest down, and among equals the root disk first. Default 0; containers take no notice. LXD: boot.priority.
+   * The boot order of a virtual machine's root disk and its block and iso volumes: highest first, and the root disk first among equals. Default 0; no effect on containers. LXD: boot.priority.
    */
   bootPriority?: number | undefined;
   /**
-   * How much the instance may read from the root disk in a second: bytes, written as its memory, or "200iops". LXD: limits.read.
+   * The read limit of the root disk per second: bytes, in the same format as memory, or "200iops". LXD: limits.read.
    */
   readLimit?: string | undefined;
   /**
-   * How much it may write there, written in the same way. LXD: limits.write.
+   * The write limit of the root disk, in the same format. LXD: limits.write.
    */
   writeLimit?: string | undefined;
   /**
-   * Whether nothing can be written there. Default false. LXD: readonly.
+   * Mounts the disk read-only. Default false. LXD: readonly.
    */
   readOnly?: boolean | undefined;
   /**
-   * With rslave, what the member mounts below its folder later appears inside too. Nothing ever passes the other way. Default private. LXD: propagation.
+   * With rslave, later mounts below the host directory also appear in the instance. Mounts never propagate to the host. Default private. LXD: propagation.
    */
   propagation?: ('private' | 'rslave') | undefined;
   /**
-   * Whether what is mounted below the member's folder is shown too. Default false. LXD: recursive.
+   * Includes the mounts below the host directory. Default false. LXD: recursive.
    */
   recursive?: boolean | undefined;
   /**
-   * With false the instance starts without a folder that its member lacks, and gets it at a later start. Default true. LXD: required.
+   * With false, the instance starts even if the host directory is missing, and gets it at a later start. Default true. LXD: required.
    */
   required?: boolean | undefined;
   /**
-   * Whether files of the member's folder belong inside to the same users as on the member, so that root inside writes files of root. Default false: they belong to nobody, and inside may do what everybody may. LXD: shift.
+   * Maps file owners so that they are the same in the instance as on the host; root in the instance then creates files owned by the host's root. Default false: the files appear owned by nobody, and the instance has only the permissions of "other". LXD: shift.
    */
   shifted?: boolean | undefined;
   /**
-   * The StoragePool that keeps it. Needed for the root disk. LXD: pool.
+   * The StoragePool of the disk. Required for the root disk. LXD: pool.
    */
   pool?: string | undefined;
 }
 /**
- * For type proxy: passes connections on between the member and the instance.
+ * For type proxy: forwards connections between the host and the instance.
  */
 export interface InstanceDeviceProxy {
   /**
-   * Where it listens: tcp:ADDRESS:PORT, udp:ADDRESS:PORT, unix:PATH or unix:@NAME, an IPv6 address in brackets. PORT may be FIRST-LAST, up to 256 ports. LXD: listen.
+   * The listen address: tcp:ADDRESS:PORT, udp:ADDRESS:PORT, unix:PATH or unix:@NAME, with an IPv6 address in brackets. PORT may be FIRST-LAST, up to 256 ports. LXD: listen.
    */
   listen: string;
   /**
-   * Where each connection goes, written in the same way. LXD: connect.
+   * The address to connect to, in the same format. LXD: connect.
    */
   connect: string;
   /**
-   * Whether the kernel forwards what comes from other machines, so that the instance sees the client's address. It has to connect to the ipv4Address or ipv6Address of one of the instance's cards. Default false. LXD: nat.
+   * Forwards traffic from other hosts with kernel NAT, so that the instance sees the client's address. connect must be the ipv4Address or ipv6Address of one of the instance's NICs. Default false. LXD: nat.
    */
   nat?: boolean | undefined;
   /**
-   * Whether each connection begins with a line that names the client (PROXY protocol, version 1). Default false. LXD: proxy_protocol.
+   * Sends the client's address at the start of each connection (PROXY protocol, version 1). Default false. LXD: proxy_protocol.
    */
   proxyProtocol?: boolean | undefined;
   /**
-   * Who may use the socket that it listens at, in octal digits. Default 0755. LXD: mode.
+   * The mode of the listening socket, in octal. Default 0755. LXD: mode.
    */
   mode?: string | undefined;
   /**
-   * On which side it listens; it connects on the other. Default host, the member. The hostAccess of the Cluster has to name the address that is the member's. LXD: bind.
+   * The side on which the proxy listens; it connects on the other. Default host. The host-side address requires a grant in hostAccess of the Cluster. LXD: bind.
    */
   bind?: ('host' | 'instance') | undefined;
 }
 /**
- * For type gpu: every graphics card of its member that matches all that is given here and that the hostAccess of the Cluster allows. There has to be one.
+ * For type gpu: every GPU of the host that matches all fields here and that hostAccess of the Cluster grants. At least one must match.
  */
 export interface InstanceDeviceGpu {
   /**
@@ -750,36 +750,36 @@ export interface InstanceDeviceGpu {
    */
   pci?: string | undefined;
   /**
-   * The id of the vendor, four hexadecimal digits in small letters. LXD: vendorid.
+   * The vendor ID: four lower-case hexadecimal digits. LXD: vendorid.
    */
   vendorId?: string | undefined;
   /**
-   * The id of the product, four hexadecimal digits in small letters. LXD: productid.
+   * The product ID: four lower-case hexadecimal digits. LXD: productid.
    */
   productId?: string | undefined;
   /**
-   * Who may do what with its nodes, in octal digits. Default 0660. LXD: mode.
+   * The mode of the device nodes, in octal. Default 0660. LXD: mode.
    */
   mode?: string | undefined;
   /**
-   * The user that its nodes belong to inside. Default 0. LXD: uid.
+   * The owner of the device nodes in the instance. Default 0. LXD: uid.
    */
   uid?: number | undefined;
   /**
-   * The group that its nodes belong to inside. Default 0. LXD: gid.
+   * The group of the device nodes in the instance. Default 0. LXD: gid.
    */
   gid?: number | undefined;
 }
 /**
- * For type usb: every USB device of its member that matches all that is given here and that the hostAccess of the Cluster allows, also one that is plugged in later.
+ * For type usb: every USB device of the host that matches all fields here and that hostAccess of the Cluster grants, including devices that are plugged in later.
  */
 export interface InstanceDeviceUsb {
   /**
-   * The id of the vendor, four hexadecimal digits in small letters. LXD: vendorid.
+   * The vendor ID: four lower-case hexadecimal digits. LXD: vendorid.
    */
   vendorId?: string | undefined;
   /**
-   * The id of the product, four hexadecimal digits in small letters. LXD: productid.
+   * The product ID: four lower-case hexadecimal digits. LXD: productid.
    */
   productId?: string | undefined;
   /**
@@ -787,24 +787,24 @@ export interface InstanceDeviceUsb {
    */
   serial?: string | undefined;
   /**
-   * Whether the instance waits with its start until there is one. Default false. LXD: required.
+   * Delays the start of the instance until a matching device is present. Default false. LXD: required.
    */
   required?: boolean | undefined;
   /**
-   * Who may do what with its nodes, in octal digits. Default 0660. LXD: mode.
+   * The mode of the device nodes, in octal. Default 0660. LXD: mode.
    */
   mode?: string | undefined;
   /**
-   * The user that its nodes belong to inside. Default 0. LXD: uid.
+   * The owner of the device nodes in the instance. Default 0. LXD: uid.
    */
   uid?: number | undefined;
   /**
-   * The group that its nodes belong to inside. Default 0. LXD: gid.
+   * The group of the device nodes in the instance. Default 0. LXD: gid.
    */
   gid?: number | undefined;
 }
 /**
- * For type pci: a device of its member that is bound to vfio-pci, for a virtual machine alone. The hostAccess of the Cluster has to allow it.
+ * For type pci: passes a host device that is bound to vfio-pci through to a virtual machine. Requires a grant in hostAccess of the Cluster.
  */
 export interface InstanceDevicePci {
   /**
@@ -813,15 +813,15 @@ export interface InstanceDevicePci {
   address: string;
 }
 /**
- * For type tpm: an emulated TPM 2.0, whose state is kept with the root disk. For a container the hostAccess of the Cluster has to allow it.
+ * For type tpm: an emulated TPM 2.0, whose state is stored with the root disk. For a container, it requires a grant in hostAccess of the Cluster.
  */
 export interface InstanceDeviceTpm {
   /**
-   * Where it is in a container. Default /dev/tpm0. LXD: path.
+   * The device path in a container. Default /dev/tpm0. LXD: path.
    */
   path?: string | undefined;
   /**
-   * Where its resource manager is in a container. Default /dev/tpmrm0. LXD: pathrm.
+   * The resource manager's path in a container. Default /dev/tpmrm0. LXD: pathrm.
    */
   resourceManagerPath?: string | undefined;
 }
@@ -830,31 +830,31 @@ export interface InstanceDeviceTpm {
  */
 export interface InstanceDeviceUnixDevice {
   /**
-   * With the source /dev/zfs: a ZFS dataset of its member, in which root inside may make, mount and snapshot datasets. The hostAccess of the Cluster has to name it. LXD: zfs.delegate.
+   * With the source /dev/zfs: a ZFS dataset on the host, in which the container's root may create, mount and snapshot datasets. Requires a grant in hostAccess of the Cluster. LXD: zfs.delegate.
    */
   dataset?: string | undefined;
   /**
-   * The device of its member, such as /dev/ttyUSB0. The hostAccess of the Cluster has to name it. LXD: source.
+   * The host device, such as /dev/ttyUSB0. Requires a grant in hostAccess of the Cluster. LXD: source.
    */
   source: string;
   /**
-   * Where it is inside. Default: as on the member. LXD: path.
+   * The path in the instance. Default: the same as on the host. LXD: path.
    */
   path?: string | undefined;
   /**
-   * With false the instance starts without it, and the node comes and goes with the member's. Default true. LXD: required.
+   * With false, the instance starts without the device, and the node is added and removed together with the host's. Default true. LXD: required.
    */
   required?: boolean | undefined;
   /**
-   * Who may do what with it, in octal digits. Default 0660. LXD: mode.
+   * The mode of the node, in octal. Default 0660. LXD: mode.
    */
   mode?: string | undefined;
   /**
-   * The user that it belongs to inside. Default 0. LXD: uid.
+   * The owner of the node in the instance. Default 0. LXD: uid.
    */
   uid?: number | undefined;
   /**
-   * The group that it belongs to inside. Default 0. LXD: gid.
+   * The group of the node in the instance. Default 0. LXD: gid.
    */
   gid?: number | undefined;
 }
@@ -867,75 +867,75 @@ export interface InstanceDeviceNic {
    */
   network: string;
   /**
-   * The interface's name inside, at most 15 characters. Default: the device's name. LXD: name.
+   * The interface name in the instance, at most 15 characters. Default: the device's name. LXD: name.
    */
   name?: string | undefined;
   /**
-   * Its MAC address, in small letters. By default worked out from the instance, so that it stays the same. LXD: hwaddr.
+   * The MAC address, in lower case. Default: a stable address derived from the instance. LXD: hwaddr.
    */
   hwaddr?: string | undefined;
   /**
-   * The largest packet, in bytes. Default: the network's. LXD: mtu.
+   * The MTU, in bytes. Default: the network's. LXD: mtu.
    */
   mtu?: number | undefined;
   /**
-   * Whether the bridge passes nothing between it and other cards that are isolated too. Default false. LXD: security.port_isolation.
+   * Blocks traffic on the bridge between this NIC and other isolated NICs. Default false. LXD: security.port_isolation.
    */
   isolated?: boolean | undefined;
   /**
-   * NetworkACLs of the same namespace that guard it, besides those that select the instance. While one is missing, nothing passes. LXD: security.acls.
+   * NetworkACLs in the same namespace that apply to this NIC, in addition to those that select the instance. While one is missing, all traffic is dropped. LXD: security.acls.
    *
    * @maxItems 16
    */
   acls?: string[] | undefined;
   /**
-   * The VLAN of the Network's parent that it is in, which the grants of the Network have to allow. Default: the Network's. LXD: vlan.
+   * The VLAN on the Network's parent interface. Requires a grant in the Network. Default: the Network's VLAN. LXD: vlan.
    */
   vlan?: number | undefined;
   /**
-   * Further VLANs, whose frames it sends and receives with their tags, on a Network of the type host-bridge. The grants have to allow them. LXD: vlan.tagged.
+   * Additional VLANs, whose frames are sent and received tagged, on a Network of type host-bridge. Requires grants in the Network. LXD: vlan.tagged.
    *
    * @maxItems 64
    */
   taggedVlans?: number[] | undefined;
   /**
-   * How many packets may wait to be sent. Default 1000. LXD: queue.tx.length.
+   * The length of the transmit queue, in packets. Default 1000. LXD: queue.tx.length.
    */
   queueLength?: number | undefined;
   /**
-   * An alternative name for the member's end of a container's card. It begins with "veth-", so that it cannot stand for an interface of the member. LXD: host_name.
+   * An alternative name for the host side of a container's NIC. It must begin with "veth-", so that it cannot be confused with a host interface. LXD: host_name.
    */
   hostName?: string | undefined;
   /**
-   * The priority that its packets have in the queues of its member. The grants of the Network have to allow it. LXD: limits.priority.
+   * The priority of the NIC's packets in the host's queues. Requires a grant in the Network. LXD: limits.priority.
    */
   priority?: number | undefined;
   /**
-   * IPv4 subnets that its member routes to it, and from which it may send. The grants of the Network have to allow them. LXD: ipv4.routes.
+   * IPv4 subnets that the host routes to the NIC, and that it may use as source addresses. Requires grants in the Network. LXD: ipv4.routes.
    *
    * @maxItems 16
    */
   ipv4Routes?: string[] | undefined;
   /**
-   * IPv6 subnets that its member routes to it, and from which it may send. The grants of the Network have to allow them. LXD: ipv6.routes.
+   * IPv6 subnets that the host routes to the NIC, and that it may use as source addresses. Requires grants in the Network. LXD: ipv6.routes.
    *
    * @maxItems 16
    */
   ipv6Routes?: string[] | undefined;
   /**
-   * How fast it may receive, in bits a second, such as 100Mbit. More is dropped. Default: no limit. LXD: limits.ingress.
+   * The ingress rate limit in bits per second, such as 100Mbit. Excess traffic is dropped. Default: no limit. LXD: limits.ingress.
    */
   ingressLimit?: string | undefined;
   /**
-   * How fast it may send, written in the same way. LXD: limits.egress.
+   * The egress rate limit, in the same format. LXD: limits.egress.
    */
   egressLimit?: string | undefined;
   /**
-   * The IPv4 address that DHCP always gives to it, within the network's subnet. LXD: ipv4.address.
+   * A reserved IPv4 address in the network's subnet, assigned by DHCP. LXD: ipv4.address.
    */
   ipv4Address?: string | undefined;
   /**
-   * The IPv6 address that DHCPv6 always gives to it, within the network's subnet. LXD: ipv6.address.
+   * A reserved IPv6 address in the network's subnet, assigned by DHCPv6. LXD: ipv6.address.
    */
   ipv6Address?: string | undefined;
 }
@@ -944,35 +944,35 @@ export interface InstanceDeviceNic {
  */
 export interface InstanceStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * What it is, container or virtual-machine; also where the spec leaves it out.
+   * The effective type, container or virtual-machine, also if the spec omits it.
    */
   type?: ('container' | 'virtual-machine') | undefined;
   /**
-   * The member that it is placed on. Set by the controller; stays until it is moved.
+   * The member that the instance is placed on. Set by the controller; it changes only when the instance moves.
    */
   member?: string | undefined;
   placement?: InstanceStatusPlacement | undefined;
   /**
-   * Rises each time the instance is given to a member. A member that knows only an older epoch must not start it, so that it never runs twice.
+   * Incremented each time the instance is assigned to a member. A member that knows only an older epoch must not start the instance, so that it never runs twice.
    */
   epoch?: number | undefined;
   move?: InstanceStatusMove | undefined;
   /**
-   * What spec.placement.clusterGroup said when it was last met. The instance stays when its member leaves that group.
+   * The value of spec.placement.clusterGroup when it was last satisfied. The instance does not move when its member leaves that group.
    */
   clusterGroup?: string | undefined;
   live?: InstanceStatusLive | undefined;
   lastMove?: InstanceStatusLastMove | undefined;
   /**
-   * The epoch at which a move last succeeded. Members delete the copies that moves of earlier epochs have left with them.
+   * The epoch of the last successful move. Members delete the copies that moves of earlier epochs left behind.
    */
   arrivedEpoch?: number | undefined;
   /**
-   * The name of the instance whose disk it was given.
+   * The name of the instance whose disk this one took over.
    */
   renamedFrom?: string | undefined;
   /**
@@ -981,11 +981,11 @@ export interface InstanceStatus {
   heldAddresses?: string[] | undefined;
   renamedTo?: InstanceStatusRenamedTo | undefined;
   /**
-   * What spec.rebuild said when the root disk was last made.
+   * The value of spec.rebuild when the root disk was last created.
    */
   rebuilt?: string | undefined;
   /**
-   * What it is doing. Pending: waits for its image, pool, network or a member. Preparing: its disk is being made. Stopped, Starting, Running, Stopping, Frozen as they say. Error: its member tries again; the conditions say what is wrong. Unknown: its member is offline; pid, startedAt and addresses are the last that it said.
+   * The instance's state. Pending: waiting for its image, pool, network or a member. Preparing: its disk is being created. Stopped, Starting, Running, Stopping and Frozen have their usual meanings. Error: its member is retrying; the conditions show what is wrong. Unknown: its member is offline; pid, startedAt and addresses are the last reported values.
    */
   state?:
     | (
@@ -1002,43 +1002,43 @@ export interface InstanceStatus {
     | undefined;
   runLease?: InstanceStatusRunLease | undefined;
   /**
-   * The last epoch that began from a standby copy. A disk that a member has from before it may hold newer writes, and stays until a person discards it.
+   * The last epoch that began from a standby copy. A member's disk from an earlier epoch may have newer writes, and is kept until an operator discards it.
    */
   setBackEpoch?: number | undefined;
   healed?: InstanceStatusHealed | undefined;
   standby?: InstanceStatusStandby | undefined;
   /**
-   * The process id of its init, seen from its member. Absent while it does not run.
+   * The process ID of the instance's init on the host. Absent while it is not running.
    */
   pid?: number | undefined;
   runsWith?: InstanceStatusRunsWith | undefined;
   /**
-   * When it was last started. Absent while it does not run.
+   * When the instance last started. Absent while it is not running.
    */
   startedAt?: string | undefined;
   /**
-   * The addresses of its interfaces, loopback and link-local ones left out, IPv4 first. At most 32, those on its networks before others.
+   * The addresses of the instance's interfaces, except loopback and link-local ones, IPv4 first. At most 32; addresses on its networks come before others.
    */
   addresses?: InstanceStatusAddress[] | undefined;
   evacuation?: InstanceStatusEvacuation | undefined;
   spareDisk?: InstanceStatusSpareDisk | undefined;
   /**
-   * The StoragePool that holds its root disk, if that is one which all members share.
+   * The StoragePool of the root disk, if it is a shared pool.
    */
   sharedPool?: string | undefined;
   recovery?: InstanceStatusRecovery | undefined;
   /**
-   * The digest of the image that it was really made from; "none" for a machine that began empty.
+   * The digest of the image that the instance was actually created from; "none" for a VM that started empty.
    */
   imageDigest?: string | undefined;
   restored?: InstanceStatusRestored | undefined;
   /**
-   * Resolved: all that it names exists. Placed: it has a member. Both are the controller's. Prepared: its disk is made. Running: it runs. Ready: it is as the spec wants it, running with an address on every network or stopped. These are its member's; while it has none, the controller says in Ready what keeps it from getting one, and while its member is offline, that Running and Ready are Unknown. Each condition says in its message what is missing and what would help.
+   * The controller sets Resolved (everything that the instance refers to exists) and Placed (it has a member). The member sets Prepared (its disk exists), Running, and Ready (it matches its spec: stopped, or running with an address on every network). While the instance has no member, Ready explains why. While its member is offline, Running and Ready are Unknown.
    */
   conditions?: Condition[] | undefined;
 }
 /**
- * Why it went where it went, or why no member takes it: what "muster explain placement" shows. Absent where no choice was made.
+ * Why the member was chosen, or why none is suitable, as "muster explain placement" shows. Absent if no choice was made.
  */
 export interface InstanceStatusPlacement {
   /**
@@ -1046,20 +1046,20 @@ export interface InstanceStatusPlacement {
    */
   member?: string | undefined;
   /**
-   * The other members, in the order in which they dropped out.
+   * The other members, in the order in which they were eliminated.
    */
   passedOver?: InstanceStatusPlacementPassedOver[] | undefined;
 }
 /**
- * Members that were passed over for one reason.
+ * Members that were eliminated for the same reason.
  */
 export interface InstanceStatusPlacementPassedOver {
   /**
-   * What spoke against each of them.
+   * The reason.
    */
   reason: string;
   /**
-   * Whether they could have taken it, and another was preferred.
+   * Whether they were suitable, but another member was preferred.
    */
   suitable: boolean;
   /**
@@ -1067,52 +1067,52 @@ export interface InstanceStatusPlacementPassedOver {
    */
   members: string[];
   /**
-   * How many they are.
+   * Their number.
    */
   count: number;
 }
 /**
- * The move that is under way. A controller asks for one by writing to and reason, and cancels it by taking it away before the phase Starting.
+ * The move in progress. A controller requests a move by writing to and reason, and cancels it by removing this field before the phase Starting.
  */
 export interface InstanceStatusMove {
   /**
-   * The member that it goes to.
+   * The target member.
    */
   to: string;
   /**
-   * The member that it leaves.
+   * The source member.
    */
   from?: string | undefined;
   /**
-   * Who wants it. Requested means spec.placement.
+   * What requested the move. Requested means spec.placement.
    */
   reason: 'Requested' | 'Evacuation' | 'Restore' | 'Rebalance';
   /**
-   * Whether it is a virtual machine that keeps running. Then nothing stops in the phase Stopping, and disk and memory go over in Finishing. Set by the controller.
+   * Whether this is a live move of a virtual machine. If so, nothing stops in the phase Stopping, and disk and memory are transferred in Finishing. Set by the controller.
    */
   live?: boolean | undefined;
   /**
-   * The StorageVolumes that go along, because no other instance uses them. Set by the controller.
+   * The StorageVolumes that move with the instance, because no other instance uses them. Set by the controller.
    */
   volumes?: InstanceStatusMoveVolume[] | undefined;
   /**
-   * Its StorageVolumes in shared pools, which follow without being copied. Set by the controller.
+   * The instance's StorageVolumes in shared pools, which follow without being copied. Set by the controller.
    */
   sharedVolumes?: string[] | undefined;
   /**
-   * The StoragePool that its root disk is copied to, where that leads into a shared pool or out of one. Set by the controller.
+   * The StoragePool that the root disk is copied to, if it moves into or out of a shared pool. Set by the controller.
    */
   pool?: string | undefined;
   /**
-   * Whether it is stopped first, and not copied while it runs.
+   * Whether the instance is stopped first, instead of being copied while it runs.
    */
   cold?: boolean | undefined;
   /**
-   * Pending: waits for a member that is offline. Copying: the target fetches the disk while the instance runs. Stopping: the source shuts it down. Finishing: the target fetches the rest. Copied: all is on the target's disk. Starting: it belongs to the target, and the source keeps its copy until it runs there. Failed: a host has given up.
+   * Pending: waiting for an offline member. Copying: the target fetches the disk while the instance runs. Stopping: the source shuts the instance down. Finishing: the target fetches the rest. Copied: the target has all data. Starting: the instance belongs to the target, and the source keeps its copy until it runs there. Failed: a host aborted the move.
    */
   phase?: ('Pending' | 'Copying' | 'Stopping' | 'Finishing' | 'Copied' | 'Starting' | 'Failed') | undefined;
   /**
-   * Changes each time the move begins or goes on after a wait.
+   * Changes each time the move begins, or resumes after a wait.
    */
   attempt?: string | undefined;
   /**
@@ -1120,16 +1120,16 @@ export interface InstanceStatusMove {
    */
   startedAt?: string | undefined;
   /**
-   * When the target got it. It has 30 seconds to start it before another move may begin.
+   * When the instance was handed over. The target has 30 seconds to start it before another move may begin.
    */
   handedOverAt?: string | undefined;
   /**
-   * How far the phase is, or what holds it up.
+   * The progress of the phase, or what blocks it.
    */
   message?: string | undefined;
 }
 /**
- * One of them, as it was when the move began.
+ * A volume, as it was when the move began.
  */
 export interface InstanceStatusMoveVolume {
   /**
@@ -1146,7 +1146,7 @@ export interface InstanceStatusMoveVolume {
   epoch: number;
 }
 /**
- * What its member has done in the last live move between clusters.
+ * The member's report on the last live move between clusters.
  */
 export interface InstanceStatusLive {
   /**
@@ -1154,11 +1154,11 @@ export interface InstanceStatusLive {
    */
   run: string;
   /**
-   * Of the original: Offered, then Ended in the pause in which it was sent. Of the copy: Receiving, then Received and frozen. Failed is the last word of either.
+   * For the original: Offered, then Ended, during the pause in which it was sent. For the copy: Receiving, then Received and frozen. Failed is final for both.
    */
   state: 'Offered' | 'Ended' | 'Receiving' | 'Received' | 'Failed';
   /**
-   * How far it is, or what has gone wrong.
+   * The progress, or what went wrong.
    */
   message?: string | undefined;
   /**
@@ -1175,19 +1175,19 @@ export interface InstanceStatusLive {
  */
 export interface InstanceStatusLastMove {
   /**
-   * The member that it was to go to.
+   * The target member.
    */
   to: string;
   /**
-   * The member that it was on.
+   * The source member.
    */
   from?: string | undefined;
   /**
-   * Who wanted it.
+   * What requested the move.
    */
   reason: 'Requested' | 'Evacuation' | 'Restore' | 'Rebalance';
   /**
-   * What came of it.
+   * The result.
    */
   result: 'Moved' | 'Cancelled' | 'Failed';
   /**
@@ -1195,7 +1195,7 @@ export interface InstanceStatusLastMove {
    */
   message?: string | undefined;
   /**
-   * The metadata.generation at its end.
+   * The metadata.generation when the move ended.
    */
   generation?: number | undefined;
   /**
@@ -1204,7 +1204,7 @@ export interface InstanceStatusLastMove {
   endedAt: string;
 }
 /**
- * The instance that is taking over its disk. This one does not run any more, and is deleted next.
+ * The instance that is taking over this one's disk. This one no longer runs, and is deleted next.
  */
 export interface InstanceStatusRenamedTo {
   /**
@@ -1217,53 +1217,53 @@ export interface InstanceStatusRenamedTo {
   uid: string;
 }
 /**
- * Present while it is healable. Its member may run it only as long as it keeps renewing this.
+ * Present while the instance is healable. Its member may run it only while it keeps renewing this lease.
  */
 export interface InstanceStatusRunLease {
   /**
-   * The epoch that it is for. With any other it means nothing.
+   * The epoch that the lease is for. It is invalid in any other epoch.
    */
   epoch: number;
   /**
-   * The member's word on what stops the instance when the lease ends. Guard: a process beside musterd. Watchdog: that, and a reset of the host should it fail. Absent: nothing does.
+   * What stops the instance when the lease expires, as reported by the member. Guard: a process separate from musterd. Watchdog: the same, and a host reset if that process fails. Absent: nothing does.
    */
   heldBy?: ('Guard' | 'Watchdog') | undefined;
   /**
-   * It came with a hand-over, and the member has not said yet that it holds it. Until then it does not run the instance.
+   * The lease came with a handover, and the member has not claimed it yet. Until then, the member does not run the instance.
    */
   unclaimed?: boolean | undefined;
   /**
-   * While this is set, the lease cannot be renewed. Each revocation has a text of its own.
+   * While this is set, the lease cannot be renewed. Each revocation has a unique value.
    */
   revocation?: string | undefined;
 }
 /**
- * The last time that it was given to another member because its member had failed.
+ * The last time that the instance was assigned to another member because its member had failed.
  */
 export interface InstanceStatusHealed {
   /**
-   * The name that the failed member had then.
+   * The name of the failed member at that time.
    */
   from: string;
   /**
-   * The epoch that began with it.
+   * The epoch that began with the healing.
    */
   epoch: number;
   /**
-   * When it was given to the other member.
+   * When the instance was assigned to the other member.
    */
   at: string;
   /**
-   * What it went on with. Image, the default: a new disk. Shared: its own, in a shared pool. Standby: its standby copy. Source: the one that it had left on the source of a move. After the last two, the failed member keeps a disk that the instance has run on, as a stray.
+   * The disk that the instance continued with. Image, the default: a new disk. Shared: its own, in a shared pool. Standby: its standby copy. Source: the disk that it had left on the source of a move. In the last two cases, the failed member keeps the disk that the instance ran on, as a stray.
    */
   disk?: ('Image' | 'Shared' | 'Standby' | 'Source') | undefined;
   /**
-   * The time that the standby copy was of.
+   * The point in time of the standby copy.
    */
   copiedAt?: string | undefined;
 }
 /**
- * Its standby copy. The condition StandbyFresh says whether that is young enough.
+ * The standby copy. The StandbyFresh condition reports whether it is recent enough.
  */
 export interface InstanceStatusStandby {
   /**
@@ -1271,19 +1271,19 @@ export interface InstanceStatusStandby {
    */
   member: string;
   /**
-   * The StoragePool that has the root disk there.
+   * The StoragePool of the root disk on that member.
    */
   pool: string;
   former?: InstanceStatusStandbyFormer | undefined;
   /**
-   * Why that member could not fetch the next one.
+   * Why that member could not fetch the next copy.
    */
   message?: string | undefined;
   copy?: InstanceStatusStandbyCopy | undefined;
   next?: InstanceStatusStandbyNext | undefined;
 }
 /**
- * Where the last whole copy is, until that member has its first.
+ * The location of the last complete copy, until the new member has its first.
  */
 export interface InstanceStatusStandbyFormer {
   /**
@@ -1291,33 +1291,33 @@ export interface InstanceStatusStandbyFormer {
    */
   member: string;
   /**
-   * The StoragePool that has the root disk there.
+   * The StoragePool of the root disk on that member.
    */
   pool: string;
 }
 /**
- * The last one that is whole.
+ * The last complete copy.
  */
 export interface InstanceStatusStandbyCopy {
   /**
-   * Counts the copies.
+   * The sequence number of the copy.
    */
   serial: number;
   /**
-   * It holds all that was written until then.
+   * The copy contains all writes up to this time.
    */
   at: string;
   /**
-   * Stands for the last restore and rebuild of the root disk before it. Absent when there was none.
+   * Identifies the last restore and rebuild of the root disk before the copy. Absent if there was none.
    */
   lineage?: string | undefined;
   /**
-   * The StorageVolumes that it has beside the root disk.
+   * The StorageVolumes in the copy, in addition to the root disk.
    */
   volumes?: InstanceStatusStandbyCopyVolume[] | undefined;
 }
 /**
- * One of them.
+ * One entry.
  */
 export interface InstanceStatusStandbyCopyVolume {
   /**
@@ -1333,33 +1333,33 @@ export interface InstanceStatusStandbyCopyVolume {
    */
   pool: string;
   /**
-   * Stands for its last restore before the copy. Absent when there was none.
+   * Identifies the volume's last restore before the copy. Absent if there was none.
    */
   lineage?: string | undefined;
 }
 /**
- * The one that is being made.
+ * The copy in progress.
  */
 export interface InstanceStatusStandbyNext {
   /**
-   * Counts the copies.
+   * The sequence number of the copy.
    */
   serial: number;
   /**
-   * It holds all that was written until then.
+   * The copy contains all writes up to this time.
    */
   at: string;
   /**
-   * Stands for the last restore and rebuild of the root disk before it. Absent when there was none.
+   * Identifies the last restore and rebuild of the root disk before the copy. Absent if there was none.
    */
   lineage?: string | undefined;
   /**
-   * The StorageVolumes that it has beside the root disk.
+   * The StorageVolumes in the copy, in addition to the root disk.
    */
   volumes?: InstanceStatusStandbyNextVolume[] | undefined;
 }
 /**
- * One of them.
+ * One entry.
  */
 export interface InstanceStatusStandbyNextVolume {
   /**
@@ -1375,20 +1375,20 @@ export interface InstanceStatusStandbyNextVolume {
    */
   pool: string;
   /**
-   * Stands for its last restore before the copy. Absent when there was none.
+   * Identifies the volume's last restore before the copy. Absent if there was none.
    */
   lineage?: string | undefined;
 }
 /**
- * The limits that it runs with. Where they are above those of its spec, quotas and placement count these. Absent while it does not run.
+ * The limits of the running instance. If they are higher than those in its spec, quotas and placement count these. Absent while it is not running.
  */
 export interface InstanceStatusRunsWith {
   /**
-   * How many CPUs it may use.
+   * The CPU limit.
    */
   cpus?: number | undefined;
   /**
-   * How much memory it may use.
+   * The memory limit.
    */
   memoryBytes?: number | undefined;
 }
@@ -1397,7 +1397,7 @@ export interface InstanceStatusRunsWith {
  */
 export interface InstanceStatusAddress {
   /**
-   * The interface's name inside.
+   * The interface name in the instance.
    */
   interface: string;
   /**
@@ -1405,7 +1405,7 @@ export interface InstanceStatusAddress {
    */
   family: 'inet' | 'inet6';
   /**
-   * The address, without the size of its subnet.
+   * The address, without a prefix length.
    */
   address: string;
   /**
@@ -1414,23 +1414,23 @@ export interface InstanceStatusAddress {
   network?: string | undefined;
 }
 /**
- * Present from the moment it is evacuated or evicted until it is back in service on its own member.
+ * Present from the evacuation or eviction of the instance until it is back in service on its original member.
  */
 export interface InstanceStatusEvacuation {
   /**
-   * The member that it returns to, also if it was evacuated again since. LXD: volatile.evacuate.origin.
+   * The member that the instance returns to, even if it was evacuated again since. LXD: volatile.evacuate.origin.
    */
   from: string;
   /**
-   * The members that kubectl drain has evicted it from. It keeps off each as long as that is cordoned.
+   * The members that kubectl drain has evicted the instance from. It avoids each of them while that member is cordoned.
    */
   evictedFrom?: string[] | undefined;
   /**
-   * The status.epoch that hold and attempts are about. Once it is on another member, they mean nothing.
+   * The status.epoch that hold and attempts refer to. They no longer apply once the instance is on another member.
    */
   epoch?: number | undefined;
   /**
-   * Its member has to shut it down (Stop), stop it with its memory (Save) or kill it (Kill), and keep it stopped whatever the spec says.
+   * The member must shut the instance down (Stop), stop it with its memory state (Save) or kill it (Kill), and keep it stopped regardless of the spec.
    */
   hold?: ('Stop' | 'Save' | 'Kill') | undefined;
   /**
@@ -1438,12 +1438,12 @@ export interface InstanceStatusEvacuation {
    */
   message?: string | undefined;
   /**
-   * How many moves were begun. After three that failed it stays where it is.
+   * The number of moves that were started. After three failures, the instance stays where it is.
    */
   attempts?: number | undefined;
 }
 /**
- * A second copy of its root disk, which a move is making or has left in a shared pool. While this is set, one member alone writes or deletes it.
+ * A second copy of the root disk, which a move is creating or has left in a shared pool. While this is set, only one member writes or deletes the copy.
  */
 export interface InstanceStatusSpareDisk {
   /**
@@ -1456,20 +1456,20 @@ export interface InstanceStatusSpareDisk {
   pool: string;
 }
 /**
- * Set by "muster backup restore": if its root disk is gone, it is made from this one. One that is there is never touched. Its member takes this away once it has one.
+ * Set by "muster backup restore": if the root disk is missing, it is recreated from this backup. An existing disk is never changed. The member removes this field once it has a disk.
  */
 export interface InstanceStatusRecovery {
   /**
-   * The name of the backup, for people.
+   * The name of the backup, for display.
    */
   backup: string;
   /**
-   * That of the disk in it, which is brought to the member as the content of an Image.
+   * The digest of the disk in the backup, which is transferred to the member like the content of an Image.
    */
   digest: string;
 }
 /**
- * What spec.restore said when that was last carried out, or when the root disk was made. While the two differ, it is being restored.
+ * The value of spec.restore at the last restore, or when the root disk was created. While the two differ, a restore is in progress.
  */
 export interface InstanceStatusRestored {
   /**
@@ -1477,7 +1477,7 @@ export interface InstanceStatusRestored {
    */
   snapshot: string;
   /**
-   * The text of that time.
+   * The value of spec.restore.request at that time.
    */
   request?: string | undefined;
 }

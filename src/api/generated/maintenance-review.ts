@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A question: what would an evacuation, a restore, a round of rebalancing, the failure of a member or its removal do now? The controllers answer once, in the status, and delete the review after ten minutes. Nothing else changes.
+ * Previews what an evacuation, a restore, a round of rebalancing, a member's failure or its removal would do now. The controllers write the result to the status once, and delete the review after ten minutes. Nothing else changes.
  */
 export interface MaintenanceReview {
   apiVersion: string;
@@ -12,19 +12,19 @@ export interface MaintenanceReview {
   status?: MaintenanceReviewStatus | undefined;
 }
 /**
- * The question.
+ * What to preview.
  */
 export interface MaintenanceReviewSpec {
   /**
-   * What would be done; with Fail, the member would fall silent.
+   * The action; Fail simulates a member that stops responding.
    */
   action: 'Evacuate' | 'Restore' | 'Rebalance' | 'Fail' | 'Remove';
   /**
-   * The name of the Member that it is about.
+   * The name of the Member.
    */
   member?: string | undefined;
   /**
-   * Takes the place of spec.evacuation of every instance. LXD: lxc cluster evacuate --action.
+   * Overrides spec.evacuation of every instance. LXD: lxc cluster evacuate --action.
    */
   mode?:
     | ('auto' | 'migrate' | 'live-migrate' | 'stop' | 'stateful-stop' | 'force-stop' | 'refresh-migrate')
@@ -35,7 +35,7 @@ export interface MaintenanceReviewSpec {
  */
 export interface MaintenanceReviewStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
@@ -43,7 +43,7 @@ export interface MaintenanceReviewStatus {
    */
   instances?: MaintenanceReviewStatusInstance[] | undefined;
   /**
-   * How many instances have each action, of all of them.
+   * The number of instances for each action, counting all instances.
    */
   counts?:
     | {
@@ -51,15 +51,15 @@ export interface MaintenanceReviewStatus {
       }
     | undefined;
   /**
-   * What holds a removal up unless it is forced, and is lost then.
+   * What blocks the removal, and is lost if the removal is forced.
    */
   obstacles?: string[] | undefined;
   /**
-   * Why the evacuation would be refused without ignoreQuorum, the failure would cost the quorum, or the removal would wait.
+   * Why the evacuation would be refused without ignoreQuorum, the failure would lose quorum, or the removal would wait.
    */
   quorumProblem?: string | undefined;
   /**
-   * Ready is True once it is answered.
+   * Ready is True once the result is written.
    */
   conditions?: Condition[] | undefined;
 }
@@ -72,7 +72,7 @@ export interface MaintenanceReviewStatusInstance {
    */
   name: string;
   /**
-   * Move to another member; Stop, Save, Kill or Start where it is; or Stay as it is. After a failure: Heal on another member, or be Down. Delete, where the removal of its member is forced.
+   * Move to another member; Stop, Save, Kill or Start in place; or Stay unchanged. After a failure: Heal on another member, or be Down. Delete, if the removal of its member is forced.
    */
   action: 'Move' | 'Stop' | 'Save' | 'Kill' | 'Start' | 'Stay' | 'Heal' | 'Down' | 'Delete';
   /**
@@ -80,7 +80,7 @@ export interface MaintenanceReviewStatusInstance {
    */
   to?: string | undefined;
   /**
-   * Why, how far it is, or what it waits for.
+   * The reason, the progress, or what it is waiting for.
    */
   message?: string | undefined;
 }

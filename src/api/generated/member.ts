@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A host that belongs to the cluster. It comes into being when the host joins (`musterd join`); deleting it removes the host from the cluster.
+ * A host in the cluster. The Member is created when the host joins (`musterd join`); deleting it removes the host from the cluster.
  */
 export interface Member {
   apiVersion: string;
@@ -12,29 +12,29 @@ export interface Member {
   status?: MemberStatus | undefined;
 }
 /**
- * What you want of this member.
+ * The desired state of the member.
  */
 export interface MemberSpec {
   /**
-   * Where the other members reach it, and clients too unless clientAddresses says more, host:port; port 8443 by custom. A DNS name, an IPv4 address, or an IPv6 address in brackets; never a wildcard. LXD: cluster.https_address.
+   * The host:port at which other members reach it, and clients too unless clientAddresses is set; the usual port is 8443. The host is a DNS name, an IPv4 address, or an IPv6 address in brackets, but never a wildcard. LXD: cluster.https_address.
    */
   address: string;
   /**
-   * Where it serves clients besides, each host:port: in a network of its own, or on every address of the host with 0.0.0.0 or [::]. Only the API is served there, never the other members. Clients are given the first one that is no wildcard, else spec.address. They are opened and closed while it runs; the condition Listening says which of them cannot be had. LXD: core.https_address.
+   * Additional listen addresses for clients, each host:port: on a separate network, or on all addresses with 0.0.0.0 or [::]. They serve only the API, not traffic between members. Clients are given the first one that is not a wildcard, or else spec.address. Changes apply without a restart; the Listening condition reports addresses that cannot be opened. LXD: core.https_address.
    *
    * @maxItems 8
    */
   clientAddresses?: string[] | undefined;
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   /**
-   * A name for what the member shares its fate with: a rack, a room, a power feed. Database roles are spread over failure domains; instances are not (see PlacementGroup). Default "default". LXD: failure_domain.
+   * The member's failure domain, such as a rack, a room or a power feed. Database roles are spread over failure domains; instances are not (see PlacementGroup). Default "default". LXD: failure_domain.
    */
   failureDomain?: string | undefined;
   /**
-   * Roles that you give; the database's own are assigned automatically and shown in status.roles. When three or more members have control-plane, only those get database roles. event-hub marks members over which events would be exchanged; here every member gets all events without it. ovn-chassis marks a gateway for OVN networks; while no member has it, all are gateways.
+   * Manually assigned roles. Database roles are assigned automatically, and shown in status.roles. If three or more members have control-plane, only those get database roles. event-hub is accepted for compatibility: every member receives all events without it. ovn-chassis marks a gateway for OVN networks; if no member has it, all are gateways.
    *
    * @maxItems 3
    */
@@ -47,21 +47,21 @@ export interface MemberSpec {
    */
   groups?: string[] | undefined;
   /**
-   * Which instances may be placed here automatically. all: any. group: only those that ask for a group of this member. manual: none, only those that name this member. Default all. LXD: scheduler.instance.
+   * Which instances may be placed here automatically. all: any. group: only those that target a group of this member. manual: only those that name this member. Default all. LXD: scheduler.instance.
    */
   scheduling?: ('all' | 'group' | 'manual') | undefined;
   /**
-   * Takes the member out of service for maintenance: it gives up its database roles, and its instances move away or stop. Set back to false, they return. Default false. LXD: lxc cluster evacuate and restore.
+   * Takes the member out of service for maintenance: it gives up its database roles, and its instances move away or stop. They return when this is set back to false. Default false. LXD: lxc cluster evacuate and restore.
    */
   evacuated?: boolean | undefined;
   evacuation?: MemberEvacuation | undefined;
   ovn?: MemberOvn | undefined;
   /**
-   * Set by "muster cluster upgrade": any text. Once for each, while it is evacuated, the host updates its packages and reboots if that is needed. Only where status.canUpdate says so.
+   * Any string; set by "muster cluster upgrade". For each new value, the evacuated host updates its packages and reboots if needed. Requires status.canUpdate.
    */
   update?: string | undefined;
   /**
-   * A watchdog device of the host that nothing else uses, such as /dev/watchdog. It is armed while healable instances are here, and resets the host when they cannot be stopped at the end of their run leases. The condition WatchdogArmed says how it stands. Default: none.
+   * An otherwise unused watchdog device of the host, such as /dev/watchdog. It is armed while the member has healable instances, and resets the host if they cannot be stopped when their run leases expire. The WatchdogArmed condition reports its state. Default: none.
    */
   watchdog?: string | undefined;
   /**
@@ -74,34 +74,34 @@ export interface MemberSpec {
     | undefined;
 }
 /**
- * How it is evacuated and restored.
+ * Options for evacuation and restore.
  */
 export interface MemberEvacuation {
   /**
-   * Takes the place of spec.evacuation of every instance. LXD: lxc cluster evacuate --action.
+   * Overrides spec.evacuation of every instance. LXD: lxc cluster evacuate --action.
    */
   mode?:
     | ('auto' | 'migrate' | 'live-migrate' | 'stop' | 'stateful-stop' | 'force-stop' | 'refresh-migrate')
     | undefined;
   /**
-   * Whether it may be evacuated although the database has no majority without it. Default false. LXD: --force.
+   * Allows the evacuation even if the database has no quorum without this member. Default false. LXD: --force.
    */
   ignoreQuorum?: boolean | undefined;
   /**
-   * Whether its instances go and return whatever their DisruptionBudgets say. Default false.
+   * Moves the instances away and back regardless of their DisruptionBudgets. Default false.
    */
   ignoreBudgets?: boolean | undefined;
   /**
-   * Whether the instances that have moved away stay there when it is restored. Default false. LXD: lxc cluster restore --action=skip.
+   * Leaves moved instances on their new members when this one is restored. Default false. LXD: lxc cluster restore --action=skip.
    */
   skipReturn?: boolean | undefined;
 }
 /**
- * Its part in networks of type ovn.
+ * The member's settings for networks of type ovn.
  */
 export interface MemberOvn {
   /**
-   * An IP address that the host has, on which OVN's tunnels end. Default: that of spec.address.
+   * The host's IP address for OVN tunnels. Default: the host of spec.address.
    */
   tunnelAddress?: string | undefined;
 }
@@ -110,21 +110,21 @@ export interface MemberOvn {
  */
 export interface MemberStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * The member's id in the database, a number of up to 63 bits written as text. Never used again.
+   * The member's Raft ID: a number of up to 63 bits, as a string. It is never reused.
    */
   id?: string | undefined;
   /**
-   * Online: heard from in time. Offline: not heard from for longer than the offline threshold; its instances may well be running. Evacuating: its instances and roles are leaving. Evacuated: out of service, and may be switched off. Restoring: its instances are returning. Blocked: online, but of a version that cannot work with the others. Leaving: its Member is deleted; the message says what keeps it.
+   * Online: its heartbeat is current. Offline: no heartbeat for longer than the offline threshold; its instances may still be running. Evacuating: its instances and roles are leaving. Evacuated: out of service, and may be powered off. Restoring: its instances are returning. Blocked: online, but its version is incompatible with the others. Leaving: its Member is being deleted; the message shows what blocks that.
    */
   state?:
     ('Online' | 'Offline' | 'Evacuating' | 'Evacuated' | 'Restoring' | 'Blocked' | 'Leaving') | undefined;
   evacuation?: MemberStatusEvacuation | undefined;
   /**
-   * Where the other members reach it while it cannot move to spec.address; absent when it is there. The condition Listening says what is in the way.
+   * The member's actual address while it cannot move to spec.address; otherwise absent. The Listening condition reports the cause.
    */
   address?: string | undefined;
   /**
@@ -132,28 +132,28 @@ export interface MemberStatus {
    */
   message?: string | undefined;
   /**
-   * When it came into this state.
+   * When it entered this state.
    */
   since?: string | undefined;
   /**
-   * The roles that it holds now: database-leader, database-voter or database-standby, and those of spec.roles.
+   * Its current roles: database-leader, database-voter or database-standby, and those in spec.roles.
    */
   roles?: string[] | undefined;
   /**
-   * Its part in the database. voter: a copy and a vote. stand-by: a copy. spare: neither.
+   * Its Raft role. voter: replicates the database and votes. stand-by: only replicates it. spare: does neither.
    */
   databaseRole?: ('voter' | 'stand-by' | 'spare') | undefined;
   /**
-   * The machine's architecture in the kernel's words, such as x86_64 or aarch64.
+   * The host's architecture as the kernel names it, such as x86_64 or aarch64.
    */
   architecture?: string | undefined;
   /**
-   * The version of musterd that runs there.
+   * The running version of musterd.
    */
   version?: string | undefined;
   featureLevels?: MemberStatusFeatureLevels | undefined;
   /**
-   * How it runs virtual machines: with kvm, or emulated and much slower with tcg. Absent where it lacks QEMU.
+   * How it runs virtual machines: with kvm, or with much slower emulation (tcg). Absent if QEMU is not installed.
    */
   virtualMachines?: ('kvm' | 'tcg') | undefined;
   /**
@@ -161,61 +161,61 @@ export interface MemberStatus {
    */
   kernel?: string | undefined;
   /**
-   * The IP addresses of the host, loopback and managed networks left out.
+   * The host's IP addresses, except those of loopback and managed networks.
    */
   addresses?: string[] | undefined;
   capacity?: MemberStatusCapacity | undefined;
   /**
-   * Its graphics cards and USB devices, as of the last minute. Placement asks for them.
+   * The host's GPUs and USB devices, updated every minute. Placement uses them.
    */
   hardware?: MemberStatusHardware[] | undefined;
   ovn?: MemberStatusOvn | undefined;
   ceph?: MemberStatusCeph | undefined;
   /**
-   * How many instances are placed on it, running or not.
+   * The number of instances placed on it, running or not.
    */
   instanceCount?: number | undefined;
   /**
-   * When its musterd said that it stops on purpose, which is no failure; absent once it runs again. Said only while healing is on.
+   * When musterd announced a planned stop, which does not count as a failure; absent once it runs again. Reported only while healing is enabled.
    */
   shutDownAt?: string | undefined;
   healing?: MemberStatusHealing | undefined;
   /**
-   * The fingerprint by which the other members know it: SHA-256 in hex over its public key (DER, SubjectPublicKeyInfo).
+   * The fingerprint by which other members identify it: the SHA-256 in hex of its public key (DER, SubjectPublicKeyInfo).
    */
   publicKeySha256?: string | undefined;
   /**
-   * True where Muster was installed from its package and the host runs systemd; absent elsewhere.
+   * True if Muster was installed from its package and the host runs systemd; otherwise absent.
    */
   canUpdate?: boolean | undefined;
   update?: MemberStatusUpdate | undefined;
   /**
-   * Volumes in the local pools of this host that the cluster does not know there. They are kept until "muster stray discard" names them. At most 100 are listed.
+   * Orphaned volumes: volumes in this host's local pools that the cluster does not expect there. They are kept until "muster stray discard" removes them. At most 100 are listed.
    *
    * @maxItems 100
    */
   strayVolumes?: MemberStatusStrayVolume[] | undefined;
   /**
-   * Instances that are on this host and that the cluster does not know there, as after its database was recovered from a copy that lagged. Nothing of them is removed until somebody says so: see "muster stray". At most 100 are listed; the condition Strays counts them.
+   * Orphaned instances: instances on this host that the cluster does not expect there, for example after the database was recovered from an outdated copy. They are kept until you adopt or discard them: see "muster stray". At most 100 are listed; the Strays condition has the total.
    *
    * @maxItems 100
    */
   strays?: MemberStatusStray[] | undefined;
   /**
-   * Online is True while the leader hears from the member in time; NeedsReboot while its host has updates that wait for one; DiskPressure while the disk of its database is nearly full; InstancesBounded while instances cannot take the memory and the processes that the host itself needs; Strays while its host has instances or volumes that the cluster does not know there (Unknown from a recovery of the database until the host has listed them). SysctlsSufficient, KernelModulesAvailable, UserNamespacesUnrestricted, ShutdownUnitActive and LxcfsRunning are the checks of its host that "muster doctor" shows, refreshed every minute; those that do not apply are absent. Each condition has one owner and says in its message what is missing and what would help.
+   * Online is True while the leader receives the member's heartbeats. NeedsReboot: the host has updates that need a reboot. DiskPressure: the database's disk is nearly full. InstancesBounded: instances cannot use up the memory and processes that the host needs. Strays: the host has instances or volumes that the cluster does not expect there (Unknown after a database recovery, until the host has listed them). SysctlsSufficient, KernelModulesAvailable, UserNamespacesUnrestricted, ShutdownUnitActive and LxcfsRunning are the host checks that "muster doctor" shows, refreshed every minute; those that do not apply are absent.
    */
   conditions?: Condition[] | undefined;
 }
 /**
- * What is left to do while it is Evacuating or Restoring.
+ * The remaining work while the member is Evacuating or Restoring.
  */
 export interface MemberStatusEvacuation {
   /**
-   * How many instances are not done yet.
+   * The number of instances that are not done yet.
    */
   remaining: number;
   /**
-   * The first 50 of them, those under way before those that wait.
+   * The first 50 of them; those in progress come first.
    */
   instances?: MemberStatusEvacuationInstance[] | undefined;
 }
@@ -228,7 +228,7 @@ export interface MemberStatusEvacuationInstance {
    */
   name: string;
   /**
-   * Move to another member; Stop, Save, Kill or Start where it is; or Stay as it is.
+   * Move to another member; Stop, Save, Kill or Start in place; or Stay unchanged.
    */
   action: 'Move' | 'Stop' | 'Save' | 'Kill' | 'Start' | 'Stay';
   /**
@@ -236,25 +236,25 @@ export interface MemberStatusEvacuationInstance {
    */
   to?: string | undefined;
   /**
-   * Why, how far it is, or what it waits for.
+   * The reason, the progress, or what it is waiting for.
    */
   message?: string | undefined;
 }
 /**
- * What its release can do, as numbers that rise from release to release. The cluster works at the level of its oldest live member.
+ * The feature levels that its release supports, which increase with releases. The cluster works at the level of its oldest live member.
  */
 export interface MemberStatusFeatureLevels {
   /**
-   * The highest level at which it can work.
+   * The highest supported level.
    */
   newest?: number | undefined;
   /**
-   * The lowest level at which it can still work.
+   * The lowest supported level.
    */
   oldest?: number | undefined;
 }
 /**
- * What the host has.
+ * The host's total resources.
  */
 export interface MemberStatusCapacity {
   /**
@@ -267,23 +267,23 @@ export interface MemberStatusCapacity {
   memoryBytes?: number | undefined;
 }
 /**
- * One card or device.
+ * One GPU or USB device.
  */
 export interface MemberStatusHardware {
   /**
-   * The type of device by which an instance asks for it.
+   * The device type that an instance uses to request it.
    */
   type: 'gpu' | 'usb';
   /**
-   * The id of the vendor.
+   * The vendor ID.
    */
   vendorId?: string | undefined;
   /**
-   * The id of the product.
+   * The product ID.
    */
   productId?: string | undefined;
   /**
-   * The PCI address of a card.
+   * The PCI address of a GPU.
    */
   pci?: string | undefined;
   /**
@@ -292,70 +292,70 @@ export interface MemberStatusHardware {
   serial?: string | undefined;
 }
 /**
- * Its part in OVN; absent while there is no network of type ovn.
+ * The member's OVN state; absent while there is no network of type ovn.
  */
 export interface MemberStatusOvn {
   /**
-   * What keeps it from doing its part.
+   * Why OVN does not work on this member.
    */
   message?: string | undefined;
   /**
-   * Its name in OVN.
+   * Its chassis name in OVN.
    */
   chassis?: string | undefined;
   /**
-   * Where Open vSwitch forwards packets. Userspace is much slower, and needs no kernel module.
+   * The Open vSwitch datapath. Userspace is much slower, but needs no kernel module.
    */
   datapath?: ('Kernel' | 'Userspace') | undefined;
   /**
-   * Where its tunnels end.
+   * Its tunnel endpoint.
    */
   tunnelAddress?: string | undefined;
   /**
-   * The uplinks that work there.
+   * The uplinks that work on this member.
    */
   uplinks?: string[] | undefined;
   /**
-   * Of the key with which it speaks to OVN's databases, in PEM.
+   * The public key with which it connects to the OVN databases, in PEM.
    */
   publicKey?: string | undefined;
   /**
-   * What OVN's authority has signed for that key, in PEM. Written by the controllers.
+   * The certificate that OVN's CA issued for that key, in PEM. Written by the controllers.
    */
   certificate?: string | undefined;
   /**
-   * Where it could serve OVN's databases; absent where their programs are not installed.
+   * The address on which it could serve the OVN databases; absent if their programs are not installed.
    */
   databaseAddress?: string | undefined;
   database?: MemberStatusOvnDatabase | undefined;
 }
 /**
- * Present while its servers are part of OVN's databases, and know a leader.
+ * Present while its servers belong to the OVN databases and know a leader.
  */
 export interface MemberStatusOvnDatabase {
   /**
-   * As in its entry of the Cluster's status.ovn.databases.
+   * The same as in its entry in the Cluster's status.ovn.databases.
    */
   since: string;
   /**
-   * The servers that the databases count on.
+   * The servers in the databases' Raft configuration.
    */
   servers: string[];
 }
 /**
- * Its part in the CephCluster; absent while there is none.
+ * The member's Ceph state; absent while there is no CephCluster.
  */
 export interface MemberStatusCeph {
   /**
-   * What keeps it from doing its part.
+   * Why OVN does not work on this member.
    */
   message?: string | undefined;
   /**
-   * Of the Ceph that is installed there.
+   * The installed Ceph version.
    */
   version?: string | undefined;
   /**
-   * Where it could run a monitor.
+   * The address on which it could run a monitor.
    */
   address?: string | undefined;
   /**
@@ -363,11 +363,11 @@ export interface MemberStatusCeph {
    */
   monitor?: string | undefined;
   /**
-   * Those that it runs.
+   * The Ceph daemons that it runs.
    */
   daemons?: MemberStatusCephDaemon[] | undefined;
   /**
-   * Those of its CephDisks that have no daemon.
+   * Its CephDisks that have no daemon.
    */
   disks?: MemberStatusCephDisk[] | undefined;
 }
@@ -376,15 +376,15 @@ export interface MemberStatusCeph {
  */
 export interface MemberStatusCephDaemon {
   /**
-   * As Ceph calls it, such as osd.2.
+   * The daemon's name in Ceph, such as osd.2.
    */
   name: string;
   /**
-   * Outdated runs with other packages or options than those of now, and waits for its turn.
+   * The daemon's state. Outdated: it runs with old packages or options, and is waiting for its turn to restart.
    */
   state: 'Starting' | 'Running' | 'Outdated' | 'Failed';
   /**
-   * Why it has failed.
+   * Why it failed.
    */
   message?: string | undefined;
 }
@@ -393,11 +393,11 @@ export interface MemberStatusCephDaemon {
  */
 export interface MemberStatusCephDisk {
   /**
-   * Of the CephDisk.
+   * The uid of the CephDisk.
    */
   uid: string;
   /**
-   * Released is one that is deleted, and of which the member has nothing any more.
+   * The disk's state. Released: the CephDisk is deleted, and the member has no more data of it.
    */
   state: 'Failed' | 'Released';
   /**
@@ -406,49 +406,49 @@ export interface MemberStatusCephDisk {
   message?: string | undefined;
 }
 /**
- * How it stands with healing; absent while that is off.
+ * The member's healing state; absent while healing is disabled.
  */
 export interface MemberStatusHealing {
   /**
-   * Watched: online. Waiting: offline, and nothing is done yet. Fencing: its run leases are revoked. Fenced: they have ended. Quarantined: it has come back after that, and gets no instances yet.
+   * Watched: online. Waiting: offline, and no action has been taken yet. Fencing: its run leases are revoked. Fenced: they have expired. Quarantined: it came back after fencing, and accepts no instances yet.
    */
   state: 'Watched' | 'Waiting' | 'Fencing' | 'Fenced' | 'Quarantined';
   /**
-   * What is being done or waited for.
+   * What healing is doing or waiting for.
    */
   message: string;
   /**
-   * Within so many seconds of its failure its healable instances start elsewhere, unless the message names something that holds them back. Includes 20 seconds for an election and for the start.
+   * The maximum time from the member's failure until its healable instances start elsewhere, unless the message names an obstacle. Includes 20 seconds for an election and for the start.
    */
   boundSeconds?: number | undefined;
   /**
-   * The FenceDevice that has switched its host off during this outage.
+   * The FenceDevice that powered its host off during this outage.
    */
   switchedOffBy?: string | undefined;
   /**
-   * The member's own word, in quarantine, that it has removed the instances that were healed.
+   * Set by a quarantined member once it has removed the instances that were healed.
    */
   reconciled?: boolean | undefined;
 }
 /**
- * What has become of spec.update.
+ * The progress of spec.update.
  */
 export interface MemberStatusUpdate {
   /**
-   * What spec.update said.
+   * The spec.update that this status refers to.
    */
   request: string;
   /**
-   * Whether the packages are being updated, the host is rebooting, or how it has ended.
+   * Whether the packages are being updated, the host is rebooting, or how the update ended.
    */
   state: 'Updating' | 'Rebooting' | 'Done' | 'Failed';
   /**
-   * What went wrong, or what it waits for.
+   * What went wrong, or what the update is waiting for.
    */
   message?: string | undefined;
 }
 /**
- * One volume that is here and should not be.
+ * One orphaned volume.
  */
 export interface MemberStatusStrayVolume {
   /**
@@ -460,24 +460,24 @@ export interface MemberStatusStrayVolume {
    */
   namespace: string;
   /**
-   * The name that it had there.
+   * The name that it had in that namespace.
    */
   name: string;
   /**
-   * VolumeInUse while an instance runs with it.
+   * VolumeInUse while a running instance uses it.
    */
   state: 'Volume' | 'VolumeInUse';
   /**
-   * Unknown: the cluster has no such volume. PlacedElsewhere: it believes it on another member, and these files may be the only ones.
+   * Unknown: the cluster has no such volume. PlacedElsewhere: the cluster expects it on another member, but these files may be the only copy.
    */
   reason: 'Unknown' | 'PlacedElsewhere';
 }
 /**
- * One instance that is here and should not be, or not so.
+ * One orphaned instance.
  */
 export interface MemberStatusStray {
   /**
-   * Names it on this host, also beside another instance of the same name.
+   * Identifies it on this host, even if another instance has the same name.
    */
   id: string;
   /**
@@ -485,11 +485,11 @@ export interface MemberStatusStray {
    */
   namespace: string;
   /**
-   * The name that it had there.
+   * The name that it had in that namespace.
    */
   name: string;
   /**
-   * What it is doing. Disk means that no more than its disk is left.
+   * Its state. Disk means that only its disk is left.
    */
   state: 'Running' | 'Stopped' | 'Disk';
   /**
@@ -497,7 +497,7 @@ export interface MemberStatusStray {
    */
   reason: 'Unknown' | 'Replaced' | 'PlacedElsewhere';
   /**
-   * The Instance as JSON, as the cluster last had it. Absent when this host never wrote it down, or while others take up the room.
+   * The last known Instance, as JSON. Absent if this host never recorded it, or if other strays use up the space in this status.
    */
   manifest?: string | undefined;
 }

@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Says who may connect to instances of its namespace, and to whom they may. It guards the instances that it selects, and the network cards that name it. One in muster-system guards all cards of the Networks that name it; a connection has to pass those, and then those of the namespace.
+ * Controls ingress to and egress from instances in its namespace. It applies to the instances that it selects, and to the NICs that list it. An ACL in muster-system applies to all NICs on the Networks that list it; a connection must pass those first, and then the namespace's ACLs.
  */
 export interface NetworkACL {
   apiVersion: string;
@@ -12,27 +12,27 @@ export interface NetworkACL {
   status?: NetworkACLStatus | undefined;
 }
 /**
- * Whom it guards, and its rules.
+ * The instances that it applies to, and its rules.
  */
 export interface NetworkACLSpec {
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   instanceSelector?: NetworkACLInstanceSelector | undefined;
   /**
-   * Where several ACLs guard a card, their rules are read by priority, lowest first, then by name. Default 100.
+   * If several ACLs apply to a NIC, their rules are evaluated by priority, lowest first, and then by name. Default 100.
    */
   priority?: number | undefined;
   ingress?: NetworkACLIngress | undefined;
   egress?: NetworkACLEgress | undefined;
 }
 /**
- * Instances of the same namespace that it guards, on each of their cards on a bridge or OVN network; empty means all. Left out, it guards only what names it.
+ * Selects instances in the same namespace; the ACL applies to each of their NICs on a bridge or OVN network. Empty selects all. If omitted, the ACL applies only where it is listed.
  */
 export interface NetworkACLInstanceSelector {
   /**
-   * Labels that they have.
+   * Labels that the instances must have.
    */
   matchLabels?:
     | {
@@ -40,7 +40,7 @@ export interface NetworkACLInstanceSelector {
       }
     | undefined;
   /**
-   * Further requirements, all of which they meet.
+   * Further requirements, all of which must match.
    *
    * @maxItems 20
    */
@@ -55,7 +55,7 @@ export interface NetworkACLInstanceSelectorMatchExpression {
    */
   key: string;
   /**
-   * How it relates to the values.
+   * How the label relates to the values.
    */
   operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
   /**
@@ -66,57 +66,57 @@ export interface NetworkACLInstanceSelectorMatchExpression {
   values?: string[] | undefined;
 }
 /**
- * Connections to the instance. Left out, this ACL says nothing about them. Answers to what was allowed always pass.
+ * Connections to the instance. If omitted, this ACL does not affect them. Replies to allowed connections always pass.
  */
 export interface NetworkACLIngress {
   /**
-   * Read in order: the first that matches decides.
+   * Evaluated in order: the first match wins.
    *
    * @maxItems 100
    */
   rules?: NetworkACLIngressRule[] | undefined;
   /**
-   * For what no rule matches. Of several ACLs the strictest counts: Drop, then Reject. Default Reject.
+   * The action if no rule matches. With several ACLs, the strictest applies: Drop, then Reject. Default Reject.
    */
   defaultAction?: ('Allow' | 'Drop' | 'Reject') | undefined;
   /**
-   * Whether the member logs what no rule matches. Default false.
+   * Logs the connections that match no rule on the member. Default false.
    */
   logDefault?: boolean | undefined;
 }
 /**
- * What to do with which connections.
+ * An action, and the connections that it applies to.
  */
 export interface NetworkACLIngressRule {
   /**
-   * Allow: it passes. Drop: it vanishes. Reject: the sender is told at once.
+   * Allow: the packet passes. Drop: it is silently discarded. Reject: the sender gets an immediate error.
    */
   action: 'Allow' | 'Drop' | 'Reject';
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   /**
-   * Where it comes from, any of these. Default: anybody. LXD: source.
+   * The sources; any one may match. Default: all. LXD: source.
    *
    * @minItems 1
    * @maxItems 20
    */
   from?: NetworkACLIngressRuleFrom[] | undefined;
   /**
-   * Any of these. Default: all protocols and ports.
+   * The ports; any one may match. Default: all protocols and ports.
    *
    * @minItems 1
    * @maxItems 20
    */
   ports?: NetworkACLIngressRulePort[] | undefined;
   /**
-   * Whether the member logs the connections that it decides. Default false. LXD: state logged.
+   * Logs the connections that match this rule on the member. Default false. LXD: state logged.
    */
   log?: boolean | undefined;
 }
 /**
- * Instances, a block of addresses or an address set.
+ * Instances, an IP block or an address set.
  */
 export interface NetworkACLIngressRuleFrom {
   instanceSelector?: NetworkACLIngressRuleFromInstanceSelector | undefined;
@@ -128,11 +128,11 @@ export interface NetworkACLIngressRuleFrom {
   addressSet?: string | undefined;
 }
 /**
- * Instances on the same network that have these labels; empty means all. Without namespaceSelector, those in the namespace of the instance that is guarded.
+ * Instances on the same network with these labels; empty selects all. Without namespaceSelector, only those in the namespace of the protected instance.
  */
 export interface NetworkACLIngressRuleFromInstanceSelector {
   /**
-   * Labels that they have.
+   * Labels that the instances must have.
    */
   matchLabels?:
     | {
@@ -140,7 +140,7 @@ export interface NetworkACLIngressRuleFromInstanceSelector {
       }
     | undefined;
   /**
-   * Further requirements, all of which they meet.
+   * Further requirements, all of which must match.
    *
    * @maxItems 20
    */
@@ -155,7 +155,7 @@ export interface NetworkACLIngressRuleFromInstanceSelectorMatchExpression {
    */
   key: string;
   /**
-   * How it relates to the values.
+   * How the label relates to the values.
    */
   operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
   /**
@@ -166,11 +166,11 @@ export interface NetworkACLIngressRuleFromInstanceSelectorMatchExpression {
   values?: string[] | undefined;
 }
 /**
- * Instances on the same network whose namespaces have these labels; empty means all.
+ * Instances on the same network whose namespaces have these labels; empty selects all.
  */
 export interface NetworkACLIngressRuleFromNamespaceSelector {
   /**
-   * Labels that they have.
+   * Labels that the instances must have.
    */
   matchLabels?:
     | {
@@ -178,7 +178,7 @@ export interface NetworkACLIngressRuleFromNamespaceSelector {
       }
     | undefined;
   /**
-   * Further requirements, all of which they meet.
+   * Further requirements, all of which must match.
    *
    * @maxItems 20
    */
@@ -193,7 +193,7 @@ export interface NetworkACLIngressRuleFromNamespaceSelectorMatchExpression {
    */
   key: string;
   /**
-   * How it relates to the values.
+   * How the label relates to the values.
    */
   operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
   /**
@@ -204,7 +204,7 @@ export interface NetworkACLIngressRuleFromNamespaceSelectorMatchExpression {
   values?: string[] | undefined;
 }
 /**
- * Addresses, of instances or not.
+ * A range of addresses, whether or not they belong to instances.
  */
 export interface NetworkACLIngressRuleFromIpBlock {
   /**
@@ -212,14 +212,14 @@ export interface NetworkACLIngressRuleFromIpBlock {
    */
   cidr: string;
   /**
-   * Parts of it that are left out.
+   * Subnets to exclude.
    *
    * @maxItems 20
    */
   except?: string[] | undefined;
 }
 /**
- * A protocol, and which of its ports or types.
+ * A protocol, and its ports or ICMP types.
  */
 export interface NetworkACLIngressRulePort {
   /**
@@ -227,7 +227,7 @@ export interface NetworkACLIngressRulePort {
    */
   protocol?: ('TCP' | 'UDP' | 'ICMP' | 'ICMPv6') | undefined;
   /**
-   * The port that is connected to, or the first of a range. Default: all. LXD: destination_port.
+   * The destination port, or the first of a range. Default: all. LXD: destination_port.
    */
   port?: number | undefined;
   /**
@@ -235,7 +235,7 @@ export interface NetworkACLIngressRulePort {
    */
   endPort?: number | undefined;
   /**
-   * The type of message, such as 8 (ICMP) or 128 (ICMPv6) for a ping. Default: all. LXD: icmp_type.
+   * The ICMP type, such as 8 (ICMP) or 128 (ICMPv6) for a ping. Default: all. LXD: icmp_type.
    */
   icmpType?: number | undefined;
   /**
@@ -244,57 +244,57 @@ export interface NetworkACLIngressRulePort {
   icmpCode?: number | undefined;
 }
 /**
- * Connections from the instance. Left out, this ACL says nothing about them. Answers to what was allowed always pass.
+ * Connections from the instance. If omitted, this ACL does not affect them. Replies to allowed connections always pass.
  */
 export interface NetworkACLEgress {
   /**
-   * Read in order: the first that matches decides.
+   * Evaluated in order: the first match wins.
    *
    * @maxItems 100
    */
   rules?: NetworkACLEgressRule[] | undefined;
   /**
-   * For what no rule matches. Of several ACLs the strictest counts: Drop, then Reject. Default Reject.
+   * The action if no rule matches. With several ACLs, the strictest applies: Drop, then Reject. Default Reject.
    */
   defaultAction?: ('Allow' | 'Drop' | 'Reject') | undefined;
   /**
-   * Whether the member logs what no rule matches. Default false.
+   * Logs the connections that match no rule on the member. Default false.
    */
   logDefault?: boolean | undefined;
 }
 /**
- * What to do with which connections.
+ * An action, and the connections that it applies to.
  */
 export interface NetworkACLEgressRule {
   /**
-   * Allow: it passes. Drop: it vanishes. Reject: the sender is told at once.
+   * Allow: the packet passes. Drop: it is silently discarded. Reject: the sender gets an immediate error.
    */
   action: 'Allow' | 'Drop' | 'Reject';
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   /**
-   * Where it goes, any of these. Default: anybody. LXD: destination.
+   * The destinations; any one may match. Default: all. LXD: destination.
    *
    * @minItems 1
    * @maxItems 20
    */
   to?: NetworkACLEgressRuleTo[] | undefined;
   /**
-   * Any of these. Default: all protocols and ports.
+   * The ports; any one may match. Default: all protocols and ports.
    *
    * @minItems 1
    * @maxItems 20
    */
   ports?: NetworkACLEgressRulePort[] | undefined;
   /**
-   * Whether the member logs the connections that it decides. Default false. LXD: state logged.
+   * Logs the connections that match this rule on the member. Default false. LXD: state logged.
    */
   log?: boolean | undefined;
 }
 /**
- * Instances, a block of addresses or an address set.
+ * Instances, an IP block or an address set.
  */
 export interface NetworkACLEgressRuleTo {
   instanceSelector?: NetworkACLEgressRuleToInstanceSelector | undefined;
@@ -306,11 +306,11 @@ export interface NetworkACLEgressRuleTo {
   addressSet?: string | undefined;
 }
 /**
- * Instances on the same network that have these labels; empty means all. Without namespaceSelector, those in the namespace of the instance that is guarded.
+ * Instances on the same network with these labels; empty selects all. Without namespaceSelector, only those in the namespace of the protected instance.
  */
 export interface NetworkACLEgressRuleToInstanceSelector {
   /**
-   * Labels that they have.
+   * Labels that the instances must have.
    */
   matchLabels?:
     | {
@@ -318,7 +318,7 @@ export interface NetworkACLEgressRuleToInstanceSelector {
       }
     | undefined;
   /**
-   * Further requirements, all of which they meet.
+   * Further requirements, all of which must match.
    *
    * @maxItems 20
    */
@@ -333,7 +333,7 @@ export interface NetworkACLEgressRuleToInstanceSelectorMatchExpression {
    */
   key: string;
   /**
-   * How it relates to the values.
+   * How the label relates to the values.
    */
   operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
   /**
@@ -344,11 +344,11 @@ export interface NetworkACLEgressRuleToInstanceSelectorMatchExpression {
   values?: string[] | undefined;
 }
 /**
- * Instances on the same network whose namespaces have these labels; empty means all.
+ * Instances on the same network whose namespaces have these labels; empty selects all.
  */
 export interface NetworkACLEgressRuleToNamespaceSelector {
   /**
-   * Labels that they have.
+   * Labels that the instances must have.
    */
   matchLabels?:
     | {
@@ -356,7 +356,7 @@ export interface NetworkACLEgressRuleToNamespaceSelector {
       }
     | undefined;
   /**
-   * Further requirements, all of which they meet.
+   * Further requirements, all of which must match.
    *
    * @maxItems 20
    */
@@ -371,7 +371,7 @@ export interface NetworkACLEgressRuleToNamespaceSelectorMatchExpression {
    */
   key: string;
   /**
-   * How it relates to the values.
+   * How the label relates to the values.
    */
   operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
   /**
@@ -382,7 +382,7 @@ export interface NetworkACLEgressRuleToNamespaceSelectorMatchExpression {
   values?: string[] | undefined;
 }
 /**
- * Addresses, of instances or not.
+ * A range of addresses, whether or not they belong to instances.
  */
 export interface NetworkACLEgressRuleToIpBlock {
   /**
@@ -390,14 +390,14 @@ export interface NetworkACLEgressRuleToIpBlock {
    */
   cidr: string;
   /**
-   * Parts of it that are left out.
+   * Subnets to exclude.
    *
    * @maxItems 20
    */
   except?: string[] | undefined;
 }
 /**
- * A protocol, and which of its ports or types.
+ * A protocol, and its ports or ICMP types.
  */
 export interface NetworkACLEgressRulePort {
   /**
@@ -405,7 +405,7 @@ export interface NetworkACLEgressRulePort {
    */
   protocol?: ('TCP' | 'UDP' | 'ICMP' | 'ICMPv6') | undefined;
   /**
-   * The port that is connected to, or the first of a range. Default: all. LXD: destination_port.
+   * The destination port, or the first of a range. Default: all. LXD: destination_port.
    */
   port?: number | undefined;
   /**
@@ -413,7 +413,7 @@ export interface NetworkACLEgressRulePort {
    */
   endPort?: number | undefined;
   /**
-   * The type of message, such as 8 (ICMP) or 128 (ICMPv6) for a ping. Default: all. LXD: icmp_type.
+   * The ICMP type, such as 8 (ICMP) or 128 (ICMPv6) for a ping. Default: all. LXD: icmp_type.
    */
   icmpType?: number | undefined;
   /**
@@ -426,11 +426,11 @@ export interface NetworkACLEgressRulePort {
  */
 export interface NetworkACLStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * Ready is False while an address set that it names is missing. Until it is there, it holds nobody for a rule that allows, and everybody for one that forbids.
+   * Ready is False while an address set that the ACL refers to is missing. A missing set matches nothing in a rule that allows, and everything in a rule that denies.
    */
   conditions?: Condition[] | undefined;
 }

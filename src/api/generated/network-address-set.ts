@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A list of addresses that rules of the NetworkACLs of its namespace refer to by name.
+ * A named list of addresses for the rules of NetworkACLs in the same namespace.
  */
 export interface NetworkAddressSet {
   apiVersion: string;
@@ -16,7 +16,7 @@ export interface NetworkAddressSet {
  */
 export interface NetworkAddressSetSpec {
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   /**
@@ -31,11 +31,11 @@ export interface NetworkAddressSetSpec {
  */
 export interface NetworkAddressSetStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * Ready is False while an entry is no address; the set then counts as missing.
+   * Ready is False while an entry is not a valid address; the set is then treated as missing.
    */
   conditions?: Condition[] | undefined;
 }

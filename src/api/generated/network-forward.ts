@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Sends connections to an address on to instances of its namespace. With several targets it is a load balancer.
+ * Forwards connections from an address to instances in its namespace. With several targets, it is a load balancer.
  */
 export interface NetworkForward {
   apiVersion: string;
@@ -12,11 +12,11 @@ export interface NetworkForward {
   status?: NetworkForwardStatus | undefined;
 }
 /**
- * From where, and to whom.
+ * The listen address, ports and targets.
  */
 export interface NetworkForwardSpec {
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   /**
@@ -24,18 +24,18 @@ export interface NetworkForwardSpec {
    */
   network: string;
   /**
-   * The address that is connected to. The grants of the Network have to allow it. Forwards of one namespace and network may share it if their ports differ. Cannot be changed. LXD: listen_address.
+   * The address that clients connect to. Requires a grant in the Network. Forwards in the same namespace and network may share it if their ports differ. Cannot be changed. LXD: listen_address.
    */
   listenAddress: string;
   /**
-   * What is forwarded. Default: everything, to the same port.
+   * The ports to forward. Default: all, each to the same port.
    *
    * @minItems 1
    * @maxItems 20
    */
   ports?: NetworkForwardPort[] | undefined;
   /**
-   * Connections are spread over those that are ready, 100 at most. LXD: target_address, backends.
+   * Connections are balanced over the ready targets, at most 100. LXD: target_address, backends.
    *
    * @minItems 1
    * @maxItems 100
@@ -52,15 +52,15 @@ export interface NetworkForwardPort {
    */
   protocol?: ('TCP' | 'UDP') | undefined;
   /**
-   * The port of the listen address, or the first of a range. LXD: listen_port.
+   * The listen port, or the first of a range. LXD: listen_port.
    */
   port: number;
   /**
-   * The last port of the range, which has at most 1000.
+   * The last port of the range, which may have at most 1000 ports.
    */
   endPort?: number | undefined;
   /**
-   * The one port of the target that all of them lead to. Default: the same. LXD: target_port.
+   * A single target port for all listen ports. Default: the same as the listen port. LXD: target_port.
    */
   targetPort?: number | undefined;
 }
@@ -74,16 +74,16 @@ export interface NetworkForwardTarget {
   instance?: string | undefined;
   instanceSelector?: NetworkForwardTargetInstanceSelector | undefined;
   /**
-   * The one that has this address on the network.
+   * The instance with this address on the network.
    */
   address?: string | undefined;
 }
 /**
- * Those that have these labels; empty means all.
+ * The instances with these labels; empty selects all.
  */
 export interface NetworkForwardTargetInstanceSelector {
   /**
-   * Labels that they have.
+   * Labels that the instances must have.
    */
   matchLabels?:
     | {
@@ -91,7 +91,7 @@ export interface NetworkForwardTargetInstanceSelector {
       }
     | undefined;
   /**
-   * Further requirements, all of which they meet.
+   * Further requirements, all of which must match.
    *
    * @maxItems 20
    */
@@ -106,7 +106,7 @@ export interface NetworkForwardTargetInstanceSelectorMatchExpression {
    */
   key: string;
   /**
-   * How it relates to the values.
+   * How the label relates to the values.
    */
   operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
   /**
@@ -117,23 +117,23 @@ export interface NetworkForwardTargetInstanceSelectorMatchExpression {
   values?: string[] | undefined;
 }
 /**
- * Has each target port tried, and leaves out those that do not answer. Only networks of type ovn serve it. LXD: healthcheck.
+ * Probes each target port, and excludes targets that do not respond. Supported only on networks of type ovn. LXD: healthcheck.
  */
 export interface NetworkForwardHealthCheck {
   /**
-   * How often. Default 10.
+   * The interval between probes. Default 10.
    */
   intervalSeconds?: number | undefined;
   /**
-   * How long an answer may take. Default 5.
+   * The timeout of a probe. Default 5.
    */
   timeoutSeconds?: number | undefined;
   /**
-   * After how many answers in a row a target is used again. Default 3.
+   * The number of consecutive successes after which a target is used again. Default 3.
    */
   successCount?: number | undefined;
   /**
-   * After how many failures in a row it is left out. Default 3.
+   * The number of consecutive failures after which a target is excluded. Default 3.
    */
   failureCount?: number | undefined;
 }
@@ -142,11 +142,11 @@ export interface NetworkForwardHealthCheck {
  */
 export interface NetworkForwardStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * The instances that connections go to now.
+   * The instances that currently receive connections.
    */
   targets?: NetworkForwardStatusTarget[] | undefined;
   /**
@@ -155,7 +155,7 @@ export interface NetworkForwardStatus {
   conditions?: Condition[] | undefined;
 }
 /**
- * One network card.
+ * One NIC.
  */
 export interface NetworkForwardStatusTarget {
   /**

@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * One card of an instance on a network that spans the members. It holds the card's addresses, which nobody else in the cluster has, through stops and moves. Controllers make and remove it; people only read it.
+ * One NIC of an instance on a network that spans the members. It reserves the NIC's addresses in the whole cluster, across stops and moves. Controllers create and delete it; users only read it.
  */
 export interface NetworkPort {
   apiVersion: string;
@@ -12,7 +12,7 @@ export interface NetworkPort {
   status?: NetworkPortStatus | undefined;
 }
 /**
- * What the instance asks for.
+ * What the instance requests.
  */
 export interface NetworkPortSpec {
   /**
@@ -24,7 +24,7 @@ export interface NetworkPortSpec {
    */
   instance: string;
   /**
-   * The name of the card among its devices.
+   * The NIC's device name in the instance's spec.
    */
   device: string;
   /**
@@ -32,60 +32,60 @@ export interface NetworkPortSpec {
    */
   member: string;
   /**
-   * The card's MAC address.
+   * The NIC's MAC address.
    */
   hwaddr: string;
   /**
-   * The IPv4 address that it wants, if a certain one.
+   * The requested IPv4 address, if any.
    */
   ipv4Address?: string | undefined;
   /**
-   * The IPv6 address that it wants, if a certain one.
+   * The requested IPv6 address, if any.
    */
   ipv6Address?: string | undefined;
   /**
-   * The subnets behind it that the network grants.
+   * The subnets that are routed to the NIC, as granted by the network.
    *
    * @maxItems 32
    */
   routes?: string[] | undefined;
   /**
-   * The NetworkACLs that the card names.
+   * The NetworkACLs that the NIC lists.
    *
    * @maxItems 16
    */
   acls?: string[] | undefined;
   /**
-   * Whether the network lets it send with any address.
+   * Whether the network lets the NIC send from any address.
    */
   unfiltered?: boolean | undefined;
 }
 /**
- * What it has got. While a new wish cannot be met, it keeps what it had.
+ * The allocated addresses. While a new request cannot be met, the port keeps its previous addresses.
  */
 export interface NetworkPortStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * The MAC address that it holds.
+   * The allocated MAC address.
    */
   hwaddr?: string | undefined;
   /**
-   * The IPv4 address that it holds.
+   * The allocated IPv4 address.
    */
   ipv4Address?: string | undefined;
   /**
-   * The IPv6 address that it holds.
+   * The allocated IPv6 address.
    */
   ipv6Address?: string | undefined;
   /**
-   * The subnets that it holds; one that overlaps another port's is left out.
+   * The allocated subnets; one that overlaps another port's is omitted.
    */
   routes?: string[] | undefined;
   /**
-   * Allocated is True when it has all that it asks for, and else says what is in the way.
+   * Allocated is True when the port has everything that it requests; otherwise the message gives the cause.
    */
   conditions?: Condition[] | undefined;
 }

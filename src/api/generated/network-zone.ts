@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * The names of instances for DNS servers outside the cluster. Every member is a hidden primary of the zone: it tells the peers of each change and lets them transfer it, at the zonePort of the Cluster.
+ * Publishes instance names to DNS servers outside the cluster. Every member is a hidden primary of the zone: it notifies the peers of each change and serves zone transfers, on the Cluster's zonePort.
  */
 export interface NetworkZone {
   apiVersion: string;
@@ -12,11 +12,11 @@ export interface NetworkZone {
   status?: NetworkZoneStatus | undefined;
 }
 /**
- * What is in the zone, and who gets it.
+ * The zone's content and its peers.
  */
 export interface NetworkZoneSpec {
   /**
-   * The Networks whose instances are in it, as INSTANCE.NAMESPACE.ZONE. They have to span the members. LXD: dns.zone.forward, dns.zone.reverse.ipv4 and dns.zone.reverse.ipv6 of a network.
+   * The Networks whose instances are published, as INSTANCE.NAMESPACE.ZONE. They must span the members. LXD: dns.zone.forward, dns.zone.reverse.ipv4 and dns.zone.reverse.ipv6 of a network.
    *
    * @maxItems 100
    */
@@ -26,21 +26,21 @@ export interface NetworkZoneSpec {
    */
   namespace?: string | undefined;
   /**
-   * The servers that the world asks; the first is named in the SOA. LXD: dns.nameservers.
+   * The zone's public name servers; the first is named in the SOA. LXD: dns.nameservers.
    *
    * @minItems 1
    * @maxItems 16
    */
   nameservers: string[];
   /**
-   * The servers that may ask for it. Nobody else gets an answer. LXD: peers.NAME.*.
+   * The servers that may query and transfer the zone. Others get no response. LXD: peers.NAME.*.
    *
    * @minItems 1
    * @maxItems 32
    */
   peers: NetworkZonePeer[];
   /**
-   * Records of your own. An instance with the name of one is left out.
+   * Custom records. An instance with the same name as a record is omitted.
    *
    * @maxItems 2000
    */
@@ -51,19 +51,19 @@ export interface NetworkZoneSpec {
  */
 export interface NetworkZonePeer {
   /**
-   * Any word.
+   * A name of your choice.
    */
   name: string;
   /**
-   * The IPv4 or IPv6 address from which it asks, and at which it is told of changes.
+   * The peer's IPv4 or IPv6 address, for both its queries and notifications.
    */
   address: string;
   /**
-   * Where it is told of changes. Default 53.
+   * The port for notifications. Default 53.
    */
   port?: number | undefined;
   /**
-   * Whether transfers need TSIG (hmac-sha256). The key is called ZONE_PEER, and stands under that name in the Secret zone-keys in muster-system, in base64. Default false.
+   * Requires TSIG (hmac-sha256) for transfers. The key is named ZONE_PEER, and is stored in base64 under that name in the Secret zone-keys in muster-system. Default false.
    */
   signed?: boolean | undefined;
 }
@@ -72,11 +72,11 @@ export interface NetworkZonePeer {
  */
 export interface NetworkZoneRecord {
   /**
-   * Within the zone, or @ for the zone itself.
+   * The name within the zone, or @ for the zone itself.
    */
   name: string;
   /**
-   * The kind of record.
+   * The record type.
    */
   type: 'A' | 'AAAA' | 'CAA' | 'CNAME' | 'MX' | 'NS' | 'PTR' | 'SRV' | 'SSHFP' | 'TLSA' | 'TXT';
   /**
@@ -84,7 +84,7 @@ export interface NetworkZoneRecord {
    */
   value: string;
   /**
-   * For how long it may be cached. Default 300.
+   * The record's TTL. Default 300.
    */
   ttlSeconds?: number | undefined;
 }
@@ -93,19 +93,19 @@ export interface NetworkZoneRecord {
  */
 export interface NetworkZoneStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * Of the SOA. It rises with each change of the records.
+   * The SOA serial, which increases with each change of the records.
    */
   serial?: number | undefined;
   /**
-   * Of the records that the serial stands for.
+   * A digest of the records at this serial.
    */
   digest?: string | undefined;
   /**
-   * How many records it has.
+   * The number of records.
    */
   recordCount?: number | undefined;
   /**
@@ -113,12 +113,12 @@ export interface NetworkZoneStatus {
    */
   members?: NetworkZoneStatusMember[] | undefined;
   /**
-   * Published is True when its networks are there; Ready when every member that is online serves it.
+   * Published is True when the zone's networks exist. Ready is True when every online member serves the zone.
    */
   conditions?: Condition[] | undefined;
 }
 /**
- * One member's part.
+ * The state on one member.
  */
 export interface NetworkZoneStatusMember {
   /**
@@ -130,7 +130,7 @@ export interface NetworkZoneStatusMember {
    */
   state: 'Created' | 'Pending' | 'Unavailable' | 'Errored' | 'Deleting';
   /**
-   * The metadata.generation that the member has carried out, or tried to.
+   * The metadata.generation that the member has applied, or tried to apply.
    */
   observedGeneration?: number | undefined;
   /**

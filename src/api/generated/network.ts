@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A network that instances are attached to, on every member under the same name. A bridge has the same subnet and gateway everywhere; bridge.mode says whether it spans the members.
+ * A network for instances, with the same name on every member. A bridge has the same subnet and gateway everywhere; bridge.mode controls whether it spans the members.
  */
 export interface Network {
   apiVersion: string;
@@ -12,27 +12,27 @@ export interface Network {
   status?: NetworkStatus | undefined;
 }
 /**
- * The network that you want.
+ * The desired network.
  */
 export interface NetworkSpec {
   /**
-   * bridge: a bridge on each member. ovn: a virtual network over all members. The others put cards on a parent, an interface that the member has. host-bridge: as ports of it. macvlan: beside it, each with its own MAC address. ipvlan: beside it, with its MAC address. physical: one container gets the parent itself. routed: the member routes fixed addresses to them. Cannot be changed.
+   * bridge: a managed bridge on each member. ovn: a virtual network that spans all members. The other types attach NICs to a parent, an existing host interface. host-bridge: as ports of an existing bridge. macvlan: each with its own MAC address. ipvlan: with the parent's MAC address. physical: one container gets the parent itself. routed: the host routes fixed addresses to the NICs. Cannot be changed.
    */
   type: 'bridge' | 'ovn' | 'macvlan' | 'sriov' | 'physical' | 'host-bridge' | 'ipvlan' | 'routed';
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   /**
-   * The parent on each member that has none of its own in members. LXD: parent.
+   * The parent interface on members that have none in members. LXD: parent.
    */
   parent?: string | undefined;
   /**
-   * The VLAN of the parent that cards are in. Default: none, frames are untagged. LXD: vlan.
+   * The VLAN on the parent interface. Default: none, so frames are untagged. LXD: vlan.
    */
   vlan?: number | undefined;
   /**
-   * The largest packet of cards on a parent, in bytes. Default: the parent's. LXD: mtu.
+   * The MTU of NICs on a parent interface, in bytes. Default: the parent's. LXD: mtu.
    */
   mtu?: number | undefined;
   bridge?: NetworkBridge | undefined;
@@ -40,26 +40,26 @@ export interface NetworkSpec {
   ipv6?: NetworkIpv6 | undefined;
   dns?: NetworkDns | undefined;
   /**
-   * The namespaces whose instances may be attached. With this list the network is private: nothing passes between it and other networks of the cluster, but for its peers and forwards. Default: all may. LXD: restricted.networks.access of a project.
+   * The namespaces whose instances may use the network. With this list the network is private: no traffic passes between it and the cluster's other networks, except for its peers and forwards. Default: all namespaces. LXD: restricted.networks.access of a project.
    *
    * @minItems 1
    * @maxItems 1000
    */
   namespaces?: string[] | undefined;
   /**
-   * Networks of the same type whose instances reach those of this one directly, and find them by name. It holds once each names the other. LXD: network peers.
+   * Networks of the same type whose instances can reach this network's instances directly, and resolve their names. A peering takes effect once each network lists the other. LXD: network peers.
    *
    * @maxItems 100
    */
   peers?: string[] | undefined;
   /**
-   * What network cards may ask for beyond addresses of their own. What is taken back ends at once. LXD: restricted.networks.subnets of a project.
+   * What NICs may request in addition to their own addresses. Revoking a grant takes effect immediately. LXD: restricted.networks.subnets of a project.
    *
    * @maxItems 500
    */
   grants?: NetworkGrant[] | undefined;
   /**
-   * NetworkACLs of the namespace muster-system that guard every card on this network. No other ACL can allow what they forbid. While one is missing, nothing passes. LXD: security.acls.
+   * NetworkACLs in the namespace muster-system that apply to every NIC on this network. No other ACL can allow what they deny. While one is missing, all traffic is dropped. LXD: security.acls.
    *
    * @maxItems 16
    */
@@ -68,7 +68,7 @@ export interface NetworkSpec {
   uplink?: NetworkUplink | undefined;
   bgp?: NetworkBgp | undefined;
   /**
-   * Instances that may send with any MAC and IP address on this network and act as its router or DHCP server, such as gateways, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all. Every other one sends only with the addresses that are its own: its MAC address, the IP address that it was lent or that is reserved for it, and the IPv6 address that follows from its MAC address. Default none. LXD: security.mac_filtering, security.ipv4_filtering, security.ipv6_filtering, which are always on here.
+   * Instances that may send from any MAC and IP address on this network and act as its router or DHCP server, such as gateways; each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all. Every other instance may send only from its own MAC address, its leased or reserved IP address, and the IPv6 address derived from its MAC address. Default none. LXD: security.mac_filtering, security.ipv4_filtering, security.ipv6_filtering, which are always on here.
    *
    * @maxItems 1000
    */
@@ -82,26 +82,26 @@ export interface NetworkSpec {
       }
     | undefined;
   /**
-   * What differs from member to member. A member without an entry uses the defaults.
+   * Member-specific settings. A member without an entry uses the defaults.
    *
    * @maxItems 1000
    */
   members?: NetworkMember[] | undefined;
 }
 /**
- * Settings of type bridge.
+ * Settings for the type bridge.
  */
 export interface NetworkBridge {
   /**
-   * native: the kernel's own bridge. openvswitch: an Open vSwitch bridge. Default native. LXD: bridge.driver.
+   * native: a Linux kernel bridge. openvswitch: an Open vSwitch bridge. Default native. LXD: bridge.driver.
    */
   driver?: ('native' | 'openvswitch') | undefined;
   /**
-   * standard: each member has a bridge by itself, and its instances do not reach those of others. Every other mode makes one network of all, in which an instance keeps its addresses when it moves. vxlan, gre: joined by tunnels between all members. fan: as vxlan, and an instance gets an address that tells the member on which it began. external: joined by the externalInterfaces of the members. Default standard. LXD: bridge.mode, tunnel.NAME.protocol.
+   * standard: each member has a separate bridge, whose instances cannot reach those on other members. All other modes form one network across the members, in which an instance keeps its addresses when it moves. vxlan, gre: connected by tunnels between all members. fan: like vxlan, and an instance's address identifies the member on which it was created. external: connected through the members' externalInterfaces. Default standard. LXD: bridge.mode, tunnel.NAME.protocol.
    */
   mode?: ('standard' | 'vxlan' | 'gre' | 'fan' | 'external') | undefined;
   /**
-   * What tells its packets from those of other networks: the VNI of VXLAN, the key of GRE. By default a free one is chosen, which is in status.tunnelId. LXD: tunnel.NAME.id.
+   * The VXLAN VNI or GRE key. By default a free one is chosen, and shown in status.tunnelId. LXD: tunnel.NAME.id.
    */
   tunnelId?: number | undefined;
   /**
@@ -109,11 +109,11 @@ export interface NetworkBridge {
    */
   tunnelPort?: number | undefined;
   /**
-   * The largest packet, in bytes; 1280 to 9216. Default 1500, less what a tunnel needs of that. LXD: bridge.mtu.
+   * The MTU, in bytes; 1280 to 9216. Default 1500, minus any tunnel overhead. LXD: bridge.mtu.
    */
   mtu?: number | undefined;
   /**
-   * The bridge's MAC address. By default worked out from the cluster and the network, so that it is the same on every member and survives a restart. Only in the mode standard. LXD: bridge.hwaddr.
+   * The bridge's MAC address. By default it is derived from the cluster and the network, so it is the same on every member and after a restart. Only in the mode standard. LXD: bridge.hwaddr.
    */
   hwaddr?: string | undefined;
 }
@@ -122,19 +122,19 @@ export interface NetworkBridge {
  */
 export interface NetworkIpv4 {
   /**
-   * The gateway's address and the subnet's size as in "10.5.0.1/24"; "auto" to have a free private /24 chosen (a /20 if it spans the members, 240.0.0.1/8 for a fan); "none" for no IPv4. Default auto. The choice made is in status.ipv4Address and stays. LXD: ipv4.address, fan.overlay_subnet.
+   * The gateway's address and prefix length, as in "10.5.0.1/24"; "auto" to choose a free private /24 (a /20 if the network spans the members, 240.0.0.1/8 for a fan); or "none" for no IPv4. Default auto. The chosen subnet is in status.ipv4Address, and does not change. LXD: ipv4.address, fan.overlay_subnet.
    */
   address?: string | undefined;
   /**
-   * Whether what leaves the subnet gets the member's own address, so that instances reach the world. Default true. LXD: ipv4.nat.
+   * Masquerades outbound traffic with the member's address, so that instances can reach external networks. Default true. LXD: ipv4.nat.
    */
   nat?: boolean | undefined;
   /**
-   * The address that it gets in place of the member’s. LXD: ipv4.nat.address.
+   * The source address for NAT, instead of the member’s. LXD: ipv4.nat.address.
    */
   natAddress?: string | undefined;
   /**
-   * Whether anything passes between the subnet and the world. Default true. LXD: ipv4.routing.
+   * Routes traffic between the subnet and external networks. Default true. LXD: ipv4.routing.
    */
   routing?: boolean | undefined;
   /**
@@ -142,13 +142,13 @@ export interface NetworkIpv4 {
    */
   dhcp?: boolean | undefined;
   /**
-   * The addresses to give out, each "FIRST-LAST". Default: all of the subnet but the gateway. LXD: ipv4.dhcp.ranges.
+   * The DHCP ranges, each "FIRST-LAST". Default: the whole subnet except the gateway. LXD: ipv4.dhcp.ranges.
    *
    * @maxItems 32
    */
   dhcpRanges?: string[] | undefined;
   /**
-   * For how long an address is lent, in seconds; at least 120, default 3600. LXD: ipv4.dhcp.expiry.
+   * The DHCP lease time, in seconds; at least 120, default 3600. LXD: ipv4.dhcp.expiry.
    */
   dhcpExpirySeconds?: number | undefined;
 }
@@ -157,104 +157,104 @@ export interface NetworkIpv4 {
  */
 export interface NetworkIpv6 {
   /**
-   * The gateway's address and the subnet's size as in "fd42:5::1/64"; "auto" to have a random unique-local /64 chosen; "none" for no IPv6. Default none. LXD: ipv6.address.
+   * The gateway's address and prefix length, as in "fd42:5::1/64"; "auto" to choose a random unique-local /64; or "none" for no IPv6. Default none. LXD: ipv6.address.
    */
   address?: string | undefined;
   /**
-   * Whether what leaves the subnet gets the member's own address. Default true with a unique-local subnet, else false. LXD: ipv6.nat.
+   * Masquerades outbound traffic with the member's address. Default true for a unique-local subnet, otherwise false. LXD: ipv6.nat.
    */
   nat?: boolean | undefined;
   /**
-   * The address that it gets in place of the member’s. LXD: ipv6.nat.address.
+   * The source address for NAT, instead of the member’s. LXD: ipv6.nat.address.
    */
   natAddress?: string | undefined;
   /**
-   * Whether anything passes between the subnet and the world. Default true. LXD: ipv6.routing.
+   * Routes traffic between the subnet and external networks. Default true. LXD: ipv6.routing.
    */
   routing?: boolean | undefined;
   /**
-   * Whether DHCPv6 hands out the addresses. Otherwise an instance makes its own from its MAC address, and one that is reserved for it has to be set inside. Default false. LXD: ipv6.dhcp.stateful.
+   * Assigns addresses by DHCPv6. Otherwise an instance derives its address from its MAC address (SLAAC), and a reserved address must be configured in the instance. Default false. LXD: ipv6.dhcp.stateful.
    */
   dhcpStateful?: boolean | undefined;
   /**
-   * Whether router advertisements and DHCPv6 tell instances their address. Default true. LXD: ipv6.dhcp.
+   * Configures instances by router advertisements and DHCPv6. Default true. LXD: ipv6.dhcp.
    */
   dhcp?: boolean | undefined;
 }
 /**
- * Names for the instances on this network: NAME.NAMESPACE.DOMAIN, and NAME alone within a namespace.
+ * DNS names for the instances on this network: NAME.NAMESPACE.DOMAIN, and NAME alone within a namespace.
  */
 export interface NetworkDns {
   /**
-   * The domain in which instances are found by name. Default "muster". LXD: dns.domain.
+   * The DNS domain of the instances. Default "muster". LXD: dns.domain.
    */
   domain?: string | undefined;
   /**
-   * managed: a name for each instance, by its own name and namespace. dynamic: the name that the instance tells, which could be another's. none: no names. Default managed. LXD: dns.mode.
+   * managed: each instance gets a record from its name and namespace. dynamic: the name that the instance sends by DHCP, which it can spoof. none: no records. Default managed. LXD: dns.mode.
    */
   mode?: ('managed' | 'dynamic' | 'none') | undefined;
   /**
-   * Domains in which instances look for a name after that of their namespace. LXD: dns.search.
+   * DNS search domains, after the domain of the instance's namespace. LXD: dns.search.
    *
    * @maxItems 5
    */
   search?: string[] | undefined;
 }
 /**
- * What the cards of some instances may have.
+ * A grant for the NICs of some instances.
  */
 export interface NetworkGrant {
   /**
-   * Which ones, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all.
+   * The instances that get the grant, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all.
    *
    * @minItems 1
    * @maxItems 500
    */
   instances: string[];
   /**
-   * Subnets that may be routed to them, whole or in parts; also the addresses of routed cards.
+   * Subnets that may be routed to them, in whole or in part; also the addresses of routed NICs.
    *
    * @maxItems 100
    */
   routes?: string[] | undefined;
   /**
-   * Subnets from which NetworkForwards may take their listen address. For these, NAME in instances is that of the forward.
+   * Subnets from which NetworkForwards may take their listen address. For this field, NAME in instances is the name of the forward.
    *
    * @maxItems 100
    */
   listenAddresses?: string[] | undefined;
   /**
-   * The VLANs of the parent that they may ask for.
+   * The VLANs on the parent that they may request.
    *
    * @maxItems 100
    */
   vlans?: string[] | undefined;
   /**
-   * The highest priority that they may give their packets. Default 0.
+   * The highest packet priority that they may set. Default 0.
    */
   maxPriority?: number | undefined;
 }
 /**
- * Settings of type ovn.
+ * Settings for the type ovn.
  */
 export interface NetworkOvn {
   /**
-   * The Network through which it reaches the world, which has a spec.uplink. Default: none, it is closed. LXD: network.
+   * The Network that connects it to external networks, which must have a spec.uplink. Default: none, so it is isolated. LXD: network.
    */
   uplink?: string | undefined;
 }
 /**
- * Makes it a way out for networks of type ovn. For the types bridge, host-bridge and physical.
+ * Makes this network an uplink for networks of type ovn. For the types bridge, host-bridge and physical.
  */
 export interface NetworkUplink {
   /**
-   * IPv4 addresses for their routers, each "FIRST-LAST"; a bridge lends none of them. For IPv6 a router makes its own. LXD: ipv4.ovn.ranges.
+   * IPv4 addresses for OVN routers, each "FIRST-LAST"; a bridge does not lease them to instances. For IPv6, a router derives its own address. LXD: ipv4.ovn.ranges.
    *
    * @maxItems 32
    */
   ovnRanges?: string[] | undefined;
   /**
-   * The next router and the size of its subnet, as in "192.0.2.1/24". A bridge is its own. LXD: ipv4.gateway.
+   * The next-hop router and prefix length, as in "192.0.2.1/24". A bridge is its own gateway. LXD: ipv4.gateway.
    */
   ipv4Gateway?: string | undefined;
   /**
@@ -262,7 +262,7 @@ export interface NetworkUplink {
    */
   ipv6Gateway?: string | undefined;
   /**
-   * The DNS servers that their instances are told. Default: the gateway. LXD: dns.nameservers.
+   * The DNS servers for instances on the OVN networks. Default: the gateway. LXD: dns.nameservers.
    *
    * @minItems 1
    * @maxItems 6
@@ -270,7 +270,7 @@ export interface NetworkUplink {
   nameservers?: string[] | undefined;
 }
 /**
- * Each member tells routers what is reached through it: subnets without NAT, addresses of its instances, and listen addresses of forwards. What routers tell is ignored. An OVN network is announced by its uplink.
+ * Each member announces its routes by BGP: subnets without NAT, addresses of its instances, and listen addresses of forwards. Routes from peers are ignored. An OVN network is announced by its uplink.
  */
 export interface NetworkBgp {
   /**
@@ -278,7 +278,7 @@ export interface NetworkBgp {
    */
   asn: number;
   /**
-   * Routes of cards that lie within these subnets are announced too. Default none. LXD: ipv4.routes.external and ipv6.routes.external of a card.
+   * NIC routes within these subnets are also announced. Default none. LXD: ipv4.routes.external and ipv6.routes.external of a NIC.
    *
    * @maxItems 100
    */
@@ -307,18 +307,18 @@ export interface NetworkBgpPeer {
    */
   passwordKey?: string | undefined;
   /**
-   * After how many seconds of silence either side gives up the other. Default 90.
+   * The BGP hold time: how long either side waits for a message before it closes the session. Default 90.
    */
   holdSeconds?: number | undefined;
   /**
-   * The members that talk to it, such as those of one rack. Default all.
+   * The members that peer with it, such as those in one rack. Default all.
    *
    * @maxItems 1000
    */
   members?: string[] | undefined;
 }
 /**
- * One member's part.
+ * The state on one member.
  */
 export interface NetworkMember {
   /**
@@ -326,23 +326,23 @@ export interface NetworkMember {
    */
   name: string;
   /**
-   * The interface of the member that cards are put on. A member without one takes no part in such a network. LXD: parent.
+   * The parent interface on this member. A member without a parent does not take part in such a network. LXD: parent.
    */
   parent?: string | undefined;
   /**
-   * The address of the member at which its tunnels end. Default: the one by which other members reach it. LXD: tunnel.NAME.local.
+   * The member's tunnel endpoint. Default: the address at which other members reach it. LXD: tunnel.NAME.local.
    */
   tunnelAddress?: string | undefined;
   bgp?: NetworkMemberBgp | undefined;
   /**
-   * Interfaces of the member that become ports of the bridge. They must have no address. LXD: bridge.external_interfaces.
+   * Host interfaces to add to the bridge as ports. They must have no address. LXD: bridge.external_interfaces.
    *
    * @maxItems 32
    */
   externalInterfaces?: string[] | undefined;
 }
 /**
- * Where routers are to send what this member announces. Default: its end of the session, for prefixes of that family; those of the other family are then left out.
+ * The next hops that this member announces. Default: its local address in the session, for prefixes of that family; prefixes of the other family are then not announced.
  */
 export interface NetworkMemberBgp {
   /**
@@ -359,15 +359,15 @@ export interface NetworkMemberBgp {
  */
 export interface NetworkStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * The gateway's IPv4 address and the subnet's size; absent without IPv4.
+   * The gateway's IPv4 address and prefix length; absent without IPv4.
    */
   ipv4Address?: string | undefined;
   /**
-   * The gateway's IPv6 address and the subnet's size; absent without IPv6.
+   * The gateway's IPv6 address and prefix length; absent without IPv6.
    */
   ipv6Address?: string | undefined;
   /**
@@ -376,11 +376,11 @@ export interface NetworkStatus {
   tunnelId?: number | undefined;
   ovn?: NetworkStatusOvn | undefined;
   /**
-   * Of bridges that are joined: what each member is called in the network. The gateway's address is that of all, and does not pass between them.
+   * For bridges that span the members: each member's own addresses on the network. All members share the gateway address, which is not forwarded between them.
    */
   nodes?: NetworkStatusNode[] | undefined;
   /**
-   * Those of spec.peers that name this network too, and are of its type and reach.
+   * The entries of spec.peers that also list this network, and have the same type and scope.
    */
   peers?: string[] | undefined;
   /**
@@ -388,28 +388,28 @@ export interface NetworkStatus {
    */
   members?: NetworkStatusMember[] | undefined;
   /**
-   * Allocated is True once the subnet is chosen; Peered when all peers answer; Ready when every member that is online has Created its part; InUse while an instance or a profile names the network. Each condition has one owner and says in its message what is missing and what would help.
+   * Allocated is True once the subnet is chosen; Peered when all peers list this network; Ready when every online member reports Created; InUse while an instance or a profile refers to the network.
    */
   conditions?: Condition[] | undefined;
 }
 /**
- * Of type ovn, how it reaches the world.
+ * For the type ovn: its external connectivity.
  */
 export interface NetworkStatusOvn {
   /**
-   * The Network that it uses for it.
+   * The uplink Network.
    */
   uplink: string;
   /**
-   * The IPv4 address of its router there.
+   * The IPv4 address of its router on the uplink.
    */
   ipv4Address?: string | undefined;
   /**
-   * The IPv6 address of its router there.
+   * The IPv6 address of its router on the uplink.
    */
   ipv6Address?: string | undefined;
   /**
-   * The members over which it leaves. The first that is alive carries all.
+   * The gateway members. The first one that is alive carries all traffic.
    */
   gateways?: string[] | undefined;
 }
@@ -434,12 +434,12 @@ export interface NetworkStatusNode {
    */
   ipv6Address?: string | undefined;
   /**
-   * Where its tunnels end.
+   * Its tunnel endpoint.
    */
   tunnelAddress?: string | undefined;
 }
 /**
- * One member's part.
+ * The state on one member.
  */
 export interface NetworkStatusMember {
   /**
@@ -447,19 +447,19 @@ export interface NetworkStatusMember {
    */
   name: string;
   /**
-   * Pending: being made. Created: usable. Errored: it could not be made; tried again. Deleting: being taken down.
+   * Pending: being created. Created: usable. Errored: creation failed, and will be retried. Deleting: being removed.
    */
   state: 'Created' | 'Pending' | 'Errored' | 'Deleting';
   /**
-   * The metadata.generation that the member has carried out, or tried to.
+   * The metadata.generation that the member has applied, or tried to apply.
    */
   observedGeneration?: number | undefined;
   /**
-   * What went wrong or is being waited for, in one sentence.
+   * What went wrong, or what the member is waiting for.
    */
   message?: string | undefined;
   /**
-   * What a firewall of the host drops of this network's traffic, and what would help.
+   * Which of this network's traffic a host firewall drops, and how to fix that.
    */
   firewall?: string | undefined;
   /**
@@ -472,15 +472,15 @@ export interface NetworkStatusMember {
  */
 export interface NetworkStatusMemberBgpPeer {
   /**
-   * That of the router.
+   * The router's address.
    */
   address: string;
   /**
-   * Connecting: the router has not accepted it yet. Failed: it is not tried; see message.
+   * The session's state. Connecting: the router has not accepted it yet. Failed: no connection is attempted; see message.
    */
   state: 'Established' | 'Connecting' | 'Failed';
   /**
-   * Why it has failed.
+   * Why it failed.
    */
   message?: string | undefined;
 }

@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A rule for how instances that belong together are distributed over the members. Instances name the group in spec.placement.placementGroup. It decides where an instance starts; changing it moves nothing.
+ * A policy for distributing related instances over the members. Instances refer to the group in spec.placement.placementGroup. It applies when an instance is placed; changing it moves nothing.
  */
 export interface PlacementGroup {
   apiVersion: string;
@@ -12,7 +12,7 @@ export interface PlacementGroup {
   status?: PlacementGroupStatus | undefined;
 }
 /**
- * The rule.
+ * The placement policy.
  */
 export interface PlacementGroupSpec {
   /**
@@ -20,15 +20,15 @@ export interface PlacementGroupSpec {
    */
   policy: 'spread' | 'compact';
   /**
-   * What happens when the policy cannot be kept. strict: the instance is not placed and says so in its Placed condition; with spread that means at most one instance a member. permissive: the next best member is taken. Stopped instances count as well. LXD: rigor.
+   * What happens when the policy cannot be met. strict: the instance is not placed, as its Placed condition reports; with spread, that means at most one instance per member. permissive: the next best member is used. Stopped instances also count. LXD: rigor.
    */
   rigor: 'strict' | 'permissive';
   /**
-   * What the policy keeps apart or together: member, the default, or failureDomain. Spreading over the one also prefers to spread over the other.
+   * The unit over which instances are spread or packed: member, the default, or failureDomain. Spreading over one also prefers to spread over the other.
    */
   scope?: ('member' | 'failureDomain') | undefined;
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
 }
@@ -37,24 +37,24 @@ export interface PlacementGroupSpec {
  */
 export interface PlacementGroupStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * The names of the instances that name the group, in alphabetical order.
+   * The instances in the group, in alphabetical order.
    */
   usedBy?: string[] | undefined;
   /**
-   * How many instances of the group are on each member; members without one are left out.
+   * The number of the group's instances on each member; members without any are omitted.
    */
   memberCounts?: PlacementGroupStatusMemberCount[] | undefined;
   /**
-   * InUse is True while an instance or a profile names the group; it cannot go before that ends. Each condition has one owner and says in its message what is missing and what would help.
+   * InUse is True while an instance or a profile refers to the group; deletion waits until then.
    */
   conditions?: Condition[] | undefined;
 }
 /**
- * One member's share.
+ * The count for one member.
  */
 export interface PlacementGroupStatusMemberCount {
   /**
@@ -62,7 +62,7 @@ export interface PlacementGroupStatusMemberCount {
    */
   member: string;
   /**
-   * How many instances of the group are placed there, running or not.
+   * The number of the group's instances on that member, running or not.
    */
   count: number;
 }

@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Settings that several instances share. A change reaches every instance that builds on it: at once where that is possible, otherwise when the instance is started the next time.
+ * Settings that several instances share. A change applies to every instance that uses the profile: immediately if possible, otherwise at the instance's next start.
  */
 export interface Profile {
   apiVersion: string;
@@ -16,11 +16,11 @@ export interface Profile {
  */
 export interface ProfileSpec {
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   /**
-   * What happens to the instance when its member is evacuated. refresh-migrate: copied while it runs, and stopped only for the last changes. migrate: stopped, then moved. stop: shut down until the member is restored. force-stop: the same, but killed. auto, the default: refresh-migrate, or stop if it has devices of its member. What no other member can take is stopped. live-migrate: a virtual machine with migration.stateful keeps running, as with auto; others move as with refresh-migrate. stateful-stop: as stop, but a virtual machine keeps its memory. LXD: cluster.evacuate.
+   * What happens to the instance when its member is evacuated. auto, the default: refresh-migrate, or stop if it uses host devices. refresh-migrate: copied while it runs, and stopped only for the last changes. migrate: stopped, then moved. live-migrate: a virtual machine with migration.stateful keeps running, as with auto; others use refresh-migrate. stop: shut down until the member is restored. force-stop: the same, but killed. stateful-stop: like stop, but a virtual machine saves its memory state. An instance that no other member can take is stopped. LXD: cluster.evacuate.
    */
   evacuation?:
     | ('auto' | 'migrate' | 'live-migrate' | 'stop' | 'stateful-stop' | 'force-stop' | 'refresh-migrate')
@@ -32,7 +32,7 @@ export interface ProfileSpec {
   security?: ProfileSecurity | undefined;
   migration?: ProfileMigration | undefined;
   /**
-   * Further settings by key: "environment." and the name of a variable that everything inside sees, "user." and a name for your own use. Other keys are refused: those of LXD are fields here, or not served. The instance's own value wins over its profiles', a later profile's over an earlier one's.
+   * Additional settings: "environment.NAME" sets an environment variable in the instance, and "user.NAME" is for your own use. Other keys are refused: LXD's keys are either fields here, or not supported. The instance's own value overrides its profiles', and a later profile overrides an earlier one.
    */
   config?:
     | {
@@ -40,7 +40,7 @@ export interface ProfileSpec {
       }
     | undefined;
   /**
-   * Disks, network cards and so on, by a name of your choice. A device of the same name in a later profile, or in the instance itself, takes the place of the earlier one as a whole.
+   * Disks, NICs and other devices, by a name of your choice. A device with the same name in a later profile, or in the instance, replaces the earlier one completely.
    */
   devices?:
     | {
@@ -49,43 +49,43 @@ export interface ProfileSpec {
     | undefined;
 }
 /**
- * How much of its member it may use.
+ * Resource limits.
  */
 export interface ProfileResources {
   /**
-   * How many CPUs it may use, 1 to 4096. A container is pinned to that many. Default: all of the member's, and 1 for a VM. LXD: limits.cpu.
+   * The number of CPUs, 1 to 4096. A container is pinned to that many. Default: all of the host's, or 1 for a VM. LXD: limits.cpu.
    */
   cpus?: number | undefined;
   /**
-   * Which of its member's CPUs it may use, such as "0-3,7". Default: any. LXD: limits.cpu with a set.
+   * The host CPUs that the instance may use, such as "0-3,7". Default: any. LXD: limits.cpu with a set.
    */
   cpuSet?: string | undefined;
   /**
-   * Its share of the CPUs. "50%" counts when others want them too: it gets half of what one without an allowance gets. "25ms/100ms" always holds: so much time in so much. Default 100%. LXD: limits.cpu.allowance.
+   * The instance's CPU share. A percentage applies only under contention: "50%" gets half as much as an instance without an allowance. "25ms/100ms" is a hard limit: that much CPU time in each period. Default 100%. LXD: limits.cpu.allowance.
    */
   cpuAllowance?: string | undefined;
   /**
-   * Who goes first among instances with the same allowance, 0 to 10; default 10. LXD: limits.cpu.priority.
+   * The scheduling priority among instances with the same allowance, 0 to 10; default 10. LXD: limits.cpu.priority.
    */
   cpuPriority?: number | undefined;
   /**
-   * How much memory it may use: a number with Ki, Mi, Gi, Ti (powers of 1024) or k, M, G, T (of 1000), with or without a closing B: "512Mi", "512MiB", "2GB". Default: all of the member's, and 1GiB for a virtual machine. LXD: limits.memory.
+   * The memory limit: a number with Ki, Mi, Gi, Ti (powers of 1024) or k, M, G, T (powers of 1000), and an optional B: "512Mi", "512MiB", "2GB". Default: all of the host's memory, or 1GiB for a virtual machine. LXD: limits.memory.
    */
   memory?: string | undefined;
   /**
-   * From how much memory on it is slowed down and has to give back what it can do without, written as memory is. Default: none. LXD: limits.memory with limits.memory.enforce=soft.
+   * A soft memory limit, in the same format as memory. Above it, the instance is throttled and its memory is reclaimed. Default: none. LXD: limits.memory with limits.memory.enforce=soft.
    */
   softMemory?: string | undefined;
   /**
-   * Whether the memory of a virtual machine is taken from the huge pages of its member. Default false; containers take no notice. The hostAccess of the Cluster has to allow it. LXD: limits.memory.hugepages.
+   * Backs a virtual machine's memory with the host's huge pages. Default false; no effect on containers. Requires a grant in hostAccess of the Cluster. LXD: limits.memory.hugepages.
    */
   hugePages?: boolean | undefined;
   /**
-   * How much swap it may use besides its memory, written as that is; 0 for none. Default: as much as its member has. It takes a limit of the memory as well. LXD: limits.memory.swap, where false is 0.
+   * The swap limit, in addition to memory and in the same format; 0 for none. Default: all of the host's swap. Requires a memory limit. LXD: limits.memory.swap, where false is 0.
    */
   swap?: string | undefined;
   /**
-   * How many processes and threads it may have at a time. Default: a quarter of what all instances of its member may have together, at most 16384. LXD: limits.processes.
+   * The maximum number of processes and threads. Default: a quarter of the limit for all instances on the member, at most 16384. LXD: limits.processes.
    */
   processes?: number | undefined;
 }
@@ -94,11 +94,11 @@ export interface ProfileResources {
  */
 export interface ProfileCloudInit {
   /**
-   * For the one who owns the instance, such as a text that begins with "#cloud-config". LXD: cloud-init.user-data.
+   * The user data, such as a document that begins with "#cloud-config". LXD: cloud-init.user-data.
    */
   userData?: string | undefined;
   /**
-   * The same from whoever runs the cluster; user data wins. LXD: cloud-init.vendor-data.
+   * The vendor data, usually from the cluster's operator; user data overrides it. LXD: cloud-init.vendor-data.
    */
   vendorData?: string | undefined;
   /**
@@ -107,48 +107,48 @@ export interface ProfileCloudInit {
   networkConfig?: string | undefined;
 }
 /**
- * When what runs inside is ready. The instance is Ready only then; it is started and stopped regardless.
+ * A readiness probe. The instance is Ready only when it succeeds; it does not affect starting or stopping.
  */
 export interface ProfileReadiness {
   /**
-   * A program inside with its arguments, run as root, that has to end with 0 within 10 seconds. It is run again every second or less often until it does, and then twice a minute.
+   * A program with its arguments, run as root in the instance, that must exit with 0 within 10 seconds. It is retried at most once a second until it succeeds, and then runs twice a minute.
    *
    * @minItems 1
    * @maxItems 100
    */
   command?: string[] | undefined;
   /**
-   * Something inside has to listen at this TCP port.
+   * A TCP port on which something in the instance must be listening.
    */
   port?: number | undefined;
 }
 /**
- * In which order a namespace's instances start with their member, and how long one may take to stop.
+ * The start order of a namespace's instances on a member, and the shutdown timeout.
  */
 export interface ProfileBoot {
   /**
-   * When the member starts, those with a higher number start first; default 0. Those of one number start together. LXD: boot.autostart.priority.
+   * When several instances start, move or stop together, those with a higher priority start first and stop last; default 0. Instances with the same priority run in parallel. LXD: boot.autostart.priority.
    */
   priority?: number | undefined;
   /**
-   * How long those of a lower priority wait after this one was started, 0 to 3600; default 0. LXD: boot.autostart.delay.
+   * How long instances with a lower priority wait after this one has started, 0 to 3600; default 0. LXD: boot.autostart.delay.
    */
   delaySeconds?: number | undefined;
   /**
-   * How long it may take to shut down before it is killed, 0 to 3600; default 30. LXD: boot.host_shutdown_timeout.
+   * How long the instance may take to shut down before it is killed, 0 to 3600; default 30. LXD: boot.host_shutdown_timeout.
    */
   stopSeconds?: number | undefined;
 }
 /**
- * What it may do to the member, and what may be done to it.
+ * Privileges and protections.
  */
 export interface ProfileSecurity {
   /**
-   * Whether containers can run inside it, also those of Docker. The hostAccess of the Cluster has to allow it. Default false. LXD: security.nesting.
+   * Allows nested containers, including Docker. Requires a grant in hostAccess of the Cluster. Default false. LXD: security.nesting.
    */
   nesting?: boolean | undefined;
   /**
-   * Whether root inside is root on the member, who may well get out. The hostAccess of the Cluster has to allow it. Default false: inside, root has the id of a nobody. LXD: security.privileged.
+   * Runs the container with the host's root as its root, which can escape to the host. Requires a grant in hostAccess of the Cluster. Default false: the container's root is an unprivileged user on the host. LXD: security.privileged.
    */
   privileged?: boolean | undefined;
   /**
@@ -156,41 +156,41 @@ export interface ProfileSecurity {
    */
   idmapSize?: number | undefined;
   /**
-   * Whether a virtual machine boots only what is signed with Microsoft's keys, as the boot loaders of the large distributions are. Default false; containers take no notice. LXD: security.secureboot.
+   * Enables UEFI Secure Boot with Microsoft's keys, which sign the boot loaders of the major distributions. Default false; no effect on containers. LXD: security.secureboot.
    */
   secureBoot?: boolean | undefined;
   /**
-   * Whether deleting it is refused, and deleting its namespace with it. Default false. LXD: security.protection.delete.
+   * Refuses the deletion of the instance, and of its namespace. Default false. LXD: security.protection.delete.
    */
   protectedFromDeletion?: boolean | undefined;
   /**
-   * Whether it stays stopped whatever running says. What runs already runs on. Default false. LXD: security.protection.start.
+   * Prevents the instance from starting, regardless of running. A running instance is not stopped. Default false. LXD: security.protection.start.
    */
   protectedFromStart?: boolean | undefined;
 }
 /**
- * How it moves from member to member.
+ * Settings for moves between members.
  */
 export interface ProfileMigration {
   /**
-   * Whether a virtual machine keeps running while it moves. Default false; containers take no notice. LXD: migration.stateful.
+   * Moves a virtual machine live. Default false; no effect on containers. LXD: migration.stateful.
    */
   stateful?: boolean | undefined;
   /**
-   * How fast a live move may send disk and memory together while the machine runs, such as "500Mbit" or "2Gbit". Default: no limit.
+   * The bandwidth limit of a live move, for disk and memory together while the VM runs, such as "500Mbit" or "2Gbit". Default: no limit.
    */
   bandwidth?: string | undefined;
   /**
-   * How long a live move may pause the machine before the hand-over, 100 to 600000; default 10000. After that the move fails, and the machine goes on where it was.
+   * How long a live move may pause the VM before the handover, 100 to 600000; default 10000. After that the move fails, and the VM resumes on the source.
    */
   maxPauseMilliseconds?: number | undefined;
 }
 /**
- * One device. What its type needs stands under the field of that name.
+ * One device. Its settings are in the field named after its type.
  */
 export interface ProfileDevice {
   /**
-   * What it is. none leaves out the device of that name that a profile brings.
+   * The device type. none masks a profile's device with the same name.
    */
   type:
     | 'none'
@@ -219,89 +219,89 @@ export interface ProfileDevice {
  */
 export interface ProfileDeviceDisk {
   /**
-   * Where it is mounted inside. "/" is the root disk. A block or iso volume has none. LXD: path.
+   * The mount path in the instance. "/" is the root disk. A block or iso volume has none. LXD: path.
    */
   path?: string | undefined;
   /**
-   * A folder of its member, as far as the hostAccess of the Cluster allows it, or "tmpfs:" for one in memory that is empty at each start. Every disk but the root disk needs one. LXD: source.
+   * A host directory that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system that is empty at each start. Every disk except the root disk needs a source or a volume. LXD: source.
    */
   source?: string | undefined;
   /**
-   * The StorageVolume of the same namespace that is there. Several instances of its member may have it at the same time. LXD: source, with pool.
+   * The StorageVolume in the same namespace to attach. Several instances on its member may use it at the same time. LXD: source, with pool.
    */
   volume?: string | undefined;
   /**
-   * How much it may hold, written as the memory of an instance is, also while it runs. A tmpfs needs one, which counts as memory. The root disk can have one on btrfs or with project quotas, and the image counts as well; default as much as there is. That of a virtual machine can have one in any pool, default 10GiB, and only grows. LXD: size.
+   * The size limit, in the same format as an instance's memory; it can be changed while the instance runs. A tmpfs requires a size, which counts as memory. A container's root disk can have one on btrfs or with project quotas, and the image counts towards it; default unlimited. A virtual machine's root disk can have one in any pool, default 10GiB, and can only grow. LXD: size.
    */
   size?: string | undefined;
   /**
-   * A virtual machine tries its root disk and its block and iso volumes from the highest down, and among equals the root disk first. Default 0; containers take no notice. LXD: boot.priority.
+   * The boot order of a virtual machine's root disk and its block and iso volumes: highest first, and the root disk first among equals. Default 0; no effect on containers. LXD: boot.priority.
    */
   bootPriority?: number | undefined;
   /**
-   * How much the instance may read from the root disk in a second: bytes, written as its memory, or "200iops". LXD: limits.read.
+   * The read limit of the root disk per second: bytes, in the same format as memory, or "200iops". LXD: limits.read.
    */
   readLimit?: string | undefined;
   /**
-   * How much it may write there, written in the same way. LXD: limits.write.
+   * The write limit of the root disk, in the same format. LXD: limits.write.
    */
   writeLimit?: string | undefined;
   /**
-   * Whether nothing can be written there. Default false. LXD: readonly.
+   * Mounts the disk read-only. Default false. LXD: readonly.
    */
   readOnly?: boolean | undefined;
   /**
-   * With rslave, what the member mounts below its folder later appears inside too. Nothing ever passes the other way. Default private. LXD: propagation.
+   * With rslave, later mounts below the host directory also appear in the instance. Mounts never propagate to the host. Default private. LXD: propagation.
    */
   propagation?: ('private' | 'rslave') | undefined;
   /**
-   * Whether what is mounted below the member's folder is shown too. Default false. LXD: recursive.
+   * Includes the mounts below the host directory. Default false. LXD: recursive.
    */
   recursive?: boolean | undefined;
   /**
-   * With false the instance starts without a folder that its member lacks, and gets it at a later start. Default true. LXD: required.
+   * With false, the instance starts even if the host directory is missing, and gets it at a later start. Default true. LXD: required.
    */
   required?: boolean | undefined;
   /**
-   * Whether files of the member's folder belong inside to the same users as on the member, so that root inside writes files of root. Default false: they belong to nobody, and inside may do what everybody may. LXD: shift.
+   * Maps file owners so that they are the same in the instance as on the host; root in the instance then creates files owned by the host's root. Default false: the files appear owned by nobody, and the instance has only the permissions of "other". LXD: shift.
    */
   shifted?: boolean | undefined;
   /**
-   * The StoragePool that keeps it. Needed for the root disk. LXD: pool.
+   * The StoragePool of the disk. Required for the root disk. LXD: pool.
    */
   pool?: string | undefined;
 }
 /**
- * For type proxy: passes connections on between the member and the instance.
+ * For type proxy: forwards connections between the host and the instance.
  */
 export interface ProfileDeviceProxy {
   /**
-   * Where it listens: tcp:ADDRESS:PORT, udp:ADDRESS:PORT, unix:PATH or unix:@NAME, an IPv6 address in brackets. PORT may be FIRST-LAST, up to 256 ports. LXD: listen.
+   * The listen address: tcp:ADDRESS:PORT, udp:ADDRESS:PORT, unix:PATH or unix:@NAME, with an IPv6 address in brackets. PORT may be FIRST-LAST, up to 256 ports. LXD: listen.
    */
   listen: string;
   /**
-   * Where each connection goes, written in the same way. LXD: connect.
+   * The address to connect to, in the same format. LXD: connect.
    */
   connect: string;
   /**
-   * Whether the kernel forwards what comes from other machines, so that the instance sees the client's address. It has to connect to the ipv4Address or ipv6Address of one of the instance's cards. Default false. LXD: nat.
+   * Forwards traffic from other hosts with kernel NAT, so that the instance sees the client's address. connect must be the ipv4Address or ipv6Address of one of the instance's NICs. Default false. LXD: nat.
    */
   nat?: boolean | undefined;
   /**
-   * Whether each connection begins with a line that names the client (PROXY protocol, version 1). Default false. LXD: proxy_protocol.
+   * Sends the client's address at the start of each connection (PROXY protocol, version 1). Default false. LXD: proxy_protocol.
    */
   proxyProtocol?: boolean | undefined;
   /**
-   * Who may use the socket that it listens at, in octal digits. Default 0755. LXD: mode.
+   * The mode of the listening socket, in octal. Default 0755. LXD: mode.
    */
   mode?: string | undefined;
   /**
-   * On which side it listens; it connects on the other. Default host, the member. The hostAccess of the Cluster has to name the address that is the member's. LXD: bind.
+   * The side on which the proxy listens; it connects on the other. Default host. The host-side address requires a grant in hostAccess of the Cluster. LXD: bind.
    */
   bind?: ('host' | 'instance') | undefined;
 }
 /**
- * For type gpu: every graphics card of its member that matches all that is given here and that the hostAccess of the Cluster allows. There has to be one.
+ * For type gpu: every GPU of the host that matches all fields here and that hostAccess of the Cluster grants. At least one must match.
  */
 export interface ProfileDeviceGpu {
   /**
@@ -309,36 +309,36 @@ export interface ProfileDeviceGpu {
    */
   pci?: string | undefined;
   /**
-   * The id of the vendor, four hexadecimal digits in small letters. LXD: vendorid.
+   * The vendor ID: four lower-case hexadecimal digits. LXD: vendorid.
    */
   vendorId?: string | undefined;
   /**
-   * The id of the product, four hexadecimal digits in small letters. LXD: productid.
+   * The product ID: four lower-case hexadecimal digits. LXD: productid.
    */
   productId?: string | undefined;
   /**
-   * Who may do what with its nodes, in octal digits. Default 0660. LXD: mode.
+   * The mode of the device nodes, in octal. Default 0660. LXD: mode.
    */
   mode?: string | undefined;
   /**
-   * The user that its nodes belong to inside. Default 0. LXD: uid.
+   * The owner of the device nodes in the instance. Default 0. LXD: uid.
    */
   uid?: number | undefined;
   /**
-   * The group that its nodes belong to inside. Default 0. LXD: gid.
+   * The group of the device nodes in the instance. Default 0. LXD: gid.
    */
   gid?: number | undefined;
 }
 /**
- * For type usb: every USB device of its member that matches all that is given here and that the hostAccess of the Cluster allows, also one that is plugged in later.
+ * For type usb: every USB device of the host that matches all fields here and that hostAccess of the Cluster grants, including devices that are plugged in later.
  */
 export interface ProfileDeviceUsb {
   /**
-   * The id of the vendor, four hexadecimal digits in small letters. LXD: vendorid.
+   * The vendor ID: four lower-case hexadecimal digits. LXD: vendorid.
    */
   vendorId?: string | undefined;
   /**
-   * The id of the product, four hexadecimal digits in small letters. LXD: productid.
+   * The product ID: four lower-case hexadecimal digits. LXD: productid.
    */
   productId?: string | undefined;
   /**
@@ -346,24 +346,24 @@ export interface ProfileDeviceUsb {
    */
   serial?: string | undefined;
   /**
-   * Whether the instance waits with its start until there is one. Default false. LXD: required.
+   * Delays the start of the instance until a matching device is present. Default false. LXD: required.
    */
   required?: boolean | undefined;
   /**
-   * Who may do what with its nodes, in octal digits. Default 0660. LXD: mode.
+   * The mode of the device nodes, in octal. Default 0660. LXD: mode.
    */
   mode?: string | undefined;
   /**
-   * The user that its nodes belong to inside. Default 0. LXD: uid.
+   * The owner of the device nodes in the instance. Default 0. LXD: uid.
    */
   uid?: number | undefined;
   /**
-   * The group that its nodes belong to inside. Default 0. LXD: gid.
+   * The group of the device nodes in the instance. Default 0. LXD: gid.
    */
   gid?: number | undefined;
 }
 /**
- * For type pci: a device of its member that is bound to vfio-pci, for a virtual machine alone. The hostAccess of the Cluster has to allow it.
+ * For type pci: passes a host device that is bound to vfio-pci through to a virtual machine. Requires a grant in hostAccess of the Cluster.
  */
 export interface ProfileDevicePci {
   /**
@@ -372,15 +372,15 @@ export interface ProfileDevicePci {
   address: string;
 }
 /**
- * For type tpm: an emulated TPM 2.0, whose state is kept with the root disk. For a container the hostAccess of the Cluster has to allow it.
+ * For type tpm: an emulated TPM 2.0, whose state is stored with the root disk. For a container, it requires a grant in hostAccess of the Cluster.
  */
 export interface ProfileDeviceTpm {
   /**
-   * Where it is in a container. Default /dev/tpm0. LXD: path.
+   * The device path in a container. Default /dev/tpm0. LXD: path.
    */
   path?: string | undefined;
   /**
-   * Where its resource manager is in a container. Default /dev/tpmrm0. LXD: pathrm.
+   * The resource manager's path in a container. Default /dev/tpmrm0. LXD: pathrm.
    */
   resourceManagerPath?: string | undefined;
 }
@@ -389,31 +389,31 @@ export interface ProfileDeviceTpm {
  */
 export interface ProfileDeviceUnixDevice {
   /**
-   * With the source /dev/zfs: a ZFS dataset of its member, in which root inside may make, mount and snapshot datasets. The hostAccess of the Cluster has to name it. LXD: zfs.delegate.
+   * With the source /dev/zfs: a ZFS dataset on the host, in which the container's root may create, mount and snapshot datasets. Requires a grant in hostAccess of the Cluster. LXD: zfs.delegate.
    */
   dataset?: string | undefined;
   /**
-   * The device of its member, such as /dev/ttyUSB0. The hostAccess of the Cluster has to name it. LXD: source.
+   * The host device, such as /dev/ttyUSB0. Requires a grant in hostAccess of the Cluster. LXD: source.
    */
   source: string;
   /**
-   * Where it is inside. Default: as on the member. LXD: path.
+   * The path in the instance. Default: the same as on the host. LXD: path.
    */
   path?: string | undefined;
   /**
-   * With false the instance starts without it, and the node comes and goes with the member's. Default true. LXD: required.
+   * With false, the instance starts without the device, and the node is added and removed together with the host's. Default true. LXD: required.
    */
   required?: boolean | undefined;
   /**
-   * Who may do what with it, in octal digits. Default 0660. LXD: mode.
+   * The mode of the node, in octal. Default 0660. LXD: mode.
    */
   mode?: string | undefined;
   /**
-   * The user that it belongs to inside. Default 0. LXD: uid.
+   * The owner of the node in the instance. Default 0. LXD: uid.
    */
   uid?: number | undefined;
   /**
-   * The group that it belongs to inside. Default 0. LXD: gid.
+   * The group of the node in the instance. Default 0. LXD: gid.
    */
   gid?: number | undefined;
 }
@@ -426,75 +426,75 @@ export interface ProfileDeviceNic {
    */
   network: string;
   /**
-   * The interface's name inside, at most 15 characters. Default: the device's name. LXD: name.
+   * The interface name in the instance, at most 15 characters. Default: the device's name. LXD: name.
    */
   name?: string | undefined;
   /**
-   * Its MAC address, in small letters. By default worked out from the instance, so that it stays the same. LXD: hwaddr.
+   * The MAC address, in lower case. Default: a stable address derived from the instance. LXD: hwaddr.
    */
   hwaddr?: string | undefined;
   /**
-   * The largest packet, in bytes. Default: the network's. LXD: mtu.
+   * The MTU, in bytes. Default: the network's. LXD: mtu.
    */
   mtu?: number | undefined;
   /**
-   * Whether the bridge passes nothing between it and other cards that are isolated too. Default false. LXD: security.port_isolation.
+   * Blocks traffic on the bridge between this NIC and other isolated NICs. Default false. LXD: security.port_isolation.
    */
   isolated?: boolean | undefined;
   /**
-   * NetworkACLs of the same namespace that guard it, besides those that select the instance. While one is missing, nothing passes. LXD: security.acls.
+   * NetworkACLs in the same namespace that apply to this NIC, in addition to those that select the instance. While one is missing, all traffic is dropped. LXD: security.acls.
    *
    * @maxItems 16
    */
   acls?: string[] | undefined;
   /**
-   * The VLAN of the Network's parent that it is in, which the grants of the Network have to allow. Default: the Network's. LXD: vlan.
+   * The VLAN on the Network's parent interface. Requires a grant in the Network. Default: the Network's VLAN. LXD: vlan.
    */
   vlan?: number | undefined;
   /**
-   * Further VLANs, whose frames it sends and receives with their tags, on a Network of the type host-bridge. The grants have to allow them. LXD: vlan.tagged.
+   * Additional VLANs, whose frames are sent and received tagged, on a Network of type host-bridge. Requires grants in the Network. LXD: vlan.tagged.
    *
    * @maxItems 64
    */
   taggedVlans?: number[] | undefined;
   /**
-   * How many packets may wait to be sent. Default 1000. LXD: queue.tx.length.
+   * The length of the transmit queue, in packets. Default 1000. LXD: queue.tx.length.
    */
   queueLength?: number | undefined;
   /**
-   * An alternative name for the member's end of a container's card. It begins with "veth-", so that it cannot stand for an interface of the member. LXD: host_name.
+   * An alternative name for the host side of a container's NIC. It must begin with "veth-", so that it cannot be confused with a host interface. LXD: host_name.
    */
   hostName?: string | undefined;
   /**
-   * The priority that its packets have in the queues of its member. The grants of the Network have to allow it. LXD: limits.priority.
+   * The priority of the NIC's packets in the host's queues. Requires a grant in the Network. LXD: limits.priority.
    */
   priority?: number | undefined;
   /**
-   * IPv4 subnets that its member routes to it, and from which it may send. The grants of the Network have to allow them. LXD: ipv4.routes.
+   * IPv4 subnets that the host routes to the NIC, and that it may use as source addresses. Requires grants in the Network. LXD: ipv4.routes.
    *
    * @maxItems 16
    */
   ipv4Routes?: string[] | undefined;
   /**
-   * IPv6 subnets that its member routes to it, and from which it may send. The grants of the Network have to allow them. LXD: ipv6.routes.
+   * IPv6 subnets that the host routes to the NIC, and that it may use as source addresses. Requires grants in the Network. LXD: ipv6.routes.
    *
    * @maxItems 16
    */
   ipv6Routes?: string[] | undefined;
   /**
-   * How fast it may receive, in bits a second, such as 100Mbit. More is dropped. Default: no limit. LXD: limits.ingress.
+   * The ingress rate limit in bits per second, such as 100Mbit. Excess traffic is dropped. Default: no limit. LXD: limits.ingress.
    */
   ingressLimit?: string | undefined;
   /**
-   * How fast it may send, written in the same way. LXD: limits.egress.
+   * The egress rate limit, in the same format. LXD: limits.egress.
    */
   egressLimit?: string | undefined;
   /**
-   * The IPv4 address that DHCP always gives to it, within the network's subnet. LXD: ipv4.address.
+   * A reserved IPv4 address in the network's subnet, assigned by DHCP. LXD: ipv4.address.
    */
   ipv4Address?: string | undefined;
   /**
-   * The IPv6 address that DHCPv6 always gives to it, within the network's subnet. LXD: ipv6.address.
+   * A reserved IPv6 address in the network's subnet, assigned by DHCPv6. LXD: ipv6.address.
    */
   ipv6Address?: string | undefined;
 }
@@ -503,15 +503,15 @@ export interface ProfileDeviceNic {
  */
 export interface ProfileStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * How many instances build on it.
+   * The number of instances that use it.
    */
   usedByCount?: number | undefined;
   /**
-   * Resolved is True when the pools and networks that it names exist; InUse while an instance builds on it. Each condition has one owner and says in its message what is missing and what would help.
+   * Resolved is True when the pools and networks that it refers to exist. InUse is True while an instance uses it.
    */
   conditions?: Condition[] | undefined;
 }

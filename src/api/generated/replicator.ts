@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Keeps copies of all instances and volumes of its namespace, which has to be the leader, in the standby namespace of the same name in a linked cluster. It makes a Transfer for each of them, and deletes nothing there.
+ * Replicates all instances and volumes of its namespace, which must be the leader, to the standby namespace with the same name in a linked cluster. It creates a Transfer for each of them, and deletes nothing in the other cluster.
  */
 export interface Replicator {
   apiVersion: string;
@@ -12,28 +12,28 @@ export interface Replicator {
   status?: ReplicatorStatus | undefined;
 }
 /**
- * Where to, and when.
+ * The target and schedule.
  */
 export interface ReplicatorSpec {
   /**
-   * The ClusterLink to the other cluster; one replicator for each in a namespace. It takes the right "use" on that link. LXD: cluster.
+   * The ClusterLink to the other cluster; a namespace can have one replicator for each link. Requires the permission "use" on that link. LXD: cluster.
    */
   cluster: string;
   /**
-   * When it runs, in UTC: five fields as cron has them, or @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; several separated by ", ". Default only by hand. LXD: schedule.
+   * The schedule in UTC: five cron fields, or @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; separate several with ", ". Default: only on request. LXD: schedule.
    */
   schedule?: string | undefined;
   run?: ReplicatorRun | undefined;
   /**
-   * The StoragePool there for disks that are new. Default: what their devices and the profiles there say.
+   * The StoragePool for new disks in the other cluster. Default: the one in their devices and that cluster's profiles.
    */
   pool?: string | undefined;
   /**
-   * How old the oldest copy may be before Fresh is False. Default: since the last run but one that was due, and five minutes; without a schedule there is no limit.
+   * The maximum age of the oldest copy before Fresh is False. Default: the time since the second-last scheduled run, plus five minutes; without a schedule there is no limit.
    */
   maxLagSeconds?: number | undefined;
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   /**
@@ -46,15 +46,15 @@ export interface ReplicatorSpec {
     | undefined;
 }
 /**
- * Runs it by hand, once whenever the request changes. LXD: lxc replicator run.
+ * Starts a run each time request changes. LXD: lxc replicator run.
  */
 export interface ReplicatorRun {
   /**
-   * Any text, such as the time.
+   * Any string, such as the time.
    */
   request: string;
   /**
-   * Whether it runs the other way, into this namespace, which has to be a standby. Default false. LXD: --restore.
+   * Copies in reverse, into this namespace, which must be a standby. Default false. LXD: --restore.
    */
   restore?: boolean | undefined;
 }
@@ -63,11 +63,11 @@ export interface ReplicatorRun {
  */
 export interface ReplicatorStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * Pending: it never ran. Failed: it was refused, or one of its Transfers has failed or meets an error; the others go on. LXD: last_run_status.
+   * The state of the last run. Pending: it has never run. Failed: the run was refused, or one of its Transfers failed or has an error; the others continue. LXD: last_run_status.
    */
   lastRunStatus?: ('Pending' | 'Running' | 'Completed' | 'Failed') | undefined;
   /**
@@ -75,20 +75,20 @@ export interface ReplicatorStatus {
    */
   lastRunAt?: string | undefined;
   /**
-   * When the next one is due, if that is within a year.
+   * When the next run is due, if that is within a year.
    */
   nextRunAt?: string | undefined;
   run?: ReplicatorStatusRun | undefined;
   /**
-   * The spec.run.request that was last taken up.
+   * The last spec.run.request that was handled.
    */
   request?: string | undefined;
   /**
-   * The moment that the oldest copy holds. Absent while something has none yet.
+   * The point in time of the oldest copy. Absent while something has no copy yet.
    */
   copiedAt?: string | undefined;
   /**
-   * Ready: its last run has not failed and is not under way. Fresh: no copy is older than it may be.
+   * Ready: the last run has finished without failure. Fresh: no copy is older than allowed.
    */
   conditions?: Condition[] | undefined;
 }
@@ -101,11 +101,11 @@ export interface ReplicatorStatusRun {
    */
   id: string;
   /**
-   * Whether it goes the other way.
+   * Whether it copies in reverse.
    */
   restore?: boolean | undefined;
   /**
-   * How many Transfers it has.
+   * The number of its Transfers.
    */
   count?: number | undefined;
   /**

@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * What the objects of a namespace may ask for. It only forbids: what belongs to a member still takes the hostAccess of the Cluster. No right that ends at the namespace can change or delete it. The annotation muster.dev/contact says whom those who are refused should ask. LXD: restricted=true of a project.
+ * Limits what the objects in a namespace may request. It only forbids: host resources still need a grant in hostAccess of the Cluster. Permissions within the namespace are not enough to change or delete it. The annotation muster.dev/contact tells refused users whom to ask. LXD: restricted=true of a project.
  */
 export interface Restriction {
   apiVersion: string;
@@ -12,7 +12,7 @@ export interface Restriction {
   status?: RestrictionStatus | undefined;
 }
 /**
- * What is allowed. An empty one is as strict as a restricted project of LXD.
+ * What is allowed. An empty spec is as strict as a restricted LXD project.
  */
 export interface RestrictionSpec {
   /**
@@ -28,44 +28,44 @@ export interface RestrictionSpec {
    */
   lowLevel?: boolean | undefined;
   /**
-   * Whether disks may show folders of the member; the hostAccess of the Cluster says which. Default false. LXD: restricted.devices.disk=allow.
+   * Whether disks may mount host directories; hostAccess of the Cluster specifies which. Default false. LXD: restricted.devices.disk=allow.
    */
   hostPaths?: boolean | undefined;
   /**
-   * The types of devices that may be used. The root disk always may. Default: disk, nic and tpm. LXD: restricted.devices.*.
+   * The allowed device types. The root disk is always allowed. Default: disk, nic and tpm. LXD: restricted.devices.*.
    *
    * @maxItems 16
    */
   devices?:
     ('disk' | 'nic' | 'unix-char' | 'unix-block' | 'usb' | 'gpu' | 'proxy' | 'tpm' | 'pci')[] | undefined;
   /**
-   * The Networks that cards and NetworkForwards may name. Default: all; an empty list is none. LXD: restricted.networks.access.
+   * The Networks that NICs and NetworkForwards may use. Default: all; an empty list allows none. LXD: restricted.networks.access.
    *
    * @maxItems 100
    */
   networks?: string[] | undefined;
   /**
-   * The StoragePools that root disks and volumes may name. Default: all; an empty list is none. Incus: restricted.storage-pools.access.
+   * The StoragePools that root disks and volumes may use. Default: all; an empty list allows none. Incus: restricted.storage-pools.access.
    *
    * @maxItems 100
    */
   pools?: string[] | undefined;
   /**
-   * Instances are placed, moved, evacuated and healed only to members of these ClusterGroups, also to those that take instances only by group. Default: all members; an empty list is none. LXD: restricted.cluster.groups.
+   * Instances are placed, moved, evacuated and healed only on members of these ClusterGroups, including members that accept instances only by group. Default: all members; an empty list allows none. LXD: restricted.cluster.groups.
    *
    * @maxItems 100
    */
   clusterGroups?: string[] | undefined;
   /**
-   * Whether instances and volumes may choose members, by name, by group or by their labels. Who may change the Restriction always can. Default false. LXD: restricted.cluster.target.
+   * Whether instances and volumes may target members by name, group or label. Users who may change the Restriction are exempt. Default false. LXD: restricted.cluster.target.
    */
   targets?: boolean | undefined;
   /**
-   * Whether snapshots may be taken, by hand or by a schedule. A copy and an export begin with one. Who may change the Restriction can always take one. Default false. LXD: restricted.snapshots.
+   * Whether snapshots may be taken, manually or on a schedule. Copies and exports also need a snapshot. Users who may change the Restriction are exempt. Default false. LXD: restricted.snapshots.
    */
   snapshots?: boolean | undefined;
   /**
-   * Whether the content of snapshots may be fetched, or made an Image of. Who may change the Restriction always can. Default false. LXD: restricted.backups.
+   * Whether the content of snapshots may be downloaded, or published as an Image. Users who may change the Restriction are exempt. Default false. LXD: restricted.backups.
    */
   backups?: boolean | undefined;
 }
@@ -74,15 +74,15 @@ export interface RestrictionSpec {
  */
 export interface RestrictionStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * How many violations there are.
+   * The number of violations.
    */
   violationCount?: number | undefined;
   /**
-   * The first hundred. Such objects run on, and can be started, stopped, mended and deleted.
+   * The first hundred violations. Such objects keep running, and can be started, stopped, fixed and deleted.
    */
   violations?: RestrictionStatusViolation[] | undefined;
   /**
@@ -91,7 +91,7 @@ export interface RestrictionStatus {
   conditions?: Condition[] | undefined;
 }
 /**
- * One thing that an object has and may not have.
+ * One setting of an object that is not allowed.
  */
 export interface RestrictionStatusViolation {
   /**
@@ -103,11 +103,11 @@ export interface RestrictionStatusViolation {
    */
   name: string;
   /**
-   * The field of this spec that does not allow it.
+   * The field of this spec that forbids it.
    */
   rule: string;
   /**
-   * What it has.
+   * The forbidden setting.
    */
   message: string;
 }

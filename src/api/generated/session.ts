@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A browser that is signed in to the web page. Members write it when somebody signs in, and nobody else can. Deleting it signs the browser out, on every member.
+ * A browser session of the web page. Only members can create one, when a user signs in. Deleting it signs the browser out on every member.
  */
 export interface Session {
   apiVersion: string;
@@ -12,7 +12,7 @@ export interface Session {
   status?: SessionStatus | undefined;
 }
 /**
- * Who has signed in, and how.
+ * Who signed in, and how.
  */
 export interface SessionSpec {
   /**
@@ -20,7 +20,7 @@ export interface SessionSpec {
    */
   user: string;
   /**
-   * The credential that it has come from. It ends with that, and has no other rights.
+   * The credential that the session was created from. The session ends with that credential, and has the same permissions.
    */
   by: 'Certificate' | 'Token' | 'SingleSignOn';
   /**
@@ -28,19 +28,19 @@ export interface SessionSpec {
    */
   address?: string | undefined;
   /**
-   * What the browser has called itself.
+   * The browser's User-Agent.
    */
   userAgent?: string | undefined;
   /**
-   * When it ends. Use puts that off.
+   * When the session expires. Using the session extends this.
    */
   expiresAt: string;
   /**
-   * True for a link of "muster ui --link" that nobody has opened yet.
+   * True for a link from "muster ui --link" that has not been opened yet.
    */
   isCode?: boolean | undefined;
   /**
-   * The credential, encrypted for the members. It is of no use without the cookie.
+   * The credential, encrypted for the members. It is useless without the cookie.
    */
   seal: string;
 }
@@ -49,11 +49,11 @@ export interface SessionSpec {
  */
 export interface SessionStatus {
   /**
-   * The metadata.generation that this was worked out for.
+   * The metadata.generation that this status describes.
    */
   observedGeneration?: number | undefined;
   /**
-   * Ready is True for as long as it is there.
+   * Ready is True for as long as the session exists.
    */
   conditions?: Condition[] | undefined;
 }

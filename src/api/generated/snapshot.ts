@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * The root disk of an instance, or a StorageVolume, as it was at one moment. It is taken when the object is made, also while instances write to it, and goes with the object or with what it is of. To go back to it, name it in spec.restore of that; to begin another instance or volume with it, in spec.from of the new one.
+ * A point-in-time copy of an instance's root disk or of a StorageVolume. It is taken when the object is created, even while instances are writing, and is deleted with the object or with its instance or volume. To restore it, name it in spec.restore of the instance or volume; to create a new one from it, name it in spec.from.
  */
 export interface Snapshot {
   apiVersion: string;
@@ -12,31 +12,31 @@ export interface Snapshot {
   status?: SnapshotStatus | undefined;
 }
 /**
- * The snapshot that you want.
+ * The desired snapshot.
  */
 export interface SnapshotSpec {
   of: SnapshotOf;
   /**
-   * The name of an Image of the same namespace, which it holds in place of the disk as it is now. So an instance that is imported gets its snapshots back. The Image may go once the snapshot is taken.
+   * The name of an Image in the same namespace to use as the content, instead of the current disk. Imports use this to recreate snapshots. The Image may be deleted once the snapshot is taken.
    */
   image?: string | undefined;
   from?: SnapshotFrom | undefined;
   renamedFrom?: SnapshotRenamedFrom | undefined;
   /**
-   * Whether it holds the memory of a running virtual machine too, which goes on from that moment when the snapshot is restored. Default false. LXD: lxc snapshot --stateful.
+   * Includes the memory state of a running virtual machine, which resumes from that point when the snapshot is restored. Default false. LXD: lxc snapshot --stateful.
    */
   stateful?: boolean | undefined;
   /**
-   * When it is deleted by itself, such as 2027-01-31T12:00:00Z. Default never. LXD: expires_at.
+   * When the snapshot is deleted automatically, such as 2027-01-31T12:00:00Z. Default never. LXD: expires_at.
    */
   expiresAt?: string | undefined;
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
 }
 /**
- * What is to be kept as it is now. Cannot be changed.
+ * The instance or volume to snapshot. Cannot be changed.
  */
 export interface SnapshotOf {
   /**
@@ -49,32 +49,32 @@ export interface SnapshotOf {
   name: string;
 }
 /**
- * Set by a Transfer: a Snapshot in the namespace of the same name in a linked cluster, which it holds in place of the disk as it is now. It takes the right "use" on that link. Cannot be changed.
+ * Set by a Transfer: a Snapshot in the namespace with the same name in a linked cluster, used as the content instead of the current disk. Requires the permission "use" on that link. Cannot be changed.
  */
 export interface SnapshotFrom {
   /**
-   * The ClusterLink. For a linked cluster that writes this, always its own.
+   * The ClusterLink. A linked cluster that writes this field always gets its own link.
    */
   cluster?: string | undefined;
   /**
-   * Instead of cluster: the namespace of this cluster that has it.
+   * Instead of cluster: the namespace in this cluster that has the snapshot.
    */
   namespace?: string | undefined;
   /**
-   * Its name there.
+   * The name of the source snapshot.
    */
   name: string;
   /**
-   * Its uid there.
+   * The uid of the source snapshot.
    */
   uid: string;
   /**
-   * When it was taken there.
+   * When the source snapshot was taken.
    */
   takenAt?: string | undefined;
 }
 /**
- * Set by the controller when an instance is renamed: the Snapshot as which this one was taken. Nothing is taken anew.
+ * Set by the controller when an instance is renamed: the Snapshot that this one replaces. No new snapshot is taken.
  */
 export interface SnapshotRenamedFrom {
   /**
@@ -95,19 +95,19 @@ export interface SnapshotRenamedFrom {
  */
 export interface SnapshotStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * The member that has it, beside the disk that it was taken of. Set by the controller.
+   * The member that stores the snapshot, together with its disk. Set by the controller.
    */
   member?: string | undefined;
   /**
-   * When it was taken. Absent until then; what is written to the disk later is not in it.
+   * When the snapshot was taken; absent until then. It does not contain later writes.
    */
   takenAt?: string | undefined;
   /**
-   * Placed: it has a member. Ready: it is taken and there. Each condition says in its message what is missing and what would help.
+   * Placed: it has a member. Ready: it has been taken and is available.
    */
   conditions?: Condition[] | undefined;
 }

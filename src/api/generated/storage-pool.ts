@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A place for the disks of instances, on every member under the same name: one driver and its settings, and each member's own part where members differ. A member that is down gets its part when it is back.
+ * Storage for instance disks and volumes, with the same name on every member: a driver, its settings, and member-specific settings. On a member that is down, the pool is created when the member is back.
  */
 export interface StoragePool {
   apiVersion: string;
@@ -12,11 +12,11 @@ export interface StoragePool {
   status?: StoragePoolStatus | undefined;
 }
 /**
- * The pool that you want.
+ * The desired pool.
  */
 export interface StoragePoolSpec {
   /**
-   * What keeps the volumes. Local, each member its own: dir, btrfs, lvm, zfs. Remote, every member the same: ceph, cephfs. LXD's other drivers are known by name, and refused. Cannot be changed.
+   * The storage driver. Local to each member: dir, btrfs, lvm, zfs. Shared by all members: ceph, cephfs. LXD's other drivers are recognized and refused. Cannot be changed.
    */
   driver:
     | 'dir'
@@ -33,15 +33,15 @@ export interface StoragePoolSpec {
     | 'alletra'
     | 'truenas';
   /**
-   * For btrfs, lvm and zfs, on members that keep the pool in a file: how large that is made, such as 20GiB. Default: a fifth of what is free there, at least 5 and at most 30 GiB. A larger size grows the file and the pool, also in use; none shrinks. LXD: size.
+   * For btrfs, lvm and zfs in a loop file: the size of the file, such as 20GiB. Default: a fifth of the free space, at least 5 and at most 30 GiB. A larger size grows the file and the pool, even while in use; a pool never shrinks. LXD: size.
    */
   size?: string | undefined;
   /**
-   * For lvm, ceph and zfs.blockMode, where each volume is a disk: the size of one that names none. Default: 10GiB. Cannot be changed. LXD: volume.size.
+   * For lvm, ceph and zfs.blockMode, where each volume is a block device: the default volume size. Default: 10GiB. Cannot be changed. LXD: volume.size.
    */
   volumeSize?: string | undefined;
   /**
-   * Allows the use of a volume group, zpool or Ceph pool that is there already. What it holds is never touched, and it stays when this object goes. LXD: lvm.vg.force_reuse.
+   * Allows the use of an existing volume group, zpool or Ceph pool. Its existing content is never changed, and it is kept when this object is deleted. LXD: lvm.vg.force_reuse.
    */
   takeOver?: boolean | undefined;
   btrfs?: StoragePoolBtrfs | undefined;
@@ -50,7 +50,7 @@ export interface StoragePoolSpec {
   ceph?: StoragePoolCeph | undefined;
   cephfs?: StoragePoolCephfs | undefined;
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
   /**
@@ -62,11 +62,11 @@ export interface StoragePoolSpec {
       }
     | undefined;
   /**
-   * A member without an entry in members waits for one, instead of taking the default place: a host that joins is then given its disk first. Default false.
+   * A member without an entry in members waits for one instead of using the default source, so that a joining host can be given its disk first. Default false.
    */
   waitsForEntries?: boolean | undefined;
   /**
-   * What differs from member to member. A member without an entry uses the defaults.
+   * Member-specific settings. A member without an entry uses the defaults.
    *
    * @maxItems 1000
    */
@@ -77,7 +77,7 @@ export interface StoragePoolSpec {
  */
 export interface StoragePoolBtrfs {
   /**
-   * A pool in a file takes its whole size from the disk below at once, and so works on when that runs full, if it overwrites in place as ext4 and XFS do. Default: it takes room as it is written.
+   * Allocates the whole loop file up front, so that the pool keeps working when the underlying disk fills up, provided that its file system overwrites in place, as ext4 and XFS do. Default: space is allocated as it is written.
    */
   preallocate?: boolean | undefined;
 }
@@ -86,7 +86,7 @@ export interface StoragePoolBtrfs {
  */
 export interface StoragePoolLvm {
   /**
-   * Thin, the default: volumes take what they hold, and copies are there at once. Thick: each volume and each snapshot takes its whole size. LXD: lvm.use_thinpool.
+   * Thin, the default: volumes use only the space of their data, and copies are instant. Thick: each volume and snapshot uses its whole size. LXD: lvm.use_thinpool.
    */
   provisioning?: ('Thin' | 'Thick') | undefined;
   /**
@@ -94,7 +94,7 @@ export interface StoragePoolLvm {
    */
   thinPool?: string | undefined;
   /**
-   * Of a thin pool that is made. Default: LVM decides. LXD: lvm.thinpool_metadata_size.
+   * The metadata size of a new thin pool. Default: chosen by LVM. LXD: lvm.thinpool_metadata_size.
    */
   metadataSize?: string | undefined;
 }
@@ -103,7 +103,7 @@ export interface StoragePoolLvm {
  */
 export interface StoragePoolZfs {
   /**
-   * The name of a zpool that is made. Default: muster- and the name of this object. LXD: zfs.pool_name.
+   * The name of a new zpool. Default: muster- followed by the name of this object. LXD: zfs.pool_name.
    */
   poolName?: string | undefined;
   /**
@@ -111,7 +111,7 @@ export interface StoragePoolZfs {
    */
   blockMode?: boolean | undefined;
   /**
-   * The largest block of a file. Small ones suit databases and virtual machines. Default: that of ZFS, 128KiB. With blockMode the block of a zvol, by default 16KiB. LXD: volume.zfs.blocksize.
+   * The ZFS record size. Small values suit databases and virtual machines. Default: that of ZFS, 128KiB. With blockMode, the zvol block size, by default 16KiB. LXD: volume.zfs.blocksize.
    */
   recordSize?:
     ('4KiB' | '8KiB' | '16KiB' | '32KiB' | '64KiB' | '128KiB' | '256KiB' | '512KiB' | '1MiB') | undefined;
@@ -121,35 +121,35 @@ export interface StoragePoolZfs {
  */
 export interface StoragePoolCeph {
   /**
-   * The pool is in the CephCluster that the members run, and waits until that is ready.
+   * Uses the CephCluster that the members run. The pool waits until it is ready.
    */
   managed?: boolean | undefined;
   /**
-   * The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD: ceph.cluster_name.
+   * The Ceph configuration file on each member. Default: /etc/ceph/ceph.conf. LXD: ceph.cluster_name.
    */
   configFile?: string | undefined;
   /**
-   * Whose keyring each member has. Default: admin. LXD: ceph.user.name.
+   * The Ceph user whose keyring each member has. Default: admin. LXD: ceph.user.name.
    */
   user?: string | undefined;
   /**
-   * It is made, or with takeOver used. Default: the name of this object. LXD: ceph.osd.pool_name.
+   * The OSD pool to create, or with takeOver to reuse. Default: the name of this object. LXD: ceph.osd.pool_name.
    */
   osdPool?: string | undefined;
   /**
-   * Of an OSD pool that is made. Default: Ceph decides. LXD: ceph.osd.pg_num.
+   * The number of placement groups of a new OSD pool. Default: chosen by Ceph. LXD: ceph.osd.pg_num.
    */
   placementGroups?: number | undefined;
   /**
-   * How many copies an OSD pool keeps that is made. Default: Ceph decides. LXD: ceph.osd.pool_size.
+   * The number of replicas of a new OSD pool. Default: chosen by Ceph. LXD: ceph.osd.pool_size.
    */
   replicas?: number | undefined;
   /**
-   * Another OSD pool, which is there already, for the data; it may be erasure-coded. LXD: ceph.osd.data_pool_name.
+   * An existing OSD pool for the data, which may be erasure-coded. LXD: ceph.osd.data_pool_name.
    */
   dataPool?: string | undefined;
   /**
-   * What makes devices of the disks. Kernel: the module rbd. Userspace: qemu-storage-daemon, which is slower. Default: the kernel on members that have the module.
+   * How RBD images are mapped. Kernel: the module rbd. Userspace: qemu-storage-daemon, which is slower. Default: the kernel on members that have the module.
    */
   client?: ('Kernel' | 'Userspace') | undefined;
 }
@@ -158,28 +158,28 @@ export interface StoragePoolCeph {
  */
 export interface StoragePoolCephfs {
   /**
-   * The pool is in the CephCluster that the members run, and waits until that is ready.
+   * Uses the CephCluster that the members run. The pool waits until it is ready.
    */
   managed?: boolean | undefined;
   /**
-   * The file on each member that names the monitors. Default: /etc/ceph/ceph.conf. LXD: cephfs.cluster_name.
+   * The Ceph configuration file on each member. Default: /etc/ceph/ceph.conf. LXD: cephfs.cluster_name.
    */
   configFile?: string | undefined;
   /**
-   * Whose keyring each member has. Default: admin. LXD: cephfs.user.name.
+   * The Ceph user whose keyring each member has. Default: admin. LXD: cephfs.user.name.
    */
   user?: string | undefined;
   /**
-   * One that is there. Default: Ceph's default one. LXD: the first part of cephfs.path.
+   * An existing CephFS. Default: Ceph's default file system. LXD: the first part of cephfs.path.
    */
   fileSystem?: string | undefined;
   /**
-   * An empty or absent folder in it, in a folder that is there. Default: / and the name of this object. LXD: the rest of cephfs.path.
+   * An empty or new directory in the file system, whose parent exists. Default: / followed by the name of this object. LXD: the rest of cephfs.path.
    */
   path?: string | undefined;
 }
 /**
- * One member's part.
+ * The state on one member.
  */
 export interface StoragePoolMember {
   /**
@@ -187,7 +187,7 @@ export interface StoragePoolMember {
    */
   name: string;
   /**
-   * What the member's part lies on. dir: the absolute path of an empty or absent folder; default a folder of the member's data directory. btrfs: such a folder on btrfs, a disk (/dev/...) that holds nothing, which is formatted, or a file (....img) that is made; default such a file in the member's data directory. lvm and zfs: such a disk or file, or with takeOver the name of a volume group or dataset. It cannot be changed once the member has its part. LXD: source.
+   * The pool's storage on this member. dir: the absolute path of an empty or new directory; by default in the data directory. btrfs: such a directory on btrfs, an empty disk (/dev/...), which is formatted, or a new loop file (....img); by default a loop file in the data directory. lvm and zfs: such a disk or file, or with takeOver the name of a volume group or dataset. It cannot be changed once the pool exists on the member. LXD: source.
    */
   source?: string | undefined;
 }
@@ -196,15 +196,15 @@ export interface StoragePoolMember {
  */
 export interface StoragePoolStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * Of a pool that all members share: the one that makes it, tidies it and deletes it. Set by the controller.
+   * For a shared pool: the member that creates, cleans up and deletes it. Set by the controller.
    */
   keeper?: string | undefined;
   /**
-   * Whether a shared pool has been made. From then on no member makes it anew.
+   * Whether a shared pool has been created. From then on, no member recreates it.
    */
   made?: boolean | undefined;
   /**
@@ -212,12 +212,12 @@ export interface StoragePoolStatus {
    */
   members?: StoragePoolStatusMember[] | undefined;
   /**
-   * Ready is True when every member that is online has Created its part; InUse while an instance or a profile names the pool. Each condition has one owner and says in its message what is missing and what would help.
+   * Ready is True when every online member reports Created. InUse is True while an instance or a profile refers to the pool.
    */
   conditions?: Condition[] | undefined;
 }
 /**
- * One member's part.
+ * The state on one member.
  */
 export interface StoragePoolStatusMember {
   /**
@@ -225,39 +225,39 @@ export interface StoragePoolStatusMember {
    */
   name: string;
   /**
-   * Pending: being made. Created: usable. Errored: it could not be made; tried again. Unavailable: it was made, and its disk is not there, fails or does not answer; nothing is made anew, and it is used again once the disk is back. Deleting: being taken down.
+   * Pending: being created. Created: usable. Errored: creation failed, and will be retried. Unavailable: the pool's disk is missing, failing or not responding; the pool is not recreated, and is used again once the disk is back. Deleting: being removed.
    */
   state: 'Created' | 'Pending' | 'Errored' | 'Unavailable' | 'Deleting';
   /**
-   * The metadata.generation that the member has carried out, or tried to.
+   * The metadata.generation that the member has applied, or tried to apply.
    */
   observedGeneration?: number | undefined;
   /**
-   * What went wrong or is being waited for, in one sentence.
+   * What went wrong, or what the member is waiting for.
    */
   message?: string | undefined;
   /**
-   * Where it really is.
+   * The actual source.
    */
   source?: string | undefined;
   /**
-   * The size of what it lies on, in bytes.
+   * The size of the underlying storage, in bytes.
    */
   totalBytes?: number | undefined;
   /**
-   * How much of that is taken, in bytes.
+   * The used space, in bytes.
    */
   usedBytes?: number | undefined;
   /**
-   * How much of the metadata of a thin pool is taken.
+   * The used share of a thin pool's metadata.
    */
   metadataPercent?: number | undefined;
   /**
-   * The last check of all its data, in the words of its tools.
+   * The result of the last scrub, as the driver's tools report it.
    */
   scrub?: string | undefined;
   /**
-   * What needs a person, the gravest first. The pool is used all the same, and its condition Healthy is False.
+   * Problems that need an operator, the most severe first. The pool is still used, and its Healthy condition is False.
    */
   warnings?: StoragePoolStatusMemberWarning[] | undefined;
 }
@@ -266,11 +266,11 @@ export interface StoragePoolStatusMember {
  */
 export interface StoragePoolStatusMemberWarning {
   /**
-   * Faulty: its tools tell of errors or of a missing disk. DiskFailing: SMART says so. MetadataNearlyFull and NearlyFull: 85 % are taken.
+   * Faulty: the driver's tools report errors or a missing disk. DiskFailing: SMART reports a failing disk. MetadataNearlyFull and NearlyFull: 85 % is used.
    */
   reason: 'Faulty' | 'DiskFailing' | 'MetadataNearlyFull' | 'NearlyFull';
   /**
-   * What is wrong and what helps, in one sentence.
+   * What is wrong, and how to fix it.
    */
   message: string;
 }

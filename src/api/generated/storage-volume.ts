@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A disk of its own, which outlives the instances that use it: they name it in disk.volume of a device. It is on one member, and so are they. Files belong inside each of them to the same users.
+ * A custom volume, which outlives the instances that use it. Instances attach it with disk.volume in a device, and run on the volume's member. Its files have the same owners in each of those instances.
  */
 export interface StorageVolume {
   apiVersion: string;
@@ -12,47 +12,47 @@ export interface StorageVolume {
   status?: StorageVolumeStatus | undefined;
 }
 /**
- * The volume that you want.
+ * The desired volume.
  */
 export interface StorageVolumeSpec {
   /**
-   * The StoragePool that keeps it. Cannot be changed.
+   * The volume's StoragePool. Cannot be changed.
    */
   pool: string;
   /**
-   * The Member on which it is made. Default: that of the snapshot that it begins with, or of the first instance that uses it. A change moves it there with its snapshots, once no instance uses it. It also moves with an instance that is its only user. LXD: --target.
+   * The Member on which the volume is created. Default: the member of its source snapshot, or of the first instance that uses it. Changing it moves the volume with its snapshots, once no instance uses it. The volume also moves with an instance that is its only user. LXD: --target.
    */
   member?: string | undefined;
   /**
-   * What it is called in its pool on its member, and in "muster storage volume". Volumes on different members or in different pools may have the same. Default: the name of the object, which is what devices refer to.
+   * The volume's name in its pool on its member, and in "muster storage volume". Volumes on different members or in different pools may have the same one. Default: the name of the object, which is what devices refer to.
    */
   volumeName?: string | undefined;
   /**
-   * filesystem: files, for any instance. block: a disk, and iso: a CD, both for virtual machines. Default filesystem. Cannot be changed. LXD: --type.
+   * filesystem: files, for any instance. block: a disk, and iso: a CD-ROM, both for virtual machines. Default filesystem. Cannot be changed. LXD: --type.
    */
   contentType?: ('filesystem' | 'block' | 'iso') | undefined;
   /**
-   * Whether several machines may have a block volume while one of them can write to it, which ruins an ordinary file system. It counts when a machine gets the volume. Default false. LXD: security.shared.
+   * Allows several VMs to attach a block volume while one of them can write to it, which corrupts an ordinary file system. It is checked when a VM attaches the volume. Default false. LXD: security.shared.
    */
   shared?: boolean | undefined;
   /**
-   * How much it may hold, such as 20GiB, on btrfs or with project quotas. It can be changed while it is used. Default as much as the pool has. A block volume needs one, in any pool, and only grows. LXD: size.
+   * The size limit, such as 20GiB, on btrfs or with project quotas. It can be changed while the volume is in use. Default: unlimited. A block volume requires a size in any pool, and can only grow. LXD: size.
    */
   size?: string | undefined;
   from?: StorageVolumeFrom | undefined;
   /**
-   * Set by a Transfer or by "muster adopt": no instance runs with it, because its files have not arrived from another cluster or are leaving for one.
+   * Set by a Transfer or by "muster adopt": no instance may run with the volume while its files are transferred to or from another cluster.
    */
   hold?: string | undefined;
   restore?: StorageVolumeRestore | undefined;
   snapshots?: StorageVolumeSnapshots | undefined;
   /**
-   * A note for people.
+   * A free-form description.
    */
   description?: string | undefined;
 }
 /**
- * What it begins with: a Snapshot of another volume in the same namespace, in any pool of any member, or the files of an Image; with a Transfer it begins empty, and gets its files from another cluster; with an Adoption from "muster adopt". Used once, and cannot be changed. Default nothing. LXD: lxc storage volume copy.
+ * The volume's initial content: a Snapshot of another volume in the same namespace, in any pool on any member, or the files of an Image. With a Transfer or an Adoption, it starts empty and is filled from another cluster or by "muster adopt". Used once, and cannot be changed. Default: empty. LXD: lxc storage volume copy.
  */
 export interface StorageVolumeFrom {
   /**
@@ -65,7 +65,7 @@ export interface StorageVolumeFrom {
   name: string;
 }
 /**
- * Goes back to a Snapshot of this volume, once whenever this changes and no running instance uses it. What was written since is lost. Leave it there or take it away, neither does anything. LXD: lxc storage volume restore.
+ * Restores a Snapshot of this volume, once for each change of this field, when no running instance uses the volume. Later changes are lost. Keeping or removing the field has no effect. LXD: lxc storage volume restore.
  */
 export interface StorageVolumeRestore {
   /**
@@ -73,20 +73,20 @@ export interface StorageVolumeRestore {
    */
   snapshot: string;
   /**
-   * Any text, such as the time: another one restores the same snapshot once more.
+   * Any string, such as the time. A new value restores the same snapshot again.
    */
   request?: string | undefined;
 }
 /**
- * Snapshots that are taken of it on a schedule, whether it is in use or not.
+ * Scheduled snapshots, which are taken whether or not the volume is in use.
  */
 export interface StorageVolumeSnapshots {
   /**
-   * When, in UTC: five fields as cron has them (minute, hour, day of the month, month, day of the week), or @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; several separated by ", ". LXD: snapshots.schedule.
+   * The schedule in UTC: five cron fields (minute, hour, day of the month, month, day of the week), or @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; separate several with ", ". LXD: snapshots.schedule.
    */
   schedule?: string | undefined;
   /**
-   * How long each is kept, such as "7d" or "1w 12H"; the units are S, M, H, d, w, m, y. Default for ever. LXD: snapshots.expiry.
+   * How long each snapshot is kept, such as "7d" or "1w 12H"; the units are S, M, H, d, w, m, y. Default: forever. LXD: snapshots.expiry.
    */
   expiry?: string | undefined;
 }
@@ -95,7 +95,7 @@ export interface StorageVolumeSnapshots {
  */
 export interface StorageVolumeStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
@@ -103,82 +103,82 @@ export interface StorageVolumeStatus {
    */
   member?: string | undefined;
   /**
-   * Cluster: it is on CephFS, and instances on all members can use it at once. Its member only looks after it. Absent for other volumes.
+   * Cluster: the volume is on CephFS, so instances on all members can use it at the same time, and its member only manages it. Absent for other volumes.
    */
   scope?: 'Cluster' | undefined;
   /**
-   * How often it has moved. Members tell by it which of two copies is the older one.
+   * The number of moves so far. Members use it to tell which of two copies is older.
    */
   epoch?: number | undefined;
   move?: StorageVolumeStatusMove | undefined;
   /**
-   * The value of spec.member that was last carried out. Only another value moves the volume.
+   * The last spec.member that was applied. Only a different value moves the volume.
    */
   requestedMember?: string | undefined;
   /**
-   * In a shared pool, until its member has attached it, those that may still hold it.
+   * In a shared pool: the members that may still have the volume attached, until its current member has attached it.
    */
   formerMembers?: string[] | undefined;
   healed?: StorageVolumeStatusHealed | undefined;
   /**
-   * The size that a block volume has been given.
+   * The actual size of a block volume.
    */
   diskBytes?: number | undefined;
   restored?: StorageVolumeStatusRestored | undefined;
   recovery?: StorageVolumeStatusRecovery | undefined;
   /**
-   * Where its files are on that member. Absent until it is made.
+   * The path of its files on that member. Absent until the volume is created.
    */
   path?: string | undefined;
   /**
-   * Placed: it has a member. InUse: an instance names it. Ready: it is there and can be used. Each condition says in its message what is missing and what would help.
+   * Placed: it has a member. InUse: an instance refers to it. Ready: it exists and can be used.
    */
   conditions?: Condition[] | undefined;
 }
 /**
- * Present while it is copied to another member, alone or with the only instance that uses it.
+ * Present while the volume is copied to another member, alone or with the only instance that uses it.
  */
 export interface StorageVolumeStatusMove {
   /**
-   * The name of that Instance, if any. No other one can begin to use the volume meanwhile.
+   * The name of that Instance, if any. No other instance can start to use the volume during the move.
    */
   instance?: string | undefined;
   /**
-   * The member that it goes to.
+   * The target member.
    */
   to: string;
   /**
-   * Without an instance. Stopping: its member ends all work on it. Copying and Copied: the target fetches it.
+   * For a move without an instance. Stopping: the source ends all work on the volume. Copying and Copied: the target fetches it.
    */
   phase?: ('Stopping' | 'Copying' | 'Copied' | 'Failed') | undefined;
   /**
-   * Without an instance. Tells this move from an earlier one.
+   * For a move without an instance. Distinguishes this move from an earlier one.
    */
   attempt?: string | undefined;
   /**
-   * Why it has failed.
+   * Why it failed.
    */
   message?: string | undefined;
 }
 /**
- * The last time that it went on from the standby copy of its user.
+ * The last time that the volume was restored from its instance's standby copy.
  */
 export interface StorageVolumeStatusHealed {
   /**
-   * The name of that Instance. The failed member keeps its files as long as the stray of that one.
+   * The name of that Instance. The failed member keeps the volume's files for as long as that instance's stray.
    */
   instance: string;
   /**
-   * Which copy it was.
+   * The sequence number of the copy.
    */
   serial: number;
   /**
-   * The epoch that began with it.
+   * The epoch that began with the healing.
    */
   epoch: number;
 }
 /**
- * What spec.restore said when that was last carried out.
+ * The value of spec.restore at the last restore.
  */
 export interface StorageVolumeStatusRestored {
   /**
@@ -186,20 +186,20 @@ export interface StorageVolumeStatusRestored {
    */
   snapshot: string;
   /**
-   * The text that was given with it.
+   * The value of spec.restore.request at that time.
    */
   request?: string | undefined;
 }
 /**
- * Set by "muster backup restore": if its content is gone, it is made from this one. One that is there is never touched. Its member takes this away once it has one.
+ * Set by "muster backup restore": if the volume's content is missing, it is recreated from this backup. Existing content is never changed. The member removes this field once it has the content.
  */
 export interface StorageVolumeStatusRecovery {
   /**
-   * The name of the backup, for people.
+   * The name of the backup, for display.
    */
   backup: string;
   /**
-   * That of the disk in it, which is brought to the member as the content of an Image.
+   * The digest of the disk in the backup, which is transferred to the member like the content of an Image.
    */
   digest: string;
 }

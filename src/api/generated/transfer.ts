@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Copies or moves an instance with its volumes, or one volume, between this namespace and that of the same name in a linked cluster, or to a namespace of this cluster. It is done once, and again whenever spec.request changes. Deleting it calls off what is not done.
+ * Copies or moves an instance with its volumes, or one volume, between this namespace and the one with the same name in a linked cluster, or to another namespace in this cluster. It runs once, and again each time spec.request changes. Deleting it cancels the remaining work.
  */
 export interface Transfer {
   apiVersion: string;
@@ -12,54 +12,54 @@ export interface Transfer {
   status?: TransferStatus | undefined;
 }
 /**
- * What is to travel, and where.
+ * What to transfer, and where.
  */
 export interface TransferSpec {
   of: TransferOf;
   /**
-   * The ClusterLink to the cluster that has the original. It takes the right "use" on that link.
+   * The ClusterLink to the cluster that has the original. Requires the permission "use" on that link.
    */
   from?: string | undefined;
   /**
-   * The ClusterLink to the cluster that gets it, which has to be able to log in here too. It takes the right "use" on that link.
+   * The ClusterLink to the target cluster, which must also be able to log in here. Requires the permission "use" on that link.
    */
   to?: string | undefined;
   /**
-   * The namespace of this cluster that gets it. It takes the rights to create instances, volumes and profiles there. LXD: --target-project.
+   * The target namespace in this cluster. Requires permission to create instances, volumes and profiles there. LXD: --target-project.
    */
   targetNamespace?: string | undefined;
   /**
-   * Copy: a new one, stopped. Refresh: the same, or else the stopped one of that name gets the disks and settings of the original. Move: the original is shut down, goes on there, and is deleted. Replicate: what a Replicator does for each instance. Default Copy.
+   * Copy: creates a stopped copy. Refresh: the same, but an existing stopped copy gets the original's disks and settings. Move: the original is shut down, started on the target, and deleted. Replicate: what a Replicator does for each instance. Default Copy.
    */
   mode?: ('Copy' | 'Refresh' | 'Move' | 'Replicate') | undefined;
   /**
-   * What it is called there. Default the same. Volumes that go along keep their names.
+   * The name on the target. Default: the same. Attached volumes keep their names.
    */
   name?: string | undefined;
   /**
-   * The StoragePool there for all disks that are new. Default: what its devices and the profiles there say.
+   * The StoragePool for all new disks on the target. Default: the one in the devices and the target's profiles.
    */
   pool?: string | undefined;
   /**
-   * The Member there on which it is made. Default: where placement puts it.
+   * The target Member. Default: chosen by the scheduler.
    */
   member?: string | undefined;
   /**
-   * Whether a virtual machine keeps running while it moves. It takes spec.liveMoves in the ClusterLink on both sides. Default false.
+   * Moves a virtual machine live. Requires spec.liveMoves in the ClusterLink on both sides. Default false.
    */
   live?: boolean | undefined;
   /**
-   * Whether its snapshots stay behind; after a move they are lost. Default false. LXD: --instance-only.
+   * Omits the snapshots; after a move they are lost. Default false. LXD: --instance-only.
    */
   withoutSnapshots?: boolean | undefined;
   /**
-   * For Replicate: volumes that the instance names and that do not go along. A Replicator lists those that have a Transfer of their own.
+   * For Replicate: attached volumes to omit. A Replicator lists those that have their own Transfer.
    *
    * @maxItems 2000
    */
   withoutVolumes?: string[] | undefined;
   /**
-   * Any text, such as the time. With another one, a transfer that has ended is done again.
+   * Any string, such as the time. A new value repeats a finished transfer.
    */
   request?: string | undefined;
 }
@@ -81,11 +81,11 @@ export interface TransferOf {
  */
 export interface TransferStatus {
   /**
-   * The metadata.generation that this was worked out for; -1 until it was looked at for the first time. Older than the object's means that the status is not about what the spec says now.
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
-   * Pending: it is checked. Preparing: objects are made there. Copying: disks are fetched beside those that are there. Applying: they take their place. Snapshots: those are fetched. Stopping: the original of a move is shut down. MovingLive: instead, it is fetched while it runs. HandingOver: it starts there, and can no longer be called off. Tidying: what only the transfer needed is removed.
+   * Pending: being validated. Preparing: objects are created on the target. Copying: disks are fetched alongside the existing ones. Applying: they replace those. Snapshots: the snapshots are fetched. Stopping: the original of a move is shut down. MovingLive: instead, it is fetched while it runs. HandingOver: it starts on the target, and the transfer can no longer be cancelled. Tidying: temporary objects are removed.
    */
   phase?:
     | (
@@ -103,15 +103,15 @@ export interface TransferStatus {
       )
     | undefined;
   /**
-   * The spec.request that the phase is about.
+   * The spec.request that the phase refers to.
    */
   request?: string | undefined;
   /**
-   * Tells what this run has made, on both sides, from what others have.
+   * Identifies the objects that this run created, on both sides.
    */
   run?: string | undefined;
   /**
-   * Whether the original stands still for this pass, so that the copy lacks nothing.
+   * Whether the original is stopped for this pass, so that the copy is complete.
    */
   final?: boolean | undefined;
   /**
@@ -119,27 +119,27 @@ export interface TransferStatus {
    */
   disks?: TransferStatusDisk[] | undefined;
   /**
-   * Of a replica, since when the namespace that gets it has been a standby.
+   * For a replica: since when the target namespace has been a standby.
    */
   targetSince?: string | undefined;
   /**
-   * The same of the namespace that it comes from, if that is a standby too.
+   * The same for the source namespace, if that is also a standby.
    */
   sourceSince?: string | undefined;
   /**
-   * When the present pass asked for its snapshots, by the clock of this cluster.
+   * When the current pass requested its snapshots, by this cluster's clock.
    */
   passAt?: string | undefined;
   /**
-   * The moment that the last whole copy holds; what was written before it is there.
+   * The point in time of the last complete copy, which contains all earlier writes.
    */
   copiedAt?: string | undefined;
   /**
-   * Why it was given up.
+   * Why the transfer failed.
    */
   failure?: string | undefined;
   /**
-   * Ready is True once it is completed, and says until then what it does or waits for.
+   * Ready is True once the transfer is complete; until then, its message shows the progress.
    */
   conditions?: Condition[] | undefined;
 }

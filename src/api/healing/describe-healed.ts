@@ -4,12 +4,12 @@ import type { InstanceStatusHealed } from '../generated/instance.ts';
 export function describeHealed({ disk = 'Image', from, copiedAt = '' }: InstanceStatusHealed): string {
   switch (disk) {
     case 'Image':
-      return `made anew from its image; its disk on ${from} was given up`;
+      return `recreated from its image; its disk on ${from} was abandoned`;
     case 'Shared':
       return `taken over from ${from} with its disk`;
     case 'Source':
-      return `back on the disk that it had before its move to ${from}`;
+      return `rolled back to the disk that it had before its move to ${from}`;
     case 'Standby':
-      return `started from its copy of ${copiedAt}; what it wrote since is in a stray on ${from}`;
+      return `started from its standby copy of ${copiedAt}; later writes are in a stray on ${from}`;
   }
 }

@@ -18,7 +18,7 @@ export const registrySecret = 'registry-credentials';
 
 /** Throws a sentence where it is not what the OCI image specification describes. */
 export function parseApplication(config: unknown): Application {
-  if (!isJsonObject(config)) throw new Error('it is no mapping');
+  if (!isJsonObject(config)) throw new Error('it is not a mapping');
   const [user, group] = readText(config, 'User')?.split(':') ?? [];
   const variables = (readWords(config, 'Env') ?? []).flatMap((entry) => {
     const at = entry.indexOf('=');
@@ -37,14 +37,14 @@ export function parseApplication(config: unknown): Application {
 
 function readText(config: Readonly<Record<string, unknown>>, key: string): string | undefined {
   const value = config[key] ?? '';
-  if (!isText(value)) throw new Error(`its ${key} is no text`);
+  if (!isText(value)) throw new Error(`its ${key} is not a string`);
   return value === '' ? undefined : value;
 }
 
 function readWords(config: Readonly<Record<string, unknown>>, key: string): string[] | undefined {
   const value = config[key] ?? undefined;
   if (value === undefined || (Array.isArray(value) && value.every(isText))) return value;
-  throw new Error(`its ${key} is no list of texts`);
+  throw new Error(`its ${key} is not a list of strings`);
 }
 
 function isText(value: unknown): value is string {

@@ -25,17 +25,15 @@ export function explainConfig(
   const prefix = prefixes.find((known) => key.startsWith(known) && key.length > known.length);
   if (prefix === undefined) {
     const field = fieldOfConfigKey.get(key);
-    if (field !== undefined) return `the config key "${key}" is the field ${field} here`;
+    if (field !== undefined) return `the config key "${key}" is not supported; use the field ${field}`;
     const known = prefixes.map((each) => `"${each}"`).join(' or ');
-    return `the config key "${key}" is not served by this release; keys begin with ${known}`;
+    return `the config key "${key}" is not supported by this release; keys begin with ${known}`;
   }
   if (prefix !== environmentPrefix) return undefined;
   if (!variableName.test(key.slice(prefix.length)))
-    return `the config key "${key}" names no environment variable: letters, digits and underscores, no digit first`;
+    return `the config key "${key}" is not a valid environment variable name: use letters, digits and underscores, no digit first`;
   const isOneLine = typeof value !== 'string' || !/[\n\r\0]/.test(value);
-  return isOneLine
-    ? undefined
-    : `the value of "${key}" has to be one line, as every environment variable here`;
+  return isOneLine ? undefined : `the value of "${key}" must be a single line`;
 }
 
 /** What became a field of Instances and Profiles. */

@@ -93,7 +93,7 @@ function findDeniedNode(
   { nodes, datasets }: HostAccess,
 ): readonly string[] {
   return [
-    ...(nodes.includes(source) ? [] : [`the node ${source}`]),
+    ...(nodes.includes(source) ? [] : [`the device node ${source}`]),
     ...(dataset === undefined || datasets.some((granted) => `${dataset}/`.startsWith(`${granted}/`))
       ? []
       : [`the dataset ${dataset}`]),
@@ -144,5 +144,5 @@ export function findDenied(
 
 export function sayDenied(denied: readonly string[], { namespace = 'default', name }: ObjectName): string {
   const who = `${namespace}/${name}`;
-  return `the cluster does not allow ${who} ${denied.join(', ')}; who may change the Cluster can, in its spec.hostAccess`;
+  return `the cluster does not allow ${who} ${denied.join(', ')}; an administrator can grant it in spec.hostAccess of the Cluster`;
 }

@@ -25,8 +25,7 @@ export function judgeProgress({ metadata, status }: Instance): Progress {
   if ((status?.observedGeneration ?? -1) < (metadata.generation ?? 0)) {
     const member = status?.member;
     return wait({
-      message:
-        member === undefined ? 'nobody has taken it up yet' : `member ${member} has not taken it up yet`,
+      message: member === undefined ? 'waiting for a controller' : `waiting for member ${member}`,
     });
   }
   const isStalled = isTrue(status, 'Stalled');
@@ -121,6 +120,6 @@ function wait(
     kind: 'waiting',
     isStalled,
     isMemberOffline,
-    message: message || reason || 'nothing is known of it',
+    message: message || reason || 'it has no status',
   };
 }

@@ -31,7 +31,7 @@ export function findUnservedForMachine({ devices, resources, security }: Asked):
       .filter(([, { nic }]) => nic?.hostName !== undefined)
       .map(([name]) => `the hostName of "${name}"`),
     ...((resources.cpus ?? 0) > mostCpus ? [`more than ${mostCpus} CPUs`] : []),
-    ...(countOf('nic') > mostMachineNics ? [`more than ${mostMachineNics} network cards`] : []),
+    ...(countOf('nic') > mostMachineNics ? [`more than ${mostMachineNics} NICs`] : []),
     ...(countOf('tpm') > 1 ? ['more than one TPM'] : []),
   ];
 }
@@ -40,23 +40,23 @@ export function findUnservedForMachine({ devices, resources, security }: Asked):
 export function sayUnserved(asked: Asked & { readonly isMachine?: true }): string | undefined {
   if (!asked.isMachine) {
     const card = [...asked.devices].find(([, { type, pci }]) => type === 'pci' || pci !== undefined);
-    return card && `not served for a container: the pci device "${card[0]}"`;
+    return card && `not supported for a container: the pci device "${card[0]}"`;
   }
   const unserved = findUnservedForMachine(asked);
-  return unserved.length === 0 ? undefined : `not served for a virtual machine: ${unserved.join(', ')}`;
+  return unserved.length === 0 ? undefined : `not supported for a virtual machine: ${unserved.join(', ')}`;
 }
 
 /** What to add to the name of a device that is not served. */
 function findFault({ type, disk = {}, pci, proxy, unixDevice }: InstanceDevice): string | undefined {
   const faults = [
-    [disk.source === 'tmpfs:', 'a tmpfs is for the guest to make'],
-    [disk.propagation === 'rslave', 'it follows no later mounts'],
+    [disk.source === 'tmpfs:', 'mount a tmpfs in the guest instead'],
+    [disk.propagation === 'rslave', 'mount propagation is not supported'],
     [proxy !== undefined && proxy.nat !== true, 'it needs nat'],
-    [type === 'gpu', 'give it the card as a pci device'],
+    [type === 'gpu', 'pass the NIC through as a pci device'],
     [type === 'pci' && pci === undefined, 'it needs an address'],
     [
       type === 'unix-char' || (unixDevice !== undefined && type !== 'unix-block'),
-      'it takes only block devices',
+      'only block devices are supported',
     ],
   ] as const;
   return faults.find(([isSo]) => isSo)?.[1];

@@ -58,14 +58,14 @@ export interface Replication {
 /** Why nothing may be replicated in this direction now. A restore also reads from a standby: that is the pass that loses nothing. */
 export function judgeModes({ local, remote, isRestore }: Replication, cluster: string): string | undefined {
   if (local === 'leader' && remote === 'leader')
-    return `the namespace is the leader both here and in cluster ${cluster}, so neither overwrites the other; demote the one that is to give way`;
+    return `the namespace is the leader both here and in cluster ${cluster}, so neither overwrites the other; demote the one that should be overwritten`;
   if (!isRestore && local !== 'leader')
-    return 'the namespace has to be in leader mode here to be replicated; "muster project promote-replica" makes it so';
+    return 'the namespace must be in leader mode here to be replicated; run "muster project promote-replica"';
   if (!isRestore && remote !== 'standby')
-    return `the namespace has to be in standby mode in cluster ${cluster}; "muster project demote-replica" there makes it so`;
-  if (isRestore && local !== 'standby') return 'the namespace has to be in standby mode here to be restored';
+    return `the namespace must be in standby mode in cluster ${cluster}; run "muster project demote-replica" there`;
+  if (isRestore && local !== 'standby') return 'the namespace must be in standby mode here to be restored';
   return isRestore && remote === undefined
-    ? `the namespace has to be in leader mode in cluster ${cluster}, or demoted from it`
+    ? `the namespace must be in leader mode in cluster ${cluster}, or demoted from it`
     : undefined;
 }
 
@@ -91,8 +91,8 @@ export function judgePromotion(other: OtherNamespace): string | undefined {
   const newer = theirs.find((one) => !isMereReplica(one, since) && !finals.has(nameOf(one)));
   if (newer === undefined) return undefined;
   return isStandbyHere
-    ? `${nameOf(newer)} may hold what its copy here lacks; fetch it with "muster replicator run NAME --restore"`
-    : `${nameOf(newer)} is no replica, and a run may overwrite it after a snapshot; delete it there if it is only a copy`;
+    ? `${nameOf(newer)} may have data that the local copy lacks; fetch it with "muster replicator run NAME --restore"`
+    : `${nameOf(newer)} is not a replica, and replication may snapshot and overwrite it; delete it there if it is only a copy`;
 }
 
 /** A namespace whose mode was cleared runs its instances as a leader does. */

@@ -19,7 +19,7 @@ export function admitsNamespace({ spec }: Network, namespace: string): boolean {
 }
 
 export function sayNotAdmitted({ metadata }: Network, namespace: string): string {
-  return `network ${metadata.name} is not for namespace ${namespace}; who may change the Network can add it to spec.namespaces`;
+  return `network ${metadata.name} is not available to namespace ${namespace}; an administrator can add it to spec.namespaces of the Network`;
 }
 
 export function arePeers(one: Network, other: Network): boolean {
@@ -29,11 +29,11 @@ export function arePeers(one: Network, other: Network): boolean {
 /** Why the other does not answer the wish of the one; completes "network OTHER …". */
 export function findPeerProblem(one: Network, other: Network): string | undefined {
   const { name } = one.metadata;
-  if (other.metadata.name === name) return 'is this one';
+  if (other.metadata.name === name) return 'is this network itself';
   if (other.spec.type !== one.spec.type) return `is of type ${other.spec.type}`;
   // An answer from another member would go to that member's own bridge.
   if (spansMembers(other) !== spansMembers(one))
-    return 'is not joined as this one is: both have to span the members, or neither';
+    return 'has another mode: both networks must span the members, or neither';
   return other.spec.peers?.includes(name) === true ? undefined : `does not name ${name} in its spec.peers`;
 }
 

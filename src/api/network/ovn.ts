@@ -42,7 +42,7 @@ export function parseClientSecret(data: Readonly<Record<string, string>> = {}): 
     const value = data[key];
     if (value !== undefined) return decodeSecretText(value);
     throw new Error(
-      `spec.ovn of the Cluster names ssl addresses, so the Secret ${ovnClientSecret} in muster-system needs ${key}`,
+      `spec.ovn of the Cluster has ssl addresses, so the Secret ${ovnClientSecret} in muster-system needs ${key}`,
     );
   };
   return { caPem: read('ca.crt'), certPem: read('tls.crt'), keyPem: read('tls.key') };

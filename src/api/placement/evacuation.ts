@@ -75,6 +75,7 @@ export function judgeQuorum(name: string, members: readonly Member[]): QuorumVer
   const staying = able.filter((other) => other !== name);
   const lost = members.filter((one) => isVoter(one) && !isOnline(one)).map(({ metadata }) => metadata.name);
   if (staying.length > lost.length) return { reliesOn: staying.slice(0, lost.length + 1) };
-  const why = lost.length === 0 ? 'no other member can vote' : `voters are offline (${lost.join(', ')})`;
-  return { problem: `the database has no majority without ${name}: ${why}`, reliesOn: [] };
+  const why =
+    lost.length === 0 ? 'no other member can become a voter' : `voters are offline (${lost.join(', ')})`;
+  return { problem: `the database has no quorum without ${name}: ${why}`, reliesOn: [] };
 }

@@ -56,8 +56,8 @@ const doings: Readonly<Record<MovePhase, string>> = {
   Copying: 'copying its disk',
   Stopping: 'stopping it',
   Finishing: 'copying the rest of its disk',
-  Copied: 'handing it over',
-  Starting: 'starting it there',
+  Copied: 'handing it over to the target',
+  Starting: 'starting it on the target',
   Failed: 'giving up',
 };
 

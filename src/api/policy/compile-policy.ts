@@ -93,7 +93,7 @@ function compileGroup(tiers: readonly Guards[], namespace: string, peers: PeerSe
         return [compileAllowed(speaking, count, direction, { namespace, peers, problems })];
       const names = speaking.slice(0, 3).map(keyOf).join(', ');
       problems.push(
-        `the ACLs of a card (${names}) have more than ${mostMatches} pairs of peers and ports for ${direction}, so nothing passes; address sets take fewer`,
+        `the ACLs of a NIC (${names}) have more than ${mostMatches} pairs of peers and ports for ${direction}, so all traffic is dropped; use address sets to need fewer`,
       );
       return [closedTier('too many rules')];
     });
@@ -116,7 +116,7 @@ function compileAllowed(
     return tier;
   }
   tools.problems.push(
-    `the ACLs of namespace ${payer} come to more than ${allowed.pairs} pairs of peers and ports or ${allowed.addresses} addresses on one network, so nothing passes some of its cards`,
+    `the ACLs of namespace ${payer} exceed ${allowed.pairs} pairs of peers and ports or ${allowed.addresses} addresses on one network, so some of its NICs drop all traffic`,
   );
   return closedTier('too many rules');
 }
@@ -128,7 +128,7 @@ export function countMatches(acls: readonly NetworkACL[], direction: Direction):
 }
 
 function sayMissing(key: string): string {
-  return `NetworkACL ${key} does not exist, so nothing passes the cards that it should guard`;
+  return `NetworkACL ${key} does not exist, so the NICs that use it drop all traffic`;
 }
 
 function byPriority(one: NetworkACL, other: NetworkACL): number {

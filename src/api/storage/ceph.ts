@@ -54,7 +54,7 @@ export function findLackOfPlaces(
     .size;
   if (places >= copies) return undefined;
   const what = isByMember ? 'members with a disk' : 'disks';
-  return `Ceph keeps ${copies} copies on as many ${what}, and ${places} would be left; add one first, or lower spec.copies of the CephCluster`;
+  return `Ceph keeps ${copies} copies on different ${what}, and only ${places} would be left; add one first, or lower spec.copies of the CephCluster`;
 }
 
 /** Of some voters, or monitors. */

@@ -34,7 +34,7 @@ export function findWay(journey: Journey): Way {
   if (to === undefined) return leave(from, source);
   if (from.network === to.network) return { source, steps: cross(from, to) };
   if (arePeers(from.network, to.network)) {
-    const what = `routes it to its peer ${nameOf(to)}, without translation`;
+    const what = `routes it to its peer ${nameOf(to)}, without NAT`;
     return { source, steps: [{ place: routerOf(from), what }, ...cross({ ...from, isIsolated: false }, to)] };
   }
   const border = journey.isForwarded ? undefined : findBorder(from, to);
@@ -54,7 +54,7 @@ function findBorder(from: TraceCard, to: TraceCard): TraceStep | undefined {
   if (closed === undefined || isUplink || !both.every(({ network }) => hasPolicies(network)))
     return undefined;
   const guard = both.find(({ network }) => network.spec.type === 'ovn') ?? from;
-  const what = `routes nothing between ${nameOf(from)} and ${nameOf(to)}: ${nameOf(closed)} is private, and they are not peers`;
+  const what = `does not route between ${nameOf(from)} and ${nameOf(to)}: ${nameOf(closed)} is private, and they are not peers`;
   return { place: routerOf(guard), what, end: refusalOf(guard) };
 }
 
@@ -67,10 +67,10 @@ function cross(from: TraceCard, to: TraceCard): readonly TraceStep[] {
   const { network, member } = to;
   const { type } = network.spec;
   const place = `network ${nameOf(to)}`;
-  if (!hasPolicies(network)) return [{ place, what: `leaves it to the members' own network (${type})` }];
+  if (!hasPolicies(network)) return [{ place, what: `passes it to the hosts' network (${type})` }];
   if (from.member === member) {
     return from.isIsolated && to.isIsolated && from.id !== to.id
-      ? [{ place, what: 'passes nothing between two cards that are isolated', end: 'dropped' }]
+      ? [{ place, what: 'drops traffic between two isolated NICs', end: 'dropped' }]
       : [{ place, what: `${type === 'ovn' ? 'switches' : 'bridges'} it within ${member}` }];
   }
   return [changeMembers(from, to)];
@@ -80,16 +80,16 @@ function changeMembers(from: TraceCard, { network, member }: TraceCard): TraceSt
   const { type, members = [] } = network.spec;
   const place = `network ${network.metadata.name}`;
   const between = `from ${from.member} to ${member}`;
-  if (type === 'ovn') return { place, what: `takes it through a tunnel of OVN ${between}` };
+  if (type === 'ovn') return { place, what: `sends it through an OVN tunnel ${between}` };
   if (hasTunnels(network)) {
     const kind = network.spec.bridge?.mode === 'gre' ? 'GRE' : 'VXLAN';
-    return { place, what: `takes it through its ${kind} tunnel ${between}` };
+    return { place, what: `sends it through its ${kind} tunnel ${between}` };
   }
   const isWired = (name: string): boolean =>
     members.some((one) => one.name === name && one.externalInterfaces?.length);
   if (isWired(from.member) && isWired(member))
-    return { place, what: `takes it by its external interfaces ${between}` };
-  const what = `has no way ${between}: each has a bridge of its own; bridge.mode=vxlan joins them`;
+    return { place, what: `sends it through its external interfaces ${between}` };
+  const what = `has no path ${between}: each member has its own bridge; bridge.mode=vxlan connects them`;
   return { place, what, end: 'unreachable' };
 }
 
@@ -112,7 +112,7 @@ function leaveOvn(from: TraceCard, source: string): Way {
   if (way === undefined || own === undefined)
     return {
       source,
-      steps: [{ place, what: 'has no uplink for this family of addresses', end: 'unreachable' }],
+      steps: [{ place, what: 'has no uplink for this address family', end: 'unreachable' }],
     };
   const { hasNat, natAddress = hostOfCidr(own) } = familySettings(from.network, source);
   const translation = hasNat ? `from ${natAddress} (NAT)` : 'without translation';
@@ -165,7 +165,7 @@ function familySettings(network: Network, address: string) {
 function unrouted(card: TraceCard): TraceStep {
   return {
     place: routerOf(card),
-    what: `routes nothing of this family for ${nameOf(card)}: its routing is off`,
+    what: `does not route this address family for ${nameOf(card)}: its routing is off`,
     end: refusalOf(card),
   };
 }

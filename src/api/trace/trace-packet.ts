@@ -55,11 +55,11 @@ function traceLeg(world: TraceWorld, from: TraceCard | undefined, { to, packet, 
 }
 
 function arrive(to: TraceCard | undefined, { destination }: Packet): TraceStep {
-  if (to === undefined) return { place: 'outside', what: `${destination} is no address of an instance` };
+  if (to === undefined) return { place: 'outside', what: `${destination} is not the address of an instance` };
   const place = placeOf(to);
   return to.isRunning
-    ? { place, what: `gets it at ${destination}, ${describeCard(to)}` }
-    : { place, what: 'does not run', end: 'unreachable' };
+    ? { place, what: `receives it at ${destination}, ${describeCard(to)}` }
+    : { place, what: 'is not running', end: 'unreachable' };
 }
 
 /** An address of a network of ours that no card has. */
@@ -77,11 +77,11 @@ function findNobody({ networks }: TraceWorld, { destination }: Packet): readonly
     ? [
         {
           place,
-          what: `has ${destination} as its gateway; its DNS and DHCP answer whatever ACLs say`,
+          what: `has ${destination} as its gateway; its DNS and DHCP are exempt from ACLs`,
           end: 'arrived',
         },
       ]
-    : [{ place, what: `has no card with the address ${destination}`, end: 'unreachable' }];
+    : [{ place, what: `has no NIC with the address ${destination}`, end: 'unreachable' }];
 }
 
 function judge(
@@ -125,7 +125,7 @@ function findForwarded(
         packet: { ...packet, destination: address, port: entry?.targetPort ?? port },
         step: {
           place,
-          what: `leads ${destination} to ${address}${entry?.targetPort === undefined ? '' : `, port ${entry.targetPort}`}`,
+          what: `forwards ${destination} to ${address}${entry?.targetPort === undefined ? '' : `, port ${entry.targetPort}`}`,
         },
       }));
       // A member with a bridge of its own takes its own targets.
@@ -133,7 +133,7 @@ function findForwarded(
       const nobody = {
         to: undefined,
         packet,
-        step: { place, what: 'has no target that is ready', end: 'rejected' as const },
+        step: { place, what: 'has no ready target', end: 'rejected' as const },
       };
       return [near, legs].find((some) => some.length > 0) ?? [nobody];
     }
@@ -154,5 +154,5 @@ function placeOf({ namespace, instance }: TraceCard): string {
 }
 
 function describeCard({ device, member, network }: TraceCard): string {
-  return `card ${device} on ${network.metadata.name}, member ${member}`;
+  return `NIC ${device} on ${network.metadata.name}, member ${member}`;
 }

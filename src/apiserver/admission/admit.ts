@@ -36,8 +36,7 @@ import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
   const { group, plural } = kind.served;
   if (operation !== 'delete' || group !== musterGroup || plural !== clusters.plural) return undefined;
-  const problem =
-    "the cluster's settings may not be deleted; a field that is removed from them goes back to its default";
+  const problem = 'the Cluster object cannot be deleted; remove a field to reset it to its default';
   throw forbiddenWrite(kind, place.name, problem);
 };
 

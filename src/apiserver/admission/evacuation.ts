@@ -22,7 +22,7 @@ export const admitEvacuation: AdmissionRule = ({ kind, place, object, stored }, 
     throw forbiddenWrite(
       kind,
       place.name,
-      `${problem}; spec.evacuation.ignoreQuorum evacuates it all the same`,
+      `${problem}; set spec.evacuation.ignoreQuorum to evacuate it anyway`,
     );
   // Two evacuations at once must not count on one another.
   const relied = entries.filter(({ key }) => reliesOn.includes(key.slice(memberPrefix.length)));

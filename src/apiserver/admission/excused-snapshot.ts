@@ -25,12 +25,12 @@ export const admitExcusedSnapshot: AdmissionRule = (request, { authorizer }) => 
 function findProblem({ operation, object, stored }: AdmissionRequest): string | undefined {
   const bears = (one: unknown, label: string) => valueAt(one, ['metadata', 'labels', label]) !== undefined;
   if (bears(object, backupLabel) || bears(stored, backupLabel))
-    return `the label ${backupLabel} is for the snapshots of the cluster's backup, which deletes them when it ends`;
+    return `the label ${backupLabel} is reserved for the temporary snapshots of cluster backups`;
   if (operation === 'delete') return undefined;
   // A second object for a snapshot on the disk, which would go with either.
   if (!isDeepStrictEqual(valueAt(object, ['spec', 'renamedFrom']), valueAt(stored, ['spec', 'renamedFrom'])))
-    return 'spec.renamedFrom is set by the cluster, when an instance is renamed';
+    return 'spec.renamedFrom is set by the cluster when an instance is renamed';
   if (bears(object, standbyLabel) || bears(stored, standbyLabel))
-    return "it is for a standby copy, and goes when that has been sent; change the instance's spec.standby instead";
+    return "it is a temporary snapshot for a standby copy; change the instance's spec.standby instead";
   return undefined;
 }

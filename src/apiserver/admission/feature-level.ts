@@ -77,7 +77,7 @@ export const admitFeatureLevel: AdmissionRule = ({ kind, place, object, stored }
     throw forbiddenWrite(
       kind,
       place.name,
-      `${what} needs feature level ${level}, and the cluster's is ${present}: a member of an earlier release would ignore it; upgrade all members first`,
+      `${what} needs feature level ${level}, and the cluster's is ${present}: older members would ignore it; upgrade all members first`,
     );
   }
   return undefined;

@@ -30,7 +30,7 @@ export const admitGitRepository: AdmissionRule = ({ kind, place, user, object, s
   throw forbiddenWrite(
     kind,
     place.name,
-    `its spec takes the right to ${what} "${lacking.name}", which user "${user.name}" lacks`,
+    `its spec requires permission to ${what} "${lacking.name}", which user "${user.name}" lacks`,
   );
 };
 

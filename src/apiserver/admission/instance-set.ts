@@ -23,7 +23,7 @@ export const admitInstanceSet: AdmissionRule = (
   const { name, namespace = '' } = place;
   checkRight(authorizer, user, { verb: 'create', group: musterGroup, resource: instances.plural, namespace });
   const schema = registry.find(musterGroup, musterVersion, instances.plural)?.schema;
-  if (schema === undefined) throw forbiddenWrite(kind, name, 'Instances are not served yet');
+  if (schema === undefined) throw forbiddenWrite(kind, name, 'Instances are not available yet');
   const set = object as unknown as InstanceSet; // validated before admission
   const { object: replica, unknownFields } = schema.prune({
     ...buildReplica(set, nameReplica(set, highestOrdinal)),
@@ -33,7 +33,7 @@ export const admitInstanceSet: AdmissionRule = (
     // The controller would delete that instance with its own rights, and its disk with the next template.
     ...(valueAt(replica, ['spec', 'renamedFrom']) === undefined
       ? []
-      : [fieldCause.forbidden('spec.renamedFrom', 'a set cannot take over an instance')]),
+      : [fieldCause.forbidden('spec.renamedFrom', 'an InstanceSet cannot take over an existing instance')]),
     ...schema.validate(schema.applyDefaults(replica)),
   ].map(({ field = '', ...cause }) => ({
     ...cause,

@@ -86,7 +86,7 @@ function admitFetch(request: AdmissionRequest, deps: WriteDeps): Admitted | unde
     return { object: { ...object, spec: { ...spec, from: { ...spec.from, cluster } } } };
   if (spec.from.cluster === undefined)
     throw invalidObject(kind.served, place.name, [
-      fieldCause.required('spec.from.cluster', 'name a ClusterLink'),
+      fieldCause.required('spec.from.cluster', 'specify a ClusterLink'),
     ]);
   if (user.name !== transferUser) checkUse(request, deps, spec.from.cluster);
   return undefined;
@@ -117,10 +117,10 @@ function admitReplicator(request: AdmissionRequest, deps: WriteDeps): void {
     throw refuse(
       'cluster',
       cluster,
-      `replicator ${other.metadata.name} of this namespace goes there already`,
+      `replicator ${other.metadata.name} in this namespace already uses that link`,
     );
   const key = Object.keys(config).find((one) => !one.startsWith('user.'));
-  if (key !== undefined) throw refuse('config', key, 'each key has to start with "user."');
+  if (key !== undefined) throw refuse('config', key, 'each key must start with "user."');
   try {
     parseSchedule(schedule, '');
   } catch (error) {

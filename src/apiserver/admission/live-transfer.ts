@@ -22,8 +22,13 @@ export const admitLiveTransfer: AdmissionRule = (
   if (!isNewRun && isDeepStrictEqual(before?.live, after.live)) return undefined;
   // The other cluster does not know what it is called here, and reaches no third one through this.
   const cluster = user.name === transferUser ? after.live.cluster : linkOfUser(user.name);
-  if (cluster === undefined) throw forbiddenWrite(kind, place.name, 'spec.live is set by a Transfer alone');
+  if (cluster === undefined)
+    throw forbiddenWrite(kind, place.name, 'spec.live can be set only by a Transfer');
   if (viewStore(deps.store).get(clusterLinks, { name: cluster })?.spec.liveMoves !== true)
-    throw forbiddenWrite(kind, place.name, `a live move takes spec.liveMoves in the ClusterLink ${cluster}`);
+    throw forbiddenWrite(
+      kind,
+      place.name,
+      `a live move requires spec.liveMoves in the ClusterLink ${cluster}`,
+    );
   return { object: { ...object, spec: { ...after, live: { ...after.live, cluster } } } };
 };

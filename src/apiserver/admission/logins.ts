@@ -49,7 +49,7 @@ export const admitLink: AdmissionRule = ({ kind, place, user, object, stored }, 
 export const admitSession: AdmissionRule = ({ kind, place, operation }) => {
   const { group, plural } = kind.served;
   if (group !== 'muster.dev' || plural !== 'sessions' || operation === 'delete') return undefined;
-  throw forbiddenWrite(kind, place.name, 'a Session is made by signing in, and can only be deleted');
+  throw forbiddenWrite(kind, place.name, 'a Session is created by signing in, and can only be deleted');
 };
 
 /** A Secret that asks for a token gets one: so it takes the right that `kubectl create token` takes. */

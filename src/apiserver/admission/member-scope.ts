@@ -22,7 +22,7 @@ export const admitMemberScope: AdmissionRule = (request) => {
   const isUpdate = request.operation === 'update' && object !== undefined && stored !== undefined;
   const problem =
     judge === undefined || !isUpdate
-      ? 'members write no more than the parts of objects that are theirs'
+      ? 'a member may write only its own parts of an object'
       : judge(member, stored, object);
   if (problem === undefined) return undefined;
   throw forbiddenWrite(kind, place.name, `User "${user.name}" may not change it: ${problem}`);
@@ -45,14 +45,14 @@ const judges: ReadonlyMap<string, Judge> = new Map([
 
 function judgeMember(member: string, stored: JsonObject): string | undefined {
   const name = valueAt(stored, ['metadata', 'name']);
-  return name === member ? undefined : `it is another member's`;
+  return name === member ? undefined : 'it belongs to another member';
 }
 
 function judgeKeeper(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const { report: _before, ...before } = asObject(stored['status']);
   const { report: _after, ...after } = asObject(object['status']);
   const isOwn = before['keeper'] === member && isDeepStrictEqual(before, after);
-  return isOwn ? undefined : 'its keeper writes status.report and nothing else';
+  return isOwn ? undefined : 'its keeper may write only status.report';
 }
 
 function judgePlaced(member: string, stored: JsonObject): string | undefined {
@@ -78,7 +78,7 @@ function judgeInstance(member: string, stored: JsonObject, object: JsonObject): 
   const isOwn =
     targetPhases.get(before.phase)?.includes(after.phase) === true &&
     isDeepStrictEqual(before.rest, after.rest);
-  return isOwn ? undefined : 'the target of a move says how far its copy is and nothing else';
+  return isOwn ? undefined : 'the target of a move may report only the progress of its copy';
 }
 
 function judgeVolume(member: string, stored: JsonObject, object: JsonObject): string | undefined {
@@ -89,7 +89,7 @@ function judgeVolume(member: string, stored: JsonObject, object: JsonObject): st
     before.phase === 'Copying' &&
     (after.phase === 'Copied' || after.phase === 'Failed') &&
     isDeepStrictEqual(before.rest, after.rest);
-  return isOwn ? undefined : 'the target of a move reports the result of its copy and nothing else';
+  return isOwn ? undefined : 'the target of a move may report only the result of its copy';
 }
 
 /** The source ends the move of an instance that is being deleted. */
@@ -141,7 +141,7 @@ function judgeFinalizers(member: string, stored: JsonObject, object: JsonObject)
   const problem = judgePlaced(member, stored);
   if (problem !== undefined) return problem;
   const same = isDeepStrictEqual(withoutFinalizers(stored), withoutFinalizers(object));
-  return same ? undefined : `a member changes the finalizers of ${nameOfKind(stored)}s and nothing else`;
+  return same ? undefined : `a member may change only the finalizers of ${nameOfKind(stored)}s`;
 }
 
 /** The host that imports an image says what it is; the others say only what they have of it. */
@@ -157,14 +157,13 @@ function judgeImage(member: string, stored: JsonObject, object: JsonObject): str
 function judgeParts(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const { members: _before, ...before } = asObject(stored['status']);
   const { members: _after, ...after } = asObject(object['status']);
-  if (!isDeepStrictEqual(before, after))
-    return 'a member changes its own entry of status.members and nothing else';
+  if (!isDeepStrictEqual(before, after)) return 'a member may change only its own entry of status.members';
   return judgeEntries(member, stored, object);
 }
 
 function judgeEntries(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const same = isDeepStrictEqual(othersOf(member, stored), othersOf(member, object));
-  return same ? undefined : 'the entries of other members in status.members are not its own to change';
+  return same ? undefined : 'a member may not change the entries of other members in status.members';
 }
 
 function othersOf(member: string, object: JsonObject): readonly unknown[] {

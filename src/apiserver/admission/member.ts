@@ -31,7 +31,7 @@ export const admitMemberChange: AdmissionRule = (
     throw forbiddenWrite(
       kind,
       place.name,
-      '"muster host create" has made its host, and knows that by this name',
+      'its host was created by "muster host create", which tracks it by this name',
     );
   return undefined;
 };

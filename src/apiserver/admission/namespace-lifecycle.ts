@@ -52,8 +52,8 @@ function refuseEarlyEnd({ kind, place, object }: AdmissionRequest): void {
   const { finalizers = [] } = (object?.['spec'] ?? {}) as { readonly finalizers?: readonly string[] }; // the schema has checked it
   if (finalizers.includes(ownFinalizer)) return;
   const problem =
-    `the finalizer "${ownFinalizer}" goes by itself when the namespace is deleted and ` +
-    'empty; its status says what is left';
+    `the finalizer "${ownFinalizer}" is removed automatically when the namespace is deleted and ` +
+    'empty; its status lists what is left';
   throw forbiddenWrite(kind, place.name, problem);
 }
 

@@ -33,11 +33,7 @@ export const admitOperation: AdmissionRule = (request, { authorizer }) => {
   if (may('patch') || may('update') || isDeepStrictEqual(withoutState(object), withoutState(stored)))
     return undefined;
   const fields = stateFields.map((field) => `spec.${field}`).join(', ');
-  throw forbiddenWrite(
-    kind,
-    name,
-    `User "${user.name}" may start and stop it (${fields}), and change nothing else`,
-  );
+  throw forbiddenWrite(kind, name, `User "${user.name}" may only start and stop it (${fields})`);
 };
 
 function withoutState(object: JsonObject): object {

@@ -51,6 +51,6 @@ function check(
   if (authorizer.decide(user, wanted).isAllowed) return;
   const { verb, resource, subresource, name = '' } = wanted;
   const what = subresource === undefined ? resource : `${resource}/${subresource}`;
-  const problem = `these ownerReferences take the right to ${verb} ${what} "${name}"`;
+  const problem = `these ownerReferences require permission to ${verb} ${what} "${name}"`;
   throw forbiddenWrite(kind, place.name, problem);
 }

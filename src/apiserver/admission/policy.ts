@@ -80,8 +80,8 @@ function grantOfBinding({ place, user, object }: AdmissionRequest, deps: WriteDe
 
 function missingRole(resource: string, name: string): Error {
   const message =
-    `${resource}.${rbacGroup} "${name}" not found: a binding to a role that does not exist yet takes the right to ` +
-    `"bind" it`;
+    `${resource}.${rbacGroup} "${name}" not found: a binding to a role that does not exist yet ` +
+    'requires permission to "bind" it';
   return apiError('NotFound', message, { name, group: rbacGroup, kind: resource });
 }
 

@@ -35,7 +35,7 @@ function checkAreServed(
       ({ name, measure }) => measure.kind === 'count' && !known.has(name) && !prefixes.has(measure.prefix),
     )
     .map(({ name }) => {
-      const problem = 'no kind with a namespace is served by this name; "kubectl api-resources" lists them';
+      const problem = 'no namespaced resource has this name; "kubectl api-resources" lists them';
       return fieldCause.invalid(`spec.hard[${name}]`, name, problem);
     });
   if (causes.length > 0) throw invalidObject(kind.served, place.name, causes);

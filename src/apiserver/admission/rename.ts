@@ -64,12 +64,12 @@ function findObstacle(former: Instance, { quotas, store }: WriteDeps): string | 
   const { name, namespace = '' } = former.metadata;
   const overrun = findOverrun(quotas, namespace);
   if (overrun !== undefined)
-    return `a rename makes its snapshots anew, and there are more than quota ${overrun.name} allows; delete some first`;
+    return `a rename recreates the instance's snapshots, which would exceed quota ${overrun.name}; delete some first`;
   if (isProtectedFromDeletion(former, store))
     return `a rename would delete instance ${name}; set its spec.security.protectedFromDeletion to false first`;
   // It would not be shut down, and its heir would boot without what it had not written yet.
   return isStopStateful(former)
-    ? `instance ${name} is stopped with its memory, which fits no other name; start it, and unset its spec.statefulStop first`
+    ? `instance ${name} has saved memory state, which cannot be renamed; start it and unset its spec.statefulStop first`
     : undefined;
 }
 
@@ -102,7 +102,7 @@ function checkFormer({ kind, place, stored }: AdmissionRequest, { store }: Write
   throw forbiddenWrite(
     kind,
     place.name,
-    `instance ${heir.metadata.name} is taking over its disk; it is deleted by itself when that is done`,
+    `instance ${heir.metadata.name} is taking over its disk; it is deleted automatically afterwards`,
   );
 }
 

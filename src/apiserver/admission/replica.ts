@@ -52,7 +52,7 @@ function requireMode({ kind, place }: AdmissionRequest, object: JsonObject): Rep
     const cause = fieldCause.invalid(
       `metadata.labels[${replicaModeLabel}]`,
       word ?? '',
-      'say leader or standby',
+      'must be leader or standby',
     );
     throw invalidObject(kind.served, place.name, [cause]);
   }
@@ -89,10 +89,10 @@ function judgeReplication(
   const { cluster, since } = readReplicaState(namespace);
   const { name } = namespace.metadata;
   if (since === undefined || metadataOf(object).annotations?.[standbySinceAnnotation] !== since)
-    return `namespace ${name} is not the standby that this replica was meant for: it has been promoted since`;
+    return `namespace ${name} has been promoted, and no longer accepts this replica`;
   return user.name === transferUser || linkOfUser(user.name) === cluster
     ? undefined
-    : `namespace ${name} takes replicas only from the link that its replica.cluster names`;
+    : `namespace ${name} accepts replicas only from the link in its replica.cluster`;
 }
 
 function judgeOther(
@@ -102,12 +102,12 @@ function judgeOther(
   if (readReplicaState(namespace).mode !== 'standby') return undefined;
   const { name } = namespace.metadata;
   if (stored === undefined)
-    return `namespace ${name} is a standby, and takes new instances and volumes only from its replicator`;
+    return `namespace ${name} is a standby, and accepts new instances and volumes only from its replicator`;
   if (kind.served.plural !== instances.plural) return undefined;
   const [before, after] = [stored, object].map((one) => (one as unknown as Instance).spec.running); // validated before
   const isPerson = user.name !== transferUser && linkOfUser(user.name) === undefined;
   return isPerson && !wantsRunning({ running: before }) && wantsRunning({ running: after })
-    ? `namespace ${name} is a standby, and starts nothing; "muster project promote-replica ${name}" makes it the leader`
+    ? `namespace ${name} is a standby, so its instances cannot start; "muster project promote-replica ${name}" makes it the leader`
     : undefined;
 }
 

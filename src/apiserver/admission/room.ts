@@ -59,7 +59,7 @@ export const admitRoom: AdmissionRule = ({ kind, place, object, stored, subresou
       throw forbiddenWrite(
         kind,
         place.name,
-        `member ${raise.member} lacks ${lack} for that; ask for less, or move an instance away first`,
+        `member ${raise.member} lacks ${lack} for that; request less, or move an instance away first`,
       );
   }
   return {

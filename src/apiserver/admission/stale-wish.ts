@@ -27,8 +27,8 @@ export const admitStaleWish: AdmissionRule = ({ kind: { served }, object, stored
     const isStale = readTimeMs(wanted) < sinceMs && sinceMs < clock.now() + mostAheadMs;
     if (!isStale || wanted === valueAt(stored, asked)) return [];
     const problem =
-      `it is older than ${what}, and would erase what was written since; ` +
-      `leave spec.${name} out to keep the disk, or give the present time to ${name} it again (if this is it, your clock is behind)`;
+      `it is older than ${what}, and would erase newer data; remove spec.${name} to keep the disk, or ` +
+      `use the current time to ${name} it again (if it is the current time, your clock is behind)`;
     return [fieldCause.invalid(asked.join('.'), wanted, problem)];
   });
   if (causes.length > 0) throw invalidObject(served, place.name, causes);
@@ -38,8 +38,8 @@ export const admitStaleWish: AdmissionRule = ({ kind: { served }, object, stored
 /** What a rename, a copy or an import has made knows of no last one, but people keep the manifest of what it was before. */
 function findBeginning(name: string, last: unknown, created: unknown): { what: string; sinceMs: number } {
   return Number.isNaN(readTimeMs(last))
-    ? { what: `this object, of ${String(created)}`, sinceMs: readTimeMs(created) - mostBehindMs }
-    : { what: `the last ${name}, of ${String(last)}`, sinceMs: readTimeMs(last) };
+    ? { what: `this object, created ${String(created)}`, sinceMs: readTimeMs(created) - mostBehindMs }
+    : { what: `the last ${name}, at ${String(last)}`, sinceMs: readTimeMs(last) };
 }
 
 /** NaN for other texts, which have no order. By itself, `Date.parse` takes even "2". */

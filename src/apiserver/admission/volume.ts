@@ -35,7 +35,7 @@ export const admitVolumeSize: AdmissionRule = ({ kind: { served }, object, store
 };
 
 function judgeSize(size: string, before: StorageVolume | undefined): string | undefined {
-  if (/^[1-9]\d{0,3}$/.test(size)) return `without a unit these are bytes; write ${size}MiB or ${size}GiB`;
+  if (/^[1-9]\d{0,3}$/.test(size)) return `a size without a unit is in bytes; write ${size}MiB or ${size}GiB`;
   // A size that it never reached may be taken back.
   const isFixed = before?.spec.contentType === 'block' && isTrue(before.status, 'Ready');
   const least = isFixed ? (before.spec.size ?? '0') : '0';

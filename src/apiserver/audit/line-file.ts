@@ -38,7 +38,7 @@ export function createLineFile(options: LineFileOptions, { logger, dropped }: Li
     dropped(count);
     if (state.isBroken) return;
     state.isBroken = true;
-    logger.error({ path: options.path, lines: count, reason }, 'lines of the audit log are lost');
+    logger.error({ path: options.path, lines: count, reason }, 'audit log entries were lost');
   };
 
   const drain = async (): Promise<void> => {
@@ -53,7 +53,7 @@ export function createLineFile(options: LineFileOptions, { logger, dropped }: Li
         state.mayBeTorn = true;
         await append(options, lead + lines.join(''));
         state.mayBeTorn = false;
-        if (state.isBroken) logger.info({ path: options.path }, 'the audit log is written again');
+        if (state.isBroken) logger.info({ path: options.path }, 'the audit log is writable again');
         state.isBroken = false;
       } catch (error) {
         drop(lines.length, describeError(error));
@@ -65,7 +65,7 @@ export function createLineFile(options: LineFileOptions, { logger, dropped }: Li
   return {
     write(line) {
       if (state.waitingBytes + line.length > maxWaitingBytes) {
-        drop(1, 'the disk does not keep up');
+        drop(1, 'the disk is too slow');
         return;
       }
       state.waiting.push(`${line}\n`);

@@ -12,33 +12,33 @@ export function parseAuditPolicy(text: string, origin: string): AuditPolicy {
   const document = load(text);
   if (!isJsonObject(document) || document['kind'] !== 'Policy') {
     throw new Error(
-      `${origin} is no audit policy: it needs "apiVersion: audit.k8s.io/v1" and "kind: Policy"`,
+      `${origin} is not an audit policy: it needs "apiVersion: audit.k8s.io/v1" and "kind: Policy"`,
     );
   }
   const { apiVersion, rules } = document;
   if (apiVersion !== 'audit.k8s.io/v1') {
-    throw new Error(`${origin}: apiVersion has to be audit.k8s.io/v1, not ${JSON.stringify(apiVersion)}`);
+    throw new Error(`${origin}: apiVersion must be audit.k8s.io/v1, not ${JSON.stringify(apiVersion)}`);
   }
-  if (!Array.isArray(rules)) throw new Error(`${origin}: rules has to be a list`);
+  if (!Array.isArray(rules)) throw new Error(`${origin}: rules must be a list`);
   return { rules: rules.map((rule, index) => parseAuditRule(rule, `${origin}: rules[${index}]`)) };
 }
 
 function parseAuditRule(rule: unknown, place: string): AuditRule {
-  if (!isJsonObject(rule)) throw new Error(`${place} has to be an object`);
+  if (!isJsonObject(rule)) throw new Error(`${place} must be an object`);
   const unknown = Object.keys(rule).find((field) => !ruleFields.includes(field));
   // A field with a typing error would silently widen the rule.
   if (unknown !== undefined) {
-    throw new Error(`${place}.${unknown} is not known; known are ${ruleFields.join(', ')}`);
+    throw new Error(`${place}.${unknown} is unknown; valid fields are ${ruleFields.join(', ')}`);
   }
   const level = auditLevels.find((known) => known === rule['level']);
   if (level === undefined) {
     throw new Error(
-      `${place}.level has to be one of ${auditLevels.join(', ')}, not ${JSON.stringify(rule['level'])}`,
+      `${place}.level must be one of ${auditLevels.join(', ')}, not ${JSON.stringify(rule['level'])}`,
     );
   }
   const texts = (field: string): readonly string[] => readTexts(rule, field, place);
   const { resources = [] } = rule;
-  if (!Array.isArray(resources)) throw new Error(`${place}.resources has to be a list`);
+  if (!Array.isArray(resources)) throw new Error(`${place}.resources must be a list`);
   return {
     level,
     users: texts('users'),
@@ -51,9 +51,9 @@ function parseAuditRule(rule: unknown, place: string): AuditRule {
 }
 
 function parseResources(value: unknown, place: string): AuditResources {
-  if (!isJsonObject(value)) throw new Error(`${place} has to be an object with group and resources`);
+  if (!isJsonObject(value)) throw new Error(`${place} must be an object with group and resources`);
   const { group = '' } = value;
-  if (typeof group !== 'string') throw new Error(`${place}.group has to be a text`);
+  if (typeof group !== 'string') throw new Error(`${place}.group must be a string`);
   return {
     group,
     resources: readTexts(value, 'resources', place),
@@ -64,5 +64,5 @@ function parseResources(value: unknown, place: string): AuditResources {
 function readTexts(object: JsonObject, field: string, place: string): readonly string[] {
   const value = object[field] ?? [];
   if (Array.isArray(value) && value.every((text) => typeof text === 'string')) return value;
-  throw new Error(`${place}.${field} has to be a list of texts`);
+  throw new Error(`${place}.${field} must be a list of strings`);
 }

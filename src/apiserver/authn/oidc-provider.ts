@@ -74,7 +74,7 @@ async function redeem(
   secret: string | undefined,
 ): Promise<string> {
   const url = asText(configuration['token_endpoint']);
-  if (!url.startsWith('https://')) throw new Error('the provider names no token_endpoint with https');
+  if (!url.startsWith('https://')) throw new Error('the provider has no https token_endpoint');
   const methods = asTexts(configuration['token_endpoint_auth_methods_supported']);
   const problems = new Set<string>();
   for (const init of listAttempts(form, secret, methods)) {

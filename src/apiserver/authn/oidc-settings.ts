@@ -33,7 +33,7 @@ export function readClientSecret(
   const secret = decodeSecretText(asText(encoded)).trim();
   if (secret !== '') return secret;
   throw new Error(
-    `spec.oidc.clientSecretName: there is no Secret ${name} in ${systemNamespace} with the key "clientSecret"`,
+    `spec.oidc.clientSecretName: no Secret ${name} in ${systemNamespace} has the key "clientSecret"`,
   );
 }
 

@@ -82,7 +82,7 @@ export function userOf(payload: JWTPayload, settings: OidcSettings): User {
   const given = payload[claim];
   if (typeof given !== 'string' || given === '') throw new Error(`the token has no claim ${claim}`);
   if (claim === 'email' && payload['email_verified'] === false)
-    throw new Error('the address is not verified');
+    throw new Error('the email address is not verified');
   const byDefault = claim === 'email' ? '-' : `${settings.issuerURL}#`;
   const prefix = settings.usernamePrefix ?? byDefault;
   const name = `${prefix === '-' ? '' : prefix}${given}`;

@@ -74,7 +74,7 @@ async function runPass(context: ControllerContext, controllers: readonly Control
       const isFull = isConsensusError(error, 'NoSpace');
       if (context.signal.aborted || (isConsensusError(error) && !isFull)) return;
       const fields = { controller: controller.name, error: describeError(error) };
-      context.logger.warn(fields, 'a built-in controller failed, trying again');
+      context.logger.warn(fields, 'a built-in controller failed, retrying');
     }
   }
 }

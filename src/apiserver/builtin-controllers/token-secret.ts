@@ -73,7 +73,7 @@ async function keepTokenSecret(
   const account = findAccount(context, metadata, accountName);
   if (account === undefined) {
     const fields = { secret: `${metadata.namespace ?? ''}/${metadata.name}` };
-    context.logger.info(fields, 'deleting the token of a ServiceAccount that is gone');
+    context.logger.info(fields, 'deleting the token of a deleted ServiceAccount');
     await removeStored(context, { kind, object: secret }, 'Background');
     return;
   }

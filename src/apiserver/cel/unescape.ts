@@ -52,6 +52,6 @@ function readEscape(
 }
 
 function checkCode(code: number, whole: string): number {
-  if (code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) throw new Error(`${whole} is no code point`);
+  if (code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) throw new Error(`${whole} is not a code point`);
   return code;
 }

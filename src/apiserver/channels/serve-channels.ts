@@ -45,8 +45,8 @@ export async function serveChannels(
   const cut = (): void => {
     isCut = socket.readyState === socket.OPEN;
     if (signal.reason instanceof TakenUp)
-      socket.close(closeCodes.takenUp, 'another connection has taken it up');
-    else socket.close(closeCodes.goingAway, 'the server ends the session');
+      socket.close(closeCodes.takenUp, 'another connection has resumed the session');
+    else socket.close(closeCodes.goingAway, 'the server is closing the session');
   };
   signal.addEventListener('abort', cut, { once: true });
   if (signal.aborted) cut();

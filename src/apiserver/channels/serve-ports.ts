@@ -56,6 +56,6 @@ async function forward(data: SpdyStream, errors: SpdyStream, connect: ConnectIns
     data.resume();
     data.end();
     errors.end();
-    over.abort(new Error('the connection inside has ended'));
+    over.abort(new Error('the connection in the instance was closed'));
   }
 }

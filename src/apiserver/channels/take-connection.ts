@@ -45,7 +45,7 @@ export async function takeWebSocket(
   const { connection, head } = response.takeOver();
   connection.setKeepAlive(true, keepAliveMs);
   return new Promise((resolve, reject) => {
-    connection.once('close', () => reject(new Error('the client has gone away')));
+    connection.once('close', () => reject(new Error('the client disconnected')));
     sockets.handleUpgrade(request, connection, head, resolve);
   });
 }

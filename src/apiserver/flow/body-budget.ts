@@ -97,6 +97,6 @@ class Held {
 }
 
 function noRoom(): Error {
-  const message = 'the bodies of other requests take all the room that there is for them';
+  const message = 'the memory for request bodies is in use by other requests';
   return apiError('ServiceUnavailable', message, { retryAfterSeconds: 1 });
 }

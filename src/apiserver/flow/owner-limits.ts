@@ -70,7 +70,7 @@ function checkSize(kind: string, { write: { operation }, object, stored }: Chang
   const refuse = (what: string): Error =>
     apiError(
       'RequestEntityTooLarge',
-      `this ${kind} would have more than ${what}, with its managedFields: make it smaller`,
+      `this ${kind} would have more than ${what}, including its managedFields: make it smaller`,
     );
   if (operation.value.length > Math.max(maxRequestBytes, stored?.entry.value.length ?? 0))
     throw refuse(`${maxRequestBytes} bytes`);

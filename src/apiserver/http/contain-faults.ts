@@ -15,7 +15,7 @@ export function containFaults(server: EventEmitter, logger: Logger): void {
     } catch (error) {
       logger.error(
         { event: String(event), error: describeStack(error) },
-        'a connection is cut after a fault',
+        'closed a connection after an internal error',
       );
       for (const one of about) if (isDestroyable(one)) one.destroy();
       return true;

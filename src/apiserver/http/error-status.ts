@@ -19,26 +19,27 @@ function statusOfConsensusError(error: ConsensusError): Status {
     case 'Compacted':
       return apiError('Expired', 'The resourceVersion for the provided list is too old.').status;
     case 'Fenced':
-      return apiError('Conflict', 'the term that this write belongs to is over: another member leads').status;
+      return apiError('Conflict', 'the leader term of this write has ended: another member is the leader')
+        .status;
     case 'Unknown':
       // The write may have happened, so the client has to look before it repeats the request.
       return apiError('Timeout', `the outcome of the write is not known: ${error.message}`).status;
     case 'Timeout':
       return apiError('Timeout', `Timeout: the store did not answer in time: ${error.message}`, retry).status;
     case 'Overloaded':
-      return apiError('TooManyRequests', `the store has too much to do: ${error.message}`, retry).status;
+      return apiError('TooManyRequests', `the store is overloaded: ${error.message}`, retry).status;
     case 'NoSpace':
-      return apiError('InsufficientStorage', `the store has no room: ${error.message}`).status;
+      return apiError('InsufficientStorage', `the store is out of space: ${error.message}`).status;
     case 'NoQuorum':
       // Clients of Kubernetes would ask ten times before they say so, and an election has been waited for already.
       return apiError(
         'ServiceUnavailable',
-        `the store cannot serve: ${error.message}; "muster doctor" says who is missing`,
+        `the store is unavailable: ${error.message}; "muster doctor" lists the missing members`,
       ).status;
     case 'Busy':
     case 'Closed':
     case 'NotLeader':
-      return apiError('ServiceUnavailable', `the store cannot serve: ${error.message}`, retry).status;
+      return apiError('ServiceUnavailable', `the store is unavailable: ${error.message}`, retry).status;
   }
 }
 

@@ -21,7 +21,7 @@ export async function readBody({ request, signal, log, body, clock }: Exchange):
     }
   };
   const stop = (): void => {
-    reject(signal.reason instanceof Error ? signal.reason : new Error('the client went away'));
+    reject(signal.reason instanceof Error ? signal.reason : new Error('the client disconnected'));
   };
   const end = (): void => {
     resolve(undefined);

@@ -20,6 +20,6 @@ export function checkTimeout(query: URLSearchParams): void {
   if (text === '' || text === '0' || whole.test(text)) return;
   throw apiError(
     'BadRequest',
-    `invalid timeout specified in the request URL: "${text}"; a duration such as 30s or 1m30s is one`,
+    `invalid timeout specified in the request URL: "${text}"; use a duration such as 30s or 1m30s`,
   );
 }

@@ -38,25 +38,25 @@ export function createApiMetrics({ store, registry, flow, version }: ApiMetricsD
   const registers = [metrics];
   const requests = new Counter({
     name: 'apiserver_request_total',
-    help: 'Requests by what was asked and how it was answered.',
+    help: 'Requests by verb, resource and response code.',
     labelNames: [...labelNames, 'code'],
     registers,
   });
   const durations = new Histogram({
     name: 'apiserver_request_duration_seconds',
-    help: 'Time from the head of a request to the end of the answer; watches and streams are left out.',
+    help: 'Request latency, excluding watches and streams.',
     labelNames,
     buckets,
     registers,
   });
   const droppedAudit = new Counter({
     name: 'apiserver_audit_error_total',
-    help: 'Lines of the audit log that could not be written.',
+    help: 'Audit log entries that could not be written.',
     registers,
   });
   new Gauge({
     name: 'muster_build_info',
-    help: 'Always 1; the label says which version runs.',
+    help: 'Always 1; the label has the running version.',
     labelNames: ['version'],
     registers,
   }).set({ version }, 1);
@@ -93,7 +93,7 @@ function addFlowMetrics(registers: Registry[], flow: FlowControl): void {
   new Gauge({
     ...labels,
     name: 'apiserver_current_inflight_requests',
-    help: 'Short requests that are being answered now.',
+    help: 'Requests in flight, excluding watches and streams.',
     collect() {
       for (const { level, inFlight } of flow.usage()) this.set({ level }, inFlight);
     },
@@ -101,7 +101,7 @@ function addFlowMetrics(registers: Registry[], flow: FlowControl): void {
   new Gauge({
     ...labels,
     name: 'apiserver_longrunning_requests',
-    help: 'Watches and streams that are open now.',
+    help: 'Open watches and streams.',
     collect() {
       for (const { level, streams } of flow.usage()) this.set({ level }, streams);
     },
@@ -109,7 +109,7 @@ function addFlowMetrics(registers: Registry[], flow: FlowControl): void {
   new Counter({
     ...labels,
     name: 'apiserver_rejected_requests_total',
-    help: 'Requests that were told to come back later.',
+    help: 'Requests rejected with 429 Too Many Requests.',
     collect() {
       this.reset();
       for (const { level, rejected } of flow.usage()) this.inc({ level }, rejected);

@@ -16,8 +16,8 @@ export function addProcessMetrics(registers: Registry[]): void {
   });
   const memory = [
     ['process_resident_memory_bytes', 'Resident memory.', 'rss'],
-    ['nodejs_heap_size_used_bytes', 'Objects of JavaScript.', 'heapUsed'],
-    ['nodejs_heap_size_total_bytes', 'Memory set aside for objects of JavaScript.', 'heapTotal'],
+    ['nodejs_heap_size_used_bytes', 'JavaScript heap in use.', 'heapUsed'],
+    ['nodejs_heap_size_total_bytes', 'JavaScript heap allocated.', 'heapTotal'],
     ['nodejs_external_memory_bytes', 'Buffers and other memory outside of the heap.', 'external'],
   ] as const;
   for (const [name, help, field] of memory) {
@@ -29,12 +29,16 @@ export function addProcessMetrics(registers: Registry[]): void {
     });
   }
   new Gauge({
-    ...{ name: 'process_start_time_seconds', help: 'When the process started, since the epoch.', registers },
+    ...{
+      name: 'process_start_time_seconds',
+      help: 'Start time of the process, in seconds since the Unix epoch.',
+      registers,
+    },
   }).set(performance.timeOrigin / 1_000);
   new Counter({
     ...{
       name: 'nodejs_eventloop_busy_seconds_total',
-      help: 'Time in which the main thread worked.',
+      help: 'Time that the main thread was busy.',
       registers,
     },
     collect() {

@@ -11,28 +11,31 @@ type Descriptions = Readonly<Record<string, readonly [field: NumberName, help: s
 const gauges: Descriptions = {
   revision: ['revision', "The newest revision in this member's copy."],
   compacted_revision: ['compactedRevision', 'The oldest revision that can still be read.'],
-  compaction_lag_seconds: ['compactionLagMs', 'How far compaction is behind; 0 when all is well.'],
+  compaction_lag_seconds: ['compactionLagMs', 'Compaction backlog; normally 0.'],
   keys: ['keys', 'Objects and internal keys.'],
-  history_revisions: ['historyLength', 'Revisions kept for watches.'],
-  history_bytes: ['historyBytes', 'Bytes of values that only the history keeps.'],
-  watchers: ['watchers', 'Watches of the store on this member.'],
-  queue_transactions: ['queueLength', 'Transactions that wait for the next batch.'],
-  disk_free_bytes: ['diskFreeBytes', "What this member's database may still take of its disk."],
-  disk_needed_bytes: ['diskNeededBytes', 'With less than this free, this member takes no more that grows.'],
-  disk_reserve_bytes: ['diskReserveBytes', 'What is set aside for deletions on a full disk.'],
-  queue_bytes: ['queueBytes', 'Bytes that wait for the next batch.'],
+  history_revisions: ['historyLength', 'Revisions retained for watches.'],
+  history_bytes: ['historyBytes', 'Bytes of values retained only as history.'],
+  watchers: ['watchers', 'Store watches on this member.'],
+  queue_transactions: ['queueLength', 'Transactions waiting for the next batch.'],
+  disk_free_bytes: ['diskFreeBytes', "Disk space still available to this member's database."],
+  disk_needed_bytes: [
+    'diskNeededBytes',
+    'Free space below which this member rejects writes that grow the database.',
+  ],
+  disk_reserve_bytes: ['diskReserveBytes', 'Space reserved for deletions on a full disk.'],
+  queue_bytes: ['queueBytes', 'Bytes waiting for the next batch.'],
 };
 const counters: Descriptions = {
   commits_total: ['commits', 'Transactions committed by this member as leader.'],
-  conflicts_total: ['conflicts', 'Transactions whose condition did not hold.'],
-  repeats_total: ['repeats', 'Repeated transactions answered with their first outcome.'],
+  conflicts_total: ['conflicts', 'Transactions whose precondition failed.'],
+  repeats_total: ['repeats', 'Retried transactions answered with their original result.'],
   overloads_total: ['overloads', 'Transactions refused because a queue was full.'],
   space_refusals_total: ['spaceRefusals', 'Transactions refused because disks were nearly full.'],
   batches_total: ['batches', 'Raft entries written by this member as leader.'],
   write_seconds_total: ['writeMs', 'Time spent on writing batches.'],
-  leased_reads_total: ['leasedReads', 'Read points given out under the lease.'],
-  proven_reads_total: ['provenReads', 'Read points that took a Raft round.'],
-  failovers_total: ['failovers', 'Changes of the leader that this member saw.'],
+  leased_reads_total: ['leasedReads', 'Linearizable reads served under the leader lease.'],
+  proven_reads_total: ['provenReads', 'Linearizable reads that needed a Raft round trip.'],
+  failovers_total: ['failovers', 'Leader changes seen by this member.'],
 };
 
 /** The store counts by itself; its figures are read when somebody asks. */
@@ -57,7 +60,7 @@ export function addStoreMetrics(registers: Registry[], store: Store): void {
     });
   }
   new Gauge({
-    ...{ name: 'muster_store_leading', help: 'Whether this member leads.', registers },
+    ...{ name: 'muster_store_leading', help: 'Whether this member is the leader.', registers },
     collect() {
       this.set(store.readStatistics().isLeading ? 1 : 0);
     },

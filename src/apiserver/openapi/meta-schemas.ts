@@ -17,58 +17,56 @@ const typeMeta = {
 };
 
 const listMeta = field.object('Metadata of a list.', {
-  resourceVersion: field.text('The state of the cluster that the list shows; a watch can go on from there.'),
-  continue: field.text('Fetches the rest of the list, when there is more.'),
-  remainingItemCount: field.integer('How many items follow.', 'int64'),
+  resourceVersion: field.text('The resource version of the list; a watch can resume from it.'),
+  continue: field.text('Token to fetch the next page, if there is one.'),
+  remainingItemCount: field.integer('Number of remaining items.', 'int64'),
   selfLink: field.text('No longer set.'),
 });
 
-const cause = field.object('One problem of a refused request.', {
-  reason: field.text('What is wrong, as one word.'),
-  message: field.text('What is wrong, for people.'),
-  field: field.text('The field that is wrong.'),
+const cause = field.object('One cause of a failed request.', {
+  reason: field.text('Machine-readable cause.'),
+  message: field.text('Human-readable cause.'),
+  field: field.text('The field that caused the error.'),
 });
 
-const status = field.object('The answer to a request that has no object to answer with.', {
+const status = field.object('The response to a request that returns no object.', {
   ...typeMeta,
   metadata: listMeta,
   status: field.text('Success or Failure.'),
-  message: field.text('What happened, for people.'),
-  reason: field.text('Why, as one word.'),
+  message: field.text('Human-readable description.'),
+  reason: field.text('Machine-readable reason.'),
   code: field.integer('The HTTP status.'),
-  details: field.object('What the answer is about.', {
+  details: field.object('The object that the response is about.', {
     name: field.text('Name of the object.'),
     group: field.text('Group of the object.'),
     kind: field.text('Kind of the object, or its plural.'),
     uid: field.text('UID of the object.'),
-    retryAfterSeconds: field.integer('When trying again makes sense.'),
-    causes: field.list('The problems, one by one.', cause),
+    retryAfterSeconds: field.integer('Seconds to wait before a retry.'),
+    causes: field.list('The individual causes.', cause),
   }),
 });
 
-const deleteOptions = field.object('How to delete.', {
+const deleteOptions = field.object('Options for a deletion.', {
   ...typeMeta,
-  dryRun: field.texts('"All": check everything, delete nothing.'),
-  gracePeriodSeconds: field.integer('Seconds the object has to end in good order.', 'int64'),
-  orphanDependents: field.flag('The old form of propagationPolicy Orphan.'),
-  preconditions: field.object('Delete only what is meant.', {
+  dryRun: field.texts('"All": validate the request, but delete nothing.'),
+  gracePeriodSeconds: field.integer('Seconds that the object has to terminate gracefully.', 'int64'),
+  orphanDependents: field.flag('Deprecated form of propagationPolicy Orphan.'),
+  preconditions: field.object('Conditions that the object must meet to be deleted.', {
     uid: field.text('The UID that the object must have.'),
     resourceVersion: field.text('The version that the object must have.'),
   }),
-  propagationPolicy: field.text(
-    'Background, Foreground or Orphan: what becomes of objects that belong to it.',
-  ),
+  propagationPolicy: field.text('Background, Foreground or Orphan: how dependent objects are handled.'),
 });
 
-const eviction = resourceSchema('Asks that an instance leaves its member while that is cordoned.', {
-  deleteOptions: field.any('Of these, dryRun and preconditions count.'),
+const eviction = resourceSchema('Evicts an instance from its cordoned member.', {
+  deleteOptions: field.any('Only dryRun and preconditions are used.'),
 });
 
-const tokenRequest = resourceSchema('Asks for a token of a ServiceAccount.', {
-  spec: field.object('What is wanted.', {
-    audiences: field.texts('For whom the token is; the API server itself where nothing is said.'),
-    expirationSeconds: field.integer('How long it is good, at least 600; default 3600.', 'int64'),
-    boundObjectRef: field.object('The token ends with this object.', {
+const tokenRequest = resourceSchema('Requests a token for a ServiceAccount.', {
+  spec: field.object('The request.', {
+    audiences: field.texts('Audiences of the token; defaults to the API server.'),
+    expirationSeconds: field.integer('Lifetime in seconds, at least 600; default 3600.', 'int64'),
+    boundObjectRef: field.object('The token is valid only while this object exists.', {
       kind: field.text('Secret.'),
       apiVersion: field.text('v1.'),
       name: field.text('Name of the object.'),
@@ -77,17 +75,17 @@ const tokenRequest = resourceSchema('Asks for a token of a ServiceAccount.', {
   }),
   status: field.object('The answer.', {
     token: field.text('The token.'),
-    expirationTimestamp: field.time('When it ends.'),
+    expirationTimestamp: field.time('Expiry time.'),
   }),
 });
-const certificateRequest = resourceSchema('Asks for a client certificate of an Identity.', {
-  spec: field.object('What is wanted.', {
-    publicKey: field.text('The public key, in PEM. The private one stays with whom it belongs to.'),
-    expirationSeconds: field.integer('How long it is good; default is a year.', 'int64'),
+const certificateRequest = resourceSchema('Requests a client certificate for an Identity.', {
+  spec: field.object('The request.', {
+    publicKey: field.text('The public key, in PEM. The private key stays with the client.'),
+    expirationSeconds: field.integer('Lifetime in seconds; the default is one year.', 'int64'),
   }),
   status: field.object('The answer.', {
     certificate: field.text('The certificate, in PEM.'),
-    expirationTimestamp: field.time('When it ends.'),
+    expirationTimestamp: field.time('Expiry time.'),
   }),
 });
 
@@ -96,7 +94,7 @@ export const metaSchemas: Readonly<Record<string, OpenApiSchema>> = {
   [metaTypes.deleteOptions]: deleteOptions,
   [metaTypes.listMeta]: listMeta,
   [metaTypes.objectMeta]: objectMetaSchema,
-  [metaTypes.patch]: field.object('A change of an object, in one of the patch formats.', {}),
+  [metaTypes.patch]: field.object('A patch, in one of the supported formats.', {}),
   [metaTypes.scale]: withKind(scaleSchema, scaleDocument),
   [metaTypes.eviction]: withKind(eviction, evictionDocument),
   [metaTypes.tokenRequest]: withKind(tokenRequest, tokenDocument),

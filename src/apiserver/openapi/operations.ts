@@ -52,21 +52,21 @@ const namespaceParameter = inPath('namespace', 'Namespace of the object.');
 const listParameters = [
   query('labelSelector', 'string', 'Only objects with these labels.'),
   query('fieldSelector', 'string', 'Only objects with these fields.'),
-  query('limit', 'integer', 'At most so many objects in one answer.'),
-  query('continue', 'string', 'Goes on where the last answer ended.'),
-  query('resourceVersion', 'string', 'The state to show, or to watch from.'),
-  query('resourceVersionMatch', 'string', 'How resourceVersion is meant.'),
-  query('timeoutSeconds', 'integer', 'How long to watch.'),
+  query('limit', 'integer', 'Maximum number of objects in one response.'),
+  query('continue', 'string', 'Token from the previous page of the list.'),
+  query('resourceVersion', 'string', 'The resource version to read, or to watch from.'),
+  query('resourceVersionMatch', 'string', 'How resourceVersion is applied.'),
+  query('timeoutSeconds', 'integer', 'Timeout of the watch, in seconds.'),
   query('watch', 'boolean', 'Send changes as they happen.'),
-  query('allowWatchBookmarks', 'boolean', 'Send marks of progress too.'),
-  query('sendInitialEvents', 'boolean', 'Begin a watch with the present state.'),
+  query('allowWatchBookmarks', 'boolean', 'Also send bookmark events.'),
+  query('sendInitialEvents', 'boolean', 'Begin a watch with the current state.'),
 ];
-const dryRun = query('dryRun', 'string', '"All": check everything, store nothing.');
-const fieldManager = query('fieldManager', 'string', 'Who makes the change.');
+const dryRun = query('dryRun', 'string', '"All": validate the request, but store nothing.');
+const fieldManager = query('fieldManager', 'string', 'Name of the manager that makes the change.');
 const fieldValidation = query(
   'fieldValidation',
   'string',
-  'Ignore, Warn or Strict: what unknown fields lead to.',
+  'Ignore, Warn or Strict: how unknown fields are handled.',
 );
 const writeParameters = [dryRun, fieldManager, fieldValidation];
 const patchParameters = [
@@ -75,7 +75,7 @@ const patchParameters = [
 ];
 const deleteParameters = [
   dryRun,
-  query('gracePeriodSeconds', 'integer', 'Seconds the object has to end in good order.'),
+  query('gracePeriodSeconds', 'integer', 'Seconds that the object has to terminate gracefully.'),
   query('propagationPolicy', 'string', 'Background, Foreground or Orphan.'),
 ];
 
@@ -124,7 +124,7 @@ function collectionOperations(kind: ServedKind): Operation[] {
     {
       method: 'delete',
       action: 'deletecollection',
-      description: `Deletes all ${kind.kind} objects that are selected.`,
+      description: `Deletes all selected ${kind.kind} objects.`,
       parameters: [...listParameters, ...deleteParameters],
       body: metaTypes.deleteOptions,
       answer: metaTypes.status,

@@ -44,10 +44,9 @@ export function createHealthHandler(
 function readinessChecks({ store, registry, clock, stopping }: HealthDeps): Record<string, HealthCheck> {
   const { leadership } = store;
   return {
-    leader: () =>
-      leadership.leader === undefined ? 'the store has no leader that this member knows of' : undefined,
+    leader: () => (leadership.leader === undefined ? 'this member knows of no store leader' : undefined),
     async store() {
-      if (leadership.leader === undefined) return 'without a leader nothing can be read for certain';
+      if (leadership.leader === undefined) return 'consistent reads need a leader';
       using deadline = createDeadline(clock, readMs, 'reading from the store', stopping);
       try {
         await store.readBarrier(deadline.signal);

@@ -47,7 +47,7 @@ export function createAuditQuery(deps: AuditQueryDeps): Query {
       return { members, now: new Date(clock.now()).toISOString() } satisfies AuditSources;
     }
     if (member !== memberName) return passOn(deps, question, member, filter);
-    if (log === undefined) throw apiError('NotFound', `member ${memberName} keeps no audit log`);
+    if (log === undefined) throw apiError('NotFound', `member ${memberName} has no audit log`);
     const cursor = parameters.get('cursor') ?? undefined;
     return orAborted(
       turns.take('', signal, () => readPage(log, memberName, filter, cursor)),
@@ -76,7 +76,7 @@ function passOn(
 ): Promise<object> {
   // Two that disagree about a name, as during a rename, would hand it back and forth.
   if (others?.listNames().includes(member) !== true || parameters.has('passedOn'))
-    throw apiError('NotFound', `no member is called "${member}"`);
+    throw apiError('NotFound', `member "${member}" not found`);
   const query = new URLSearchParams(parameters);
   query.set('since', new Date(sinceMs).toISOString());
   query.set('passedOn', 'true');
@@ -93,7 +93,7 @@ function readFilter(deps: AuditQueryDeps, question: Question): AuditFilter {
   const [kind, since] = [parameters.get('kind'), parameters.get('since')];
   const sinceMs = since === null ? 0 : Date.parse(since);
   if (Number.isNaN(sinceMs))
-    throw apiError('BadRequest', 'since has to be a time such as 2027-01-31T12:00:00Z');
+    throw apiError('BadRequest', 'since must be a time such as 2027-01-31T12:00:00Z');
   return {
     namespace,
     sinceMs: Math.max(sinceMs, findEarliestMs(deps, question)),

@@ -47,7 +47,7 @@ export function findResource(registry: KindRegistry, word: string): NamedResourc
       ? unstored.find((one) => isOfGroup(one) && one.resource === name)
       : { group: served.group, resource: served.plural, isNamespaced: served.namespaced };
   if (found !== undefined) return found;
-  throw apiError('BadRequest', `no kind is called "${word}"; "kubectl api-resources" lists them`);
+  throw apiError('BadRequest', `unknown kind "${word}"; "kubectl api-resources" lists them`);
 }
 
 const knownVerbs = [
@@ -57,5 +57,5 @@ const knownVerbs = [
 
 export function checkVerb(verb: string): string {
   if (knownVerbs.includes(verb)) return verb;
-  throw apiError('BadRequest', `"${verb}" is no verb; there are ${knownVerbs.join(', ')}`);
+  throw apiError('BadRequest', `unknown verb "${verb}"; use one of ${knownVerbs.join(', ')}`);
 }

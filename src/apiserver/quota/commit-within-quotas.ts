@@ -175,13 +175,13 @@ function describeUnlimited(quota: Quota, name: string, findings: readonly Findin
   const hints = findings.map(({ limit }) =>
     limit.measure.kind === 'storage'
       ? 'set the size of the volume or root disk'
-      : 'say spec.resources, in it or in a profile, or let a LimitRange say it',
+      : 'set spec.resources in the instance or a profile, or add a LimitRange with defaults',
   );
   const names = findings.map(({ limit }) => limit.name).join(',');
   return `failed quota: ${quota.name}: must specify ${names} for: ${name}: ${[...new Set(hints)].join('; ')}`;
 }
 
 function crowded({ kind, place }: CountedWrite): Error {
-  const message = `too many writes at once in namespace ${place.namespace}, which has a quota: try again`;
+  const message = `too many concurrent writes in namespace ${place.namespace}, which has a quota: try again`;
   return apiError('Conflict', message, resourceDetails(kind.served, place.name));
 }

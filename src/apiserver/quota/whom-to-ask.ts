@@ -20,5 +20,5 @@ export function sayWhomToAsk(store: StoreReader, limitKey: string, namespace: st
     const contact = annotations[contactAnnotation]?.trim() ?? '';
     if (contact !== '') return `ask ${plainLine(contact.slice(0, longestContact))}`;
   }
-  return 'ask an administrator of the cluster';
+  return 'ask a cluster administrator';
 }

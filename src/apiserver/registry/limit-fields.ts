@@ -10,7 +10,7 @@ export function limitFields({ served }: ResourceKind, { metadata, ...content }: 
   // Each field has its twin there, and does not count twice.
   const { managedFields, ...rest } = metadata as JsonObject; // of an object whose metadata was looked at
   if (countFields([content, rest]) <= maxFields && countFields(managedFields) <= maxFields) return;
-  const message = `${served.kind} has more than ${maxFields} fields and items: put what it holds into several objects`;
+  const message = `${served.kind} has more than ${maxFields} fields and items: split it into several objects`;
   throw apiError('RequestEntityTooLarge', message);
 }
 

@@ -98,7 +98,7 @@ function withNextGeneration(served: ServedKind, object: JsonObject, stored: Json
 function doubtReady({ group }: ServedKind, object: JsonObject): JsonObject {
   const status = object['status'] as { conditions?: readonly Condition[] } | undefined; // as it was stored
   if (group !== musterGroup || status?.conditions === undefined) return object;
-  const doubt = { status: 'Unknown', reason: 'Changed', message: 'nobody has looked at the change yet' };
+  const doubt = { status: 'Unknown', reason: 'Changed', message: 'the change has not been reconciled yet' };
   const conditions = status.conditions.map((known) =>
     known.type === 'Ready' ? { ...known, ...doubt } : known,
   );

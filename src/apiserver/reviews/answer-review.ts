@@ -62,7 +62,7 @@ function answer(
     case 'LocalSubjectAccessReview':
       return decide(deps, readSubject(spec), readAttributes(kind, spec, info.namespace));
     default:
-      throw apiError('MethodNotAllowed', `reviews of kind ${kind.served.kind} are not served`);
+      throw apiError('MethodNotAllowed', `reviews of kind ${kind.served.kind} are not supported`);
   }
 }
 
@@ -83,7 +83,7 @@ async function reviewToken({ authenticateToken, tokens }: ReviewDeps, spec: Json
     };
   } catch (error) {
     if (!isApiError(error, 'Unauthorized')) throw error;
-    return { authenticated: false, error: 'the token is not good' };
+    return { authenticated: false, error: 'the token is not valid' };
   }
 }
 

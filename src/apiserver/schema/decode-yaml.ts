@@ -20,7 +20,9 @@ export function decodeYaml(bytes: Uint8Array | string): unknown {
   const asJson = text.trimStart().startsWith('{') ? tryJson(text) : undefined;
   if (asJson !== undefined) return asJson;
   if (text.length > maxLength) {
-    throw new DecodeError(`yaml: the document is longer than ${maxLength} characters; JSON may be`);
+    throw new DecodeError(
+      `yaml: the document is longer than ${maxLength} characters; use JSON for larger documents`,
+    );
   }
   return copyPlain(loadDocument(text), { nodes: 0 }, 0);
 }
@@ -61,7 +63,7 @@ function copyPlain(value: unknown, count: { nodes: number }, depth: number): unk
 
 function plainScalar(value: unknown): unknown {
   if (typeof value === 'number' && !Number.isFinite(value)) {
-    throw new DecodeError(`yaml: ${value} has no form in JSON`);
+    throw new DecodeError(`yaml: ${value} cannot be represented in JSON`);
   }
   return value;
 }

@@ -28,7 +28,7 @@ export const fieldCause = {
   }),
   notServed: (field: string, value: unknown, served: readonly unknown[]): StatusCause => ({
     reason: 'FieldValueNotSupported',
-    message: `Unsupported value: ${formatValue(value)}: not served by this release; served: ${quoteAll(served)}`,
+    message: `Unsupported value: ${formatValue(value)}: not supported by this release; supported: ${quoteAll(served)}`,
     field,
   }),
   forbidden: (field: string, detail: string): StatusCause => ({

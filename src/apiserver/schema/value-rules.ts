@@ -14,7 +14,7 @@ import type { OpenApiSchema } from './open-api-schema.ts';
  */
 export function checkValueRules(value: unknown, schema: OpenApiSchema, path = ''): StatusCause[] {
   const served = schema['x-muster-served'];
-  if (served?.length === 0) return [fieldCause.forbidden(path, 'not served by this release')];
+  if (served?.length === 0) return [fieldCause.forbidden(path, 'not supported by this release')];
   if (Array.isArray(value)) {
     const { items } = schema;
     const duplicates = duplicatesOf(value, schema, path);

@@ -36,7 +36,8 @@ export async function issueCertificate(
   context: ResourceContext,
 ): Promise<PlainAnswer> {
   const { signCertificate, authorizer, clock } = deps;
-  if (signCertificate === undefined) throw apiError('MethodNotAllowed', 'this server signs no certificates');
+  if (signCertificate === undefined)
+    throw apiError('MethodNotAllowed', 'this server does not sign certificates');
   const { value } = await readObject(context.exchange, certificateDocument.kind);
   const { object } = await getObject(deps, context);
   const { name, uid = '', deletionTimestamp } = metadataOf(object);
@@ -67,14 +68,14 @@ function readPublicKey({ publicKey }: JsonObject, name: string): string {
     // Said below: it came from outside, and what is wrong with it in detail helps nobody.
   }
   // The value is not repeated: it may be a private key, given by mistake.
-  const problem = 'has to be a public key on the curve P-256, in PEM ("BEGIN PUBLIC KEY")';
+  const problem = 'must be a P-256 public key in PEM ("BEGIN PUBLIC KEY")';
   throw invalidObject(certificateDocument, name, [fieldCause.invalid('spec.publicKey', '<hidden>', problem)]);
 }
 
 function readSeconds({ expirationSeconds = seconds.byDefault }: JsonObject, name: string): number {
   const value = Number(expirationSeconds);
   if (Number.isInteger(value) && value >= seconds.least && value <= seconds.most) return value;
-  const problem = `has to be from ${seconds.least} (10 minutes) to ${seconds.most} (10 years)`;
+  const problem = `must be from ${seconds.least} (10 minutes) to ${seconds.most} (10 years)`;
   throw invalidObject(certificateDocument, name, [
     fieldCause.invalid('spec.expirationSeconds', expirationSeconds, problem),
   ]);

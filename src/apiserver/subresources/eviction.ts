@@ -80,7 +80,7 @@ function requireCordon({ store }: WriteDeps, name: string): void {
   if (entry !== undefined && isCordoned(decodeStoredJson(entry.value) as Member)) return; // validated when written
   throw apiError(
     'Conflict',
-    `member ${name} is not cordoned, so the instance would return at once: "muster move" moves one for good`,
+    `member ${name} is not cordoned, so the instance would return at once: use "muster move" to move it permanently`,
   );
 }
 
@@ -93,6 +93,6 @@ function requireBudget({ store }: WriteDeps, instance: Instance): void {
   if (spent !== undefined)
     throw apiError(
       'TooManyRequests',
-      `disruption budget ${spent.metadata.name} allows no further interruption now`,
+      `disruption budget ${spent.metadata.name} allows no more disruptions now`,
     );
 }

@@ -75,13 +75,16 @@ function readPatched(peer: Peer, patched: JsonObject): Peer {
   const { name: present, address: _address, formerName: former, ...rest } = peer;
   const isKept = formerName === former || formerName === undefined;
   if (typeof name !== 'string' || typeof address !== 'string' || !isKept || !isDeepStrictEqual(fixed, rest)) {
-    throw apiError('BadRequest', 'a patch of a peer sets name and address, and takes formerName away');
+    throw apiError('BadRequest', 'a patch of a peer may only set name and address, and remove formerName');
   }
   const next = { ...rest, name, address };
   if (name === present)
     return formerName === undefined || former === undefined ? next : { ...next, formerName: former };
   if (former === undefined) return { ...next, formerName: present };
-  throw apiError('Conflict', `member ${present} is being renamed: there are objects that call it ${former}`);
+  throw apiError(
+    'Conflict',
+    `member ${present} is being renamed: some objects still refer to it as ${former}`,
+  );
 }
 
 /** It has to listen there before the others are told so: nobody else can know that. */
@@ -89,7 +92,7 @@ function checkAddress(context: ResourceContext, member: JsonObject, { address }:
   checkIsItself(context);
   const { spec } = member as unknown as Member; // as it was validated when it was stored
   if (spec.address === address) return;
-  throw conflict(context.kind, context.info.name ?? '', `its spec has the address ${spec.address} by now`);
+  throw conflict(context.kind, context.info.name ?? '', `its spec now has the address ${spec.address}`);
 }
 
 /** It has to end what it does under the former name first, or it would take its instances for somebody else's. */
@@ -110,7 +113,7 @@ function checkName({ store }: WriteDeps, context: ResourceContext, { name }: Pee
 function checkIsItself({ kind, info: { name = '' }, user }: ResourceContext): void {
   if (user.name === `system:controller:${name}`) return;
   const problem =
-    'a member changes its name and address itself; write what it shall have into spec.address, or into the ' +
+    'only the member itself changes its name and address; request a change in spec.address or the ' +
     `annotation ${renameAnnotation}`;
   throw forbiddenWrite(kind, name, problem);
 }
@@ -121,7 +124,7 @@ function renameMember(member: JsonObject, name: string, nowMs: number): JsonObje
   const { [renameAnnotation]: _wish, ...kept } = annotations;
   const status = structuredClone(member['status'] ?? {}) as NonNullable<Member['status']>; // a stored Member's
   // Until it has started with the new name nobody knows whether it comes back.
-  const message = `it was named ${metadata.name}, and starts again under its new name`;
+  const message = `renamed from ${metadata.name}; restarting under the new name`;
   setCondition(status, { type: 'Renamed', status: 'Unknown', reason: 'Restarting', message }, nowMs);
   const given = Object.keys(kept).length === 0 ? {} : { annotations: kept };
   return { ...member, metadata: { ...metadata, ...given, name, uid: randomUUID() }, status };

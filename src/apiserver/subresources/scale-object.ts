@@ -6,16 +6,13 @@ import { type JsonObject, asObject, ownProperty, valueAt } from '../../base/json
 import type { OpenApiSchema } from '../schema/open-api-schema.ts';
 import type { ScaleSubresource } from '../schema/served-kind.ts';
 
-export const scaleSchema: OpenApiSchema = resourceSchema(
-  'How many copies of something there shall be, and are.',
-  {
-    spec: field.object('What is wanted.', { replicas: field.integer('How many copies there shall be.') }),
-    status: field.object('What there is.', {
-      replicas: field.integer('How many copies there are.'),
-      selector: field.text('Selects the copies, as text.'),
-    }),
-  },
-);
+export const scaleSchema: OpenApiSchema = resourceSchema('The desired and current number of replicas.', {
+  spec: field.object('The request.', { replicas: field.integer('The desired number of replicas.') }),
+  status: field.object('The observed state.', {
+    replicas: field.integer('The current number of replicas.'),
+    selector: field.text("The replicas' label selector, as a string."),
+  }),
+});
 
 /** The object as tools see it that only care for the number of copies. */
 export function toScale(object: JsonObject, paths: ScaleSubresource): JsonObject {

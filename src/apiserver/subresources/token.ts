@@ -62,11 +62,11 @@ function readBoundSecret(
     invalidObject(tokenDocument, name, [
       fieldCause.invalid(`spec.boundObjectRef.${field}`, reference[field] ?? '', problem),
     ]);
-  if (reference['kind'] !== 'Secret') throw refuse('kind', 'a token can be bound to a Secret here');
+  if (reference['kind'] !== 'Secret') throw refuse('kind', 'a token can be bound only to a Secret');
   const secretName = String(reference['name']);
   const entry = store.get(storageKey(storagePrefix('', 'secrets'), { namespace, name: secretName }));
   const uid = entry === undefined ? undefined : metadataOf(decodeStoredJson(entry.value) as JsonObject).uid;
-  if (uid === undefined) throw refuse('name', `there is no Secret of this name in namespace ${namespace}`);
+  if (uid === undefined) throw refuse('name', `the Secret does not exist in namespace ${namespace}`);
   const wanted = reference['uid'];
   if (typeof wanted === 'string' && wanted !== '' && wanted !== uid) {
     throw refuse('uid', 'the Secret of this name has another uid');

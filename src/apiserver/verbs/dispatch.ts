@@ -134,7 +134,7 @@ async function stream(deps: DispatchDeps, context: ResourceContext, behind = con
   sendHead(exchange.response, 200, neverAPage);
   const forbidden = new AbortController();
   const stopLooking = endWhenForbidden(deps.clock, context, () => {
-    forbidden.abort(apiError('Forbidden', 'the right to this was taken away'));
+    forbidden.abort(apiError('Forbidden', 'the permission for this request was revoked'));
   });
   const handled = found.handle({
     verb: info.verb,
@@ -161,19 +161,19 @@ const readVerbs: ReadonlySet<ResourceVerb> = new Set(['get', 'list', 'watch']);
 
 function isAbsent({ kind }: ResourceContext): Error {
   const { plural, kind: name } = kind.served;
-  const message = `there are no ${plural} in Muster, and none can be made: what runs is an Instance (kubectl explain instance), not a ${name}`;
+  const message = `Muster has no ${plural}, and cannot create them: use an Instance (kubectl explain instance) instead of a ${name}`;
   return apiError('MethodNotAllowed', message, resourceDetails(kind.served));
 }
 
 function isView({ info, kind }: ResourceContext, source: ResourceKind): Error {
   const { kind: shown, singular } = source.served;
   const ways: Partial<Record<ResourceVerb, string>> = {
-    create: 'made by its YAML: kubectl explain',
+    create: 'created from YAML: kubectl explain',
     // People delete a Pod to restart it.
     delete: `${shown === 'Instance' ? 'restarted by "muster restart", or deleted with its disk' : 'deleted'}: kubectl delete`,
   };
   const way = `${ways[info.verb] ?? 'changed: kubectl edit'} ${singular}`;
-  const message = `a ${kind.served.kind} only shows the ${shown} of its name, which can be ${way}`;
+  const message = `a ${kind.served.kind} is only a view of the ${shown} with the same name, which can be ${way}`;
   return apiError('MethodNotAllowed', message, resourceDetails(kind.served));
 }
 

@@ -66,7 +66,7 @@ export function proveByCertificate(
   if (authority === undefined || user.groups.some((name) => [membersGroup, controllersGroup].includes(name)))
     throw apiError(
       'Forbidden',
-      `${user.name} is a program of a cluster; "muster auth add" makes a login for a person`,
+      `${user.name} is a cluster component; create a login for a person with "muster auth add"`,
     );
   const credential = { by: 'Certificate', user, authorityKey: keyFingerprint(authority) } as const;
   return { credential, user, untilMs: certificate.validToDate.getTime() };

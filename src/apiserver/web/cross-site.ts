@@ -10,7 +10,7 @@ export function refuseCrossSite(exchange: Exchange): void {
   if ((origin ?? site) === undefined || !isCrossSite(request.headers, originOf(request))) return;
   const isEntrance = isPagePath(url.pathname) || url.pathname === webPaths.callback || isFrontDoor(exchange);
   if (method === 'GET' && isEntrance) return;
-  throw apiError('Forbidden', 'a page of another site has sent this request: only the page at /ui/ may');
+  throw apiError('Forbidden', 'cross-site request refused: only the page at /ui/ may send it');
 }
 
 /** Somebody has typed the bare address into a browser. */

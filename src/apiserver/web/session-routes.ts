@@ -46,7 +46,7 @@ async function refuseTakeover(exchange: Exchange, { user }: Proof, deps: Session
   if (present === anonymousUser || present.name === user.name) return;
   throw apiError(
     'Conflict',
-    `this link signs in as ${user.name}, and you are ${present.name}: if you have made it yourself, sign out first`,
+    `this link signs in as ${user.name}, but you are signed in as ${present.name}: if you created the link yourself, sign out first`,
   );
 }
 
@@ -60,7 +60,7 @@ export async function beginSession(
   if (proof === undefined || begun === undefined)
     throw apiError(
       'Unauthorized',
-      'this link is used up or older than five minutes: "muster ui --link" makes a new one',
+      'this link was already used or is older than five minutes: create a new one with "muster ui --link"',
     );
   note(exchange, proof);
   await endOwn(exchange, deps);
@@ -92,7 +92,7 @@ export async function issueCode(exchange: Exchange, deps: SessionRouteDeps): Pro
   if (begun === undefined)
     throw apiError(
       'Forbidden',
-      "a link is made with one's own certificate or token: not with a cookie, nor for somebody else",
+      'creating a link requires your own certificate or token, without a cookie or impersonation',
     );
   return { code: begun.secret, expiresAt: begun.session.spec.expiresAt };
 }
@@ -115,7 +115,7 @@ export async function deleteOwn(exchange: Exchange, deps: SessionRouteDeps, name
 export async function requireQuorum({ signal }: Exchange, { store }: SessionRouteDeps): Promise<void> {
   if (store.leadership.leader === undefined) {
     const message =
-      'this member has no quorum, so no session can begin or end; "muster ui" works without one';
+      'this member has no quorum, so you cannot sign in or out; "muster ui" works without a session';
     throw apiError('ServiceUnavailable', message);
   }
   await store.readBarrier(signal);
@@ -136,8 +136,8 @@ async function requireSender(exchange: Exchange, deps: SessionRouteDeps): Promis
 async function checkToken(token: string, { authenticateToken }: SessionRouteDeps): Promise<Proof> {
   const user = await authenticateToken(token).catch(ignoreUnauthorized);
   if (user !== undefined) return proveByToken(token, user);
-  const advice = '"kubectl create token ACCOUNT" makes one';
-  throw apiError('Unauthorized', `this is no token of this cluster, or it has ended: ${advice}`);
+  const advice = 'create one with "kubectl create token ACCOUNT"';
+  throw apiError('Unauthorized', `the token is expired or not valid for this cluster: ${advice}`);
 }
 
 /** JSON alone: the form of another page could send anything else, also in a browser that tells no origin. */

@@ -45,7 +45,7 @@ export async function putSession(
 ): Promise<boolean> {
   const kind = registry.find(musterGroup, musterVersion, sessions.plural);
   if (kind === undefined)
-    throw apiError('ServiceUnavailable', 'the cluster does not know Sessions yet', { retryAfterSeconds: 1 });
+    throw apiError('ServiceUnavailable', 'the Session kind is not available yet', { retryAfterSeconds: 1 });
   const key = prefix + session.metadata.name;
   const crowd = listSessions(store)
     .filter((one) => ownerOf(one.session) === ownerOf(session) && one.entry.key !== former?.key)

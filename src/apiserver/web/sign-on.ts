@@ -43,8 +43,7 @@ export function startSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answe
     const settings = requireSettings(deps);
     const { authorizationUrl, scopes } = await deps.oidc.discover(settings);
     const url = URL.parse(authorizationUrl ?? '');
-    if (url?.protocol !== 'https:')
-      throw new Error('the provider names no authorization_endpoint with https');
+    if (url?.protocol !== 'https:') throw new Error('the provider has no https authorization_endpoint');
     const draw = (): string => randomBytes(32).toString('base64url');
     const attempt: Attempt = {
       issuer: settings.issuerURL,
@@ -81,7 +80,7 @@ export function finishSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answ
     const code = query.get('code');
     if (code === null) {
       const why = (query.get('error_description') ?? query.get('error') ?? 'no reason given').slice(0, 300);
-      throw apiError('Forbidden', `the identity provider has refused: ${why}`);
+      throw apiError('Forbidden', `the identity provider refused the sign-in: ${why}`);
     }
     await requireQuorum(exchange, deps);
     const provider = await deps.oidc.discover(settings);
@@ -95,7 +94,7 @@ export function finishSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answ
     const token = await provider.redeem(form, readClientSecret(deps.store, settings));
     const user = await deps.oidc.verify(token);
     const claims = decodeJwt(token);
-    if (claims['nonce'] !== attempt.nonce) throw new Error('the ID token is of another attempt');
+    if (claims['nonce'] !== attempt.nonce) throw new Error('the ID token belongs to another sign-in attempt');
     const credential = { by: 'SingleSignOn', claims, clientID: settings.clientID } as const;
     await beginSession(exchange, { credential, user, untilMs: deps.clock.now() + lifeMs }, deps);
     return attempt.next;
@@ -114,7 +113,7 @@ async function readAttempt(
     return attempt;
   throw apiError(
     'BadRequest',
-    'this sign-on was not begun in this browser, or more than ten minutes ago: try again',
+    'this sign-in was started in another browser, or more than ten minutes ago: try again',
   );
 }
 
@@ -142,9 +141,7 @@ async function orBackToLogin(
   } catch (error) {
     const isTold = isApiError(error, 'BadRequest', 'Forbidden', 'ServiceUnavailable');
     if (!isTold) logger.info({ reason: describeError(error) }, 'a single sign-on failed');
-    const text = isTold
-      ? error.message
-      : `single sign-on has failed: the log of member ${memberName} says why`;
+    const text = isTold ? error.message : `single sign-on failed: see the log of member ${memberName}`;
     return redirectTo(`${webPaths.login}#error=${encodeURIComponent(text.toWellFormed())}`);
   }
 }

@@ -42,7 +42,7 @@ export function createWebRoute(deps: WebDeps): ExtraRoute {
       if (method === 'DELETE' && pathname.startsWith(`${webPaths.sessions}/`))
         return jsonAnswer(200, await deleteOwn(exchange, deps, pathname.slice(webPaths.sessions.length + 1)));
       const handle = handlers.get(`${method} ${pathname}`);
-      if (handle === undefined) throw apiError('MethodNotAllowed', `${method} is not served at this path`);
+      if (handle === undefined) throw apiError('MethodNotAllowed', `${method} is not supported at this path`);
       return handle(exchange, deps);
     },
   };

@@ -37,7 +37,7 @@ export async function bringDiskByExport(adoption: Adoption, disk: Disk): Promise
   const name = `adoption-${randomBytes(3).toString('hex')}`;
   const named = nameSnapshotOf(disk, name);
   const expiresAt = formatTimestamp(systemClock.now() + keptMs);
-  await bring(adoption, disk, [{ was: present, name, description: 'On its way in.', expiresAt }]);
+  await bring(adoption, disk, [{ was: present, name, description: 'Import in progress.', expiresAt }]);
   const patch = (restore: object | null) =>
     clusterApi.mergePatch(resourceOf(disk), disk.object.metadata, { spec: { restore } }, {}, signal);
   const asked = await patch({ snapshot: named.name });
@@ -60,7 +60,7 @@ async function bring(adoption: Adoption, disk: Disk, wanted: readonly FittedSnap
     { file: `/proc/self/fd/${exported.fd}`, signal },
     isInstance(disk) ? 'instance' : 'volume',
   );
-  if (backup === undefined) throw new Error(`the export of ${sayDisk(disk)} is none`);
+  if (backup === undefined) throw new Error(`the export of ${sayDisk(disk)} is not a valid archive`);
   await using spool = await openSpool();
   const read = await readBackup(connection, backup, `the export of ${sayDisk(disk)}`, spool);
   const member = (await findAdopted(adoption, disk))?.status?.member;

@@ -39,7 +39,7 @@ export async function bringImage(adoption: Adoption, planned: Plan['images'][num
     open: () => Readable.from(read(), { objectMode: false }),
   });
   await clusterApi.mergePatch(images, object.metadata, { metadata: object.metadata }, {}, signal);
-  console.error(`made Image ${name}`);
+  console.error(`created Image ${name}`);
 }
 
 /** Of an image that is two files. The member checks them by their digest. */

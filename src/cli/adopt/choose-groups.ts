@@ -41,12 +41,12 @@ export function chooseGroups(
   const known = plan.instances.map(sayDisk);
   const unknown = [...named].find((name) => !known.includes(name));
   if (unknown !== undefined)
-    throw new UsageError(`there is no instance "${unknown}" there, but: ${known.join(', ') || 'none'}`);
+    throw new UsageError(`the source has no instance "${unknown}"; it has: ${known.join(', ') || 'none'}`);
   const chosen = groups.filter(({ instances }) => instances.some((one) => named.has(sayDisk(one))));
   const partial = chosen.find(({ instances }) => !instances.every((one) => named.has(sayDisk(one))));
   if (partial !== undefined)
     throw new UsageError(
-      `${sayGroup(partial)} share volume ${partial.volumes.map(sayDisk).join(', ')}, and go together; name them all`,
+      `${sayGroup(partial)} share volume ${partial.volumes.map(sayDisk).join(', ')}, and must be adopted together; name them all`,
     );
   return chosen.map((group) => requireHere(group, isHere));
 }
@@ -55,7 +55,7 @@ function requireHere(group: Group, isHere: (disk: Disk) => boolean): Group {
   const elsewhere = listDisks(group).find((disk) => !isHere(disk));
   if (elsewhere === undefined) return group;
   throw new UsageError(
-    `${sayDisk(elsewhere)} is on ${elsewhere.original.location ?? ''}; run this there, or move it here first`,
+    `${sayDisk(elsewhere)} is on ${elsewhere.original.location ?? ''}; run this command there, or move it here first`,
   );
 }
 

@@ -49,7 +49,7 @@ async function fill(
   const base = readIdBase(of);
   if (here === undefined || base === undefined)
     throw new Error(
-      `${what} is stored with the ids of a raw.idmap; delete it there, or bring it with "muster import"`,
+      `${what} is stored with the IDs of a raw.idmap; delete it from the source, or use "muster import"`,
     );
   const { pid, directory } = here.daemon;
   const query = new URLSearchParams({
@@ -68,7 +68,7 @@ async function fill(
       if ('error' in news) throw new Error(briefLine(news.error, 1_000));
       line.show(`${what}: ${news.progress}`);
     }
-    throw new Error('its member has broken off');
+    throw new Error('its member closed the connection');
   } catch (cause) {
     signal.throwIfAborted();
     throw new Error(`copying ${what}`, { cause });

@@ -55,8 +55,8 @@ function findSocket(): string {
   if (only !== undefined && other === undefined) return only;
   throw new UsageError(
     only === undefined
-      ? `there is no socket of LXD or Incus in ${directories.join(', ')}; name one, or an address, with --from`
-      : `say with --from which one is meant: ${found.join(' or ')}`,
+      ? `no LXD or Incus socket found in ${directories.join(', ')}; pass a socket or an address with --from`
+      : `several servers were found, so choose one with --from: ${found.join(' or ')}`,
   );
 }
 

@@ -20,7 +20,7 @@ function judgeInstance(instance: PlannedInstance): string | undefined {
   if (instance.original.ephemeral === true)
     return `${sayDisk(instance)} is ephemeral, and a stop would delete it; change that with "lxc config edit"`;
   return isApplication(instance.original)
-    ? `${sayDisk(instance)} runs an OCI image; detach its volumes, take them with --all, and "muster launch" the image anew`
+    ? `${sayDisk(instance)} runs an OCI image; detach its volumes, adopt them with --all, and run the image again with "muster launch"`
     : undefined;
 }
 
@@ -29,9 +29,9 @@ function judgeVolume(sides: Sides, volume: PlannedVolume, { instances }: Group):
   const known = instances.map(({ project, original }) => `${project}/${original.name}`);
   const stranger = listUsers(volume).find((user) => !known.includes(user));
   if (stranger !== undefined)
-    return `volume ${sayDisk(volume)} is used by ${stranger} in a way that has no counterpart here; detach it there first`;
+    return `volume ${sayDisk(volume)} is used by ${stranger} in a way that Muster does not support; detach it in the source first`;
   return volume.original.content_type === 'iso' && chooseWay(sides, volume) === 'export'
-    ? `volume ${sayDisk(volume)} is an ISO image, which is not exported; detach it, and "muster volume import" its file`
+    ? `volume ${sayDisk(volume)} is an ISO image, which cannot be exported; detach it, and import its file with "muster volume import"`
     : undefined;
 }
 

@@ -16,10 +16,10 @@ export function formatPlan(plan: Plan): string {
   const grants = plan.instances.flatMap((one) => planHostAccess(one) ?? []);
   const head = [
     ...section(
-      'Other names (--map KIND/OLD=NEW chooses one):',
+      'Renamed (override with --map KIND/OLD=NEW):',
       renamed.map(({ old, object }) => `${formatOldName(old)} -> ${object.metadata.name}`),
     ),
-    ...section('Not taken over:', [...listLeft([...all, ...later]), ...plan.others]),
+    ...section('Not adopted:', [...listLeft([...all, ...later]), ...plan.others]),
     ...section(
       'What --grant-host-access adds to spec.hostAccess of the Cluster:',
       grants.map((grant) => JSON.stringify(grant)),
@@ -28,7 +28,7 @@ export function formatPlan(plan: Plan): string {
       'What "take --all" writes to spec.proxy of the Cluster, unless that is set:',
       plan.proxy === undefined ? [] : [JSON.stringify(plan.proxy)],
     ),
-    ...section('This has changed nothing. Next:', ['muster adopt take INSTANCE... | --all']),
+    ...section('Nothing was changed. Next:', ['muster adopt take INSTANCE... | --all']),
   ];
   const documents = [
     ...all.map(({ object }) => formatYaml(object)),

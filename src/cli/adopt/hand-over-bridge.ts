@@ -28,19 +28,21 @@ export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge):
   const old = await readBridge(adoption, bridge);
   if (old.config?.['bridge.mode'] === 'fan')
     throw new UsageError(
-      `${bridge.name} is a fan, whose subnets cannot be taken from it; make a network of your own, and put the cards on it`,
+      `${bridge.name} is a fan network, whose subnets cannot be adopted; create a new network and attach the NICs to it`,
     );
   await putShared(adoption, withNeeds(bridge.own.needs));
   try {
     await takeSubnet(adoption, bridge, old);
   } catch (error) {
-    console.error(`${describeError(error)}; going back`);
+    console.error(`${describeError(error)}; rolling back`);
     await giveBackBridge({ ...adoption, signal: adoption.lasting }, bridge);
-    throw new Error(`${bridge.name} is not taken over`);
+    throw new Error(`${bridge.name} was not adopted`);
   }
   await resumeUsers(adoption);
   await deleteIfUnused(adoption, bridge.borrowed.object.metadata.name);
-  console.error('in DNS an instance is now NAME.NAMESPACE.DOMAIN, and NAME only within its namespace');
+  console.error(
+    "an instance's DNS name is now NAME.NAMESPACE.DOMAIN; NAME alone resolves only within its namespace",
+  );
 }
 
 async function takeSubnet(adoption: Adoption, bridge: PlannedBridge, old: LxdNetwork): Promise<void> {
@@ -73,7 +75,7 @@ export async function giveBackBridge(adoption: Adoption, bridge: PlannedBridge):
   );
   if (strangers.length > 0)
     throw new UsageError(
-      `network ${from} is used by ${strangers.map(({ metadata }) => metadata.name).join(', ')} too; give them another one first`,
+      `network ${from} is also used by ${strangers.map(({ metadata }) => metadata.name).join(', ')}; move them to another network first`,
     );
   await putShared(adoption, [bridge.borrowed]);
   await pauseUsers(adoption, from, false);
@@ -82,7 +84,7 @@ export async function giveBackBridge(adoption: Adoption, bridge: PlannedBridge):
   const left = await adoption.clusterApi.get(networks, { name: from }, adoption.signal);
   // Two bridges with one subnet would share its routes.
   if (left !== undefined)
-    await waitAtMost(adoption, 'making', `the end of network ${from}`, (bounded) =>
+    await waitAtMost(adoption, 'making', `the removal of network ${from}`, (bounded) =>
       waitUntilGone(bounded, left),
     );
   const old = await readBridge(adoption, bridge);
@@ -99,9 +101,7 @@ function requireDeserted({ plan }: Adoption, { name }: PlannedBridge): void {
       ),
   );
   if (running.length > 0)
-    throw new UsageError(
-      `${running.map(sayDisk).join(', ')} would lose the network: take them over, or stop them`,
-    );
+    throw new UsageError(`${running.map(sayDisk).join(', ')} would lose the network: adopt or stop them`);
 }
 
 function readBridge({ api, signal }: Adoption, { name }: PlannedBridge): Promise<LxdNetwork> {
@@ -172,7 +172,9 @@ function reserveAddresses(
     const address = own.find((one) => one.interface === name || own.length === 1)?.address;
     if (address === undefined || ipv4Address !== undefined) continue;
     if (reserved.has(address))
-      console.error(`${metadata.name} may get another address: ${address} is also another one's`);
+      console.error(
+        `${metadata.name} may get another address: ${address} is also assigned to another instance`,
+      );
     else devices[device] = { nic: { ipv4Address: address } };
     reserved.add(address);
   }
@@ -225,7 +227,7 @@ async function deleteIfUnused(adoption: Adoption, name: string): Promise<void> {
 async function waitUntilGone(adoption: Adoption, network: Network): Promise<void> {
   const { name, deletionTimestamp } = network.metadata;
   if (deletionTimestamp === undefined)
-    throw new UsageError(`a profile still names network ${name}; change that, and say this again`);
+    throw new UsageError(`a profile still uses network ${name}; change it, and run this command again`);
   await waitUntil(
     adoption,
     networks,

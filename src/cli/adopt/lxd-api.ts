@@ -140,13 +140,13 @@ function beginTls({ url, cert, key }: Extract<LxdAddress, { url: URL }>) {
 
 function requireServer(socket: ReturnType<typeof beginTls>, expected: string): void {
   if (readPeerCertificate(socket)?.fingerprint256 !== new X509Certificate(expected).fingerprint256)
-    throw new Error('it shows another certificate than --server-cert');
+    throw new Error('its certificate does not match --server-cert');
 }
 
 async function readAnswer(response: IncomingMessage, doing: string): Promise<Answer> {
   const { statusCode = 0 } = response;
   const answer = (await json(response).catch((cause: unknown) => {
-    throw new Error(`${doing}: the answer is not that of an LXD or Incus`, { cause });
+    throw new Error(`${doing}: the response is not from an LXD or Incus server`, { cause });
   })) as Answer; // as its API is documented
   // An answer that takes long begins with 200, whatever comes of it.
   if (statusCode >= firstFailure || answer.type === 'error')

@@ -29,9 +29,7 @@ export function parseMapFlags(words: readonly string[]): ReadonlyMap<string, str
           `--map ${word}: write KIND/OLD=NEW or KIND/PROJECT/OLD=NEW, such as pool/default=local`,
         );
       if (mapName(kind, name) !== name)
-        throw new UsageError(
-          `--map ${word}: "${name}" is not allowed as a name; "${mapName(kind, name)}" is`,
-        );
+        throw new UsageError(`--map ${word}: "${name}" is not a valid name; use "${mapName(kind, name)}"`);
       const [, first = '', ...rest] = old.split('/');
       const within = rest.length === 0 ? { name: first } : { project: first, name: rest.join('/') };
       return [formatOldName({ kind, ...within }), name];

@@ -131,7 +131,7 @@ export async function requireNoTwin(adoption: Adoption, instance: PlannedInstanc
   if (twin === undefined) return;
   const { annotations, name, namespace = '' } = twin.metadata;
   throw new UsageError(
-    `${instance.original.name} has become ${namespace}/${name}, when it was ${annotations?.[oldNameAnnotation] ?? ''}; give it that name again, or say --map as you did`,
+    `${instance.original.name} was adopted as ${namespace}/${name} under the name ${annotations?.[oldNameAnnotation] ?? ''}; rename it back, or pass the same --map as before`,
   );
 }
 
@@ -142,7 +142,7 @@ function idOf(disk: Disk): string {
 /** Until its disk is made and nothing stands in the way of a start. */
 export async function waitUntilPrepared(adoption: Adoption, disk: Disk, object: Adopted): Promise<void> {
   if (isInstance(disk))
-    await waitForInstance(adoption, object as Instance, { judge: judgeProgress, done: 'is made' }); // as planned
+    await waitForInstance(adoption, object as Instance, { judge: judgeProgress, done: 'is created' }); // as planned
   else
     await waitAtMost(adoption, 'making', `volume ${object.metadata.name}`, (bounded) =>
       waitForVolume(bounded, object as StorageVolume),

@@ -63,9 +63,7 @@ export async function park(side: OldSide, instance: PlannedInstance, isForced: b
       : { 'linux.kernel_modules': 'adopted-by-muster' };
   await setConfig(side, instance, keepAndChange(stopped, bolt)).catch((error: unknown) => {
     if (!(error instanceof LxdError)) throw error;
-    console.error(
-      `nothing keeps a person from starting the original of ${found.name}: ${describeError(error)}`,
-    );
+    console.error(`cannot block the original of ${found.name} from starting: ${describeError(error)}`);
   });
   return readKept(stopped)?.wasRunning === true;
 }

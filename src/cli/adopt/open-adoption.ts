@@ -53,7 +53,7 @@ export async function withAdoption(
   const plan = planAdoption({ inventory, nameOf, borrowsBridges });
   const interrupted = new AbortController();
   for (const name of ['SIGHUP', 'SIGINT', 'SIGTERM'])
-    process.once(name, () => interrupted.abort(new Error('interrupted; the same command goes on from here')));
+    process.once(name, () => interrupted.abort(new Error('interrupted; run the same command to continue')));
   const signal = AbortSignal.any([connection.signal, interrupted.signal]);
   await work({
     ...connection,
@@ -74,7 +74,7 @@ export async function withAdoption(
 async function requireAlone(): Promise<AsyncDisposable> {
   const server = createServer((socket) => socket.destroy()).listen('\0muster-adopt');
   await once(server, 'listening').catch(() => {
-    throw new UsageError('another "muster adopt" is at work on this host; wait for it');
+    throw new UsageError('another "muster adopt" is running on this host; wait for it to finish');
   });
   return server;
 }
@@ -87,6 +87,6 @@ async function findOwnMember({ clusterApi, signal }: ClusterConnection): Promise
     if (found.some(({ address }) => own.includes(address))) return metadata.name;
   }
   throw new UsageError(
-    'this host is no member of the cluster: make it one with "muster init", or copy to other hosts with --from https://HOST:8443',
+    'this host is not a cluster member: join it with "muster init", or copy to other hosts with --from https://HOST:8443',
   );
 }

@@ -23,7 +23,7 @@ export async function putShared(adoption: Adoption, planned: Iterable<Planned>):
     const stored = await clusterApi.get(resource, object.metadata, signal);
     if (stored === undefined) {
       await clusterApi.create(resource, object, signal).catch((cause: unknown) => {
-        throw new Error(`making ${what} of ${formatOldName(one.old)}`, { cause });
+        throw new Error(`creating ${what} from ${formatOldName(one.old)}`, { cause });
       });
       console.error(`made ${what}`);
       continue;
@@ -31,7 +31,7 @@ export async function putShared(adoption: Adoption, planned: Iterable<Planned>):
     const isEarlier = stored.metadata.labels?.[sourceLabel] === inventory.server.id;
     const isMeant = isEarlier || usedAsFound.includes(resource.kind) || asked.has(formatOldName(one.old));
     if (!isMeant && !isDeepStrictEqual(specOf(stored), specOf(object))) throw nameTaken(one);
-    if (!isEarlier && object.metadata.name !== defaultNamespace) console.error(`uses ${what} as it is`);
+    if (!isEarlier && object.metadata.name !== defaultNamespace) console.error(`using the existing ${what}`);
   }
 }
 
@@ -68,7 +68,7 @@ export async function adoptProxy(adoption: Adoption): Promise<void> {
   if (inventory.proxy === undefined) return;
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
   if (Object.keys(cluster?.spec?.proxy ?? {}).length > 0) {
-    console.error('uses spec.proxy of the Cluster as it is');
+    console.error('keeping the existing spec.proxy of the Cluster');
     return;
   }
   await changeCluster(adoption, {}, inventory.proxy);

@@ -65,9 +65,7 @@ export const idKey = 'user.muster.id';
 export async function readInventory(api: LxdApi, signal: AbortSignal): Promise<Inventory> {
   const { auth, config, environment } = await api.get<ServerAnswer>('', signal);
   if (auth !== 'trusted' || environment === undefined)
-    throw new UsageError(
-      'it does not trust the certificate; "lxc config trust add FILE" on its host changes that',
-    );
+    throw new UsageError('it does not trust the certificate; run "lxc config trust add FILE" on its host');
   const { server: product, server_name: name, server_pid: pid, server_clustered: isClustered } = environment;
   const home = await api.get<Described>(`/projects/${defaultProject}`, signal);
   const id = home.config?.[idKey] ?? environment.certificate_fingerprint.slice(0, 12);

@@ -53,7 +53,7 @@ export async function recallNames(
       if (said !== kind || !isAtHome) continue;
       if ((chosen.get(old) ?? name) !== name)
         throw new UsageError(
-          `${old} has become ${resource.kind} ${name}, and cannot be ${chosen.get(old) ?? ''} too`,
+          `${old} was already adopted as ${resource.kind} ${name}, and cannot also be ${chosen.get(old) ?? ''}`,
         );
       chosen.set(old, name);
     }

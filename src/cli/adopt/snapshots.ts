@@ -39,7 +39,7 @@ export async function listMissingSnapshots(
     }
     if (fitted.name !== fitted.was) console.error(plainLine(`snapshot ${fitted.was} becomes ${named.name}`));
     if ('stateful' in original && original.stateful === true)
-      console.error(`${named.name} comes without its memory`);
+      console.error(`${named.name} is adopted without its memory state`);
     missing.push({ ...fitted, original });
   }
   return missing;

@@ -39,7 +39,7 @@ export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFla
   );
   if (late !== undefined)
     throw new Error(
-      `${sayDisk(late)} uses the original of a volume that was taken over without it; detach that there`,
+      `${sayDisk(late)} uses the original of a volume that was already adopted; detach the volume in the source`,
     );
   for (const disk of listDisks(rest)) await copyAhead(adoption, disk, flags);
   if (flags.prepare === true) {
@@ -54,15 +54,15 @@ export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFla
     await release(adoption, rest, ran);
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
     console.error(
-      `${sayGroup(group)}: taken over ${isShared ? 'without copying' : 'by a copy'}, after a stop of ${seconds} s`,
+      `${sayGroup(group)}: adopted ${isShared ? 'without copying' : 'by copying'}, with ${seconds} s of downtime`,
     );
   } catch (error) {
-    console.error(`${sayGroup(group)}: ${describeError(error)}; going back`);
+    console.error(`${sayGroup(group)}: ${describeError(error)}; rolling back`);
     const lasting = { ...adoption, signal: adoption.lasting };
     // The cluster may be what has failed, and is not needed while all of ours is held.
     if (isReleased) await giveBack(lasting, group);
     else for (const instance of group.instances) await unpark(lasting, instance);
-    throw new Error(`${sayGroup(group)}: not taken over; the old side is as it was`);
+    throw new Error(`${sayGroup(group)}: not adopted; the source is unchanged`);
   }
 }
 
@@ -89,13 +89,13 @@ async function copyAhead(adoption: Adoption, disk: Disk, flags: TakeFlags): Prom
   await waitUntilPrepared(adoption, disk, made).catch((error: unknown) => {
     if (!describeError(error).includes('project quotas')) throw error;
     throw new Error(
-      `${sayDisk(disk)} has a size, and its pool here has no quotas; say --no-size, or --map another pool`,
+      `${sayDisk(disk)} has a size, and its target pool has no quotas; pass --no-size, or choose another pool with --map`,
     );
   });
   if (stageOf(found) === 'undone') {
     const name = `undone-${Math.round(systemClock.now() / 1_000)}`;
-    await keepSnapshot(adoption, disk, { name, description: 'As it was after "muster adopt undo".' });
-    console.error(`${sayDisk(disk)}: what it had here before is in its snapshot ${name}`);
+    await keepSnapshot(adoption, disk, { name, description: 'State after "muster adopt undo".' });
+    console.error(`${sayDisk(disk)}: its previous content is in the snapshot ${name}`);
     await setStage(adoption, disk, 'copying');
   }
   if (flags.snapshots !== false) await bringSnapshots(adoption, disk);
@@ -121,7 +121,7 @@ async function stopAndCopy(adoption: Adoption, group: Group, { force = false }: 
     shared.push(!isExported && (await fillDisk(adoption, disk, 'last')));
   }
   if ((await describeRest(adoption, group)) !== before)
-    throw new Error('somebody has started the original meanwhile');
+    throw new Error('the original was started during the adoption');
   return { isShared: shared.every(Boolean), ran };
 }
 
@@ -139,6 +139,6 @@ async function release(adoption: Adoption, group: Group, ran: ReadonlySet<Planne
 async function describeRest(adoption: Adoption, { instances }: Group): Promise<string> {
   const originals = await Promise.all(instances.map((instance) => readOriginal(adoption, instance)));
   const awake = originals.find((original) => !isStopped(original) || readKept(original) === undefined);
-  if (awake !== undefined) throw new Error(`somebody has started the original of ${awake.name} meanwhile`);
+  if (awake !== undefined) throw new Error(`the original of ${awake.name} was started during the adoption`);
   return originals.map((original) => original.last_used_at).join();
 }

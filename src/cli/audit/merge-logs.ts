@@ -29,11 +29,11 @@ export class MemberLog {
     try {
       do {
         const { items, cursor, hasMore, unreadableCount, hasGap } = await readPage(this.member, this.#cursor);
-        if (this.isSilent) warn(`member ${this.member} answers again; what it has logged meanwhile follows`);
+        if (this.isSilent) warn(`member ${this.member} is reachable again; its missed entries follow`);
         if (hasGap)
           warn(`member ${this.member} has rotated its log faster than it was read: entries are missing`);
         if (unreadableCount > 0)
-          warn(`member ${this.member} has ${unreadableCount} line(s) in its log that cannot be read`);
+          warn(`member ${this.member} has ${unreadableCount} unreadable line(s) in its log`);
         [this.held, this.#cursor, this.hasMore, this.isSilent] = [items.toReversed(), cursor, hasMore, false];
       } while (this.held.length === 0 && this.hasMore);
     } catch (error) {

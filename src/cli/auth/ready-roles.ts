@@ -42,7 +42,7 @@ export function findRole(word: string, { namespace, instance }: Scope): RoleBind
     return { apiGroup, kind: 'Role', name: `muster:${word}:${instance}` };
   const words = [...(instance === undefined ? clusterRoles : ofInstance).keys()].join(', ');
   throw new UsageError(
-    `there is no role "${word}" of ${sayScope({ namespace, instance })}; there are ${words}`,
+    `there is no role "${word}" for ${sayScope({ namespace, instance })}; use one of ${words}`,
   );
 }
 

@@ -9,7 +9,9 @@ export function parseSubject(word: string): RbacSubject {
   if (prefix !== 'serviceaccount' && name !== '') return { kind: prefix === 'user' ? 'User' : 'Group', name };
   if (namespace !== undefined && account !== undefined)
     return { kind: 'ServiceAccount', namespace, name: account };
-  throw new UsageError(`"${word}" is nobody; write NAME, group:NAME or serviceaccount:NAMESPACE/NAME`);
+  throw new UsageError(
+    `"${word}" is not a valid subject; write NAME, group:NAME or serviceaccount:NAMESPACE/NAME`,
+  );
 }
 
 /** The same text for the same subject, which `parseSubject` takes again. */

@@ -40,7 +40,7 @@ export async function bringDisk(restoring: Restoring, item: BackupItem): Promise
   const { member = '' } = stored.status ?? {};
   if (!(await isOnline(restoring, member)))
     throw new Error(
-      `its member ${member} is not there: let a host join under that name, or pass --replace ${member}=MEMBER`,
+      `its member ${member} does not exist: join a host under that name, or pass --replace ${member}=MEMBER`,
     );
   const recovery = { backup: backup.label.id, digest: item.digest };
   await clusterApi.mergePatch(
@@ -50,7 +50,7 @@ export async function bringDisk(restoring: Restoring, item: BackupItem): Promise
     ofStatus,
     signal,
   );
-  if (await waitForDisk(restoring, item, [awaitsBackupReason])) return 'has its own';
+  if (await waitForDisk(restoring, item, [awaitsBackupReason])) return 'already has its data';
   await withContent(restoring, item, member, () => waitForDisk(restoring, item, []));
   return 'is restored';
 }
@@ -66,7 +66,7 @@ async function waitForDisk(
   for (;;) {
     await sleep(lookEveryMs);
     const { metadata, status } = (await getSubject(clusterApi, item, signal)) ?? {};
-    if (metadata?.uid !== item.uid) throw new Error('it was deleted meanwhile');
+    if (metadata?.uid !== item.uid) throw new Error('it was deleted during the restore');
     if (status?.recovery === undefined) return true;
     // An instance that its member still knows is Prepared also when its disk could not be made.
     const type = item.kind === 'Instance' && !isTrue(status, 'Prepared') ? 'Prepared' : 'Ready';
@@ -85,7 +85,7 @@ async function waitForDisk(
       busyMs - startMs > longestUnpackingMs
     )
       throw new Error(
-        `member ${status.member ?? ''} does not get on with it: ${message || 'it says nothing'}`,
+        `restore made no progress on member ${status.member ?? ''}: ${message || 'no status reported'}`,
       );
   }
 }
@@ -97,9 +97,9 @@ export async function bringImage(restoring: Restoring, item: BackupItem): Promis
   const stored = await clusterApi.get(images, name, signal);
   if (stored?.metadata.uid !== item.uid || stored.status?.digest !== item.digest)
     return 'is not in this cluster';
-  if ((await findOnline(restoring, listHolders(stored))) !== undefined) return 'has its own';
+  if ((await findOnline(restoring, listHolders(stored))) !== undefined) return 'already has its data';
   const member = await findOnline(restoring, stored.status.wantedMembers ?? []);
-  if (member === undefined) throw new Error('no member that is to have it is online');
+  if (member === undefined) throw new Error('none of its members is online');
   await withContent(restoring, item, member, async () => {
     // Members that have failed to get it look again at once.
     await clusterApi.mergePatch(images, name, { status: { members: null } }, ofStatus, signal);
@@ -108,7 +108,7 @@ export async function bringImage(restoring: Restoring, item: BackupItem): Promis
       if (listHolders(await clusterApi.get(images, name, signal)).includes(member)) return;
       await sleep(lookEveryMs);
     }
-    throw new Error(`member ${member} has its content, and does not say so`);
+    throw new Error(`member ${member} received its content, but has not reported it`);
   });
   return 'is restored';
 }

@@ -23,7 +23,7 @@ export async function readReplacements(
     const former = await clusterApi.get(members, { name: lost }, signal);
     // One that has not joined since a restore has no id.
     if (former?.status?.id !== undefined && !isUnheard(former))
-      throw new UsageError(`--replace ${word}: ${lost} is online, and keeps what it has`);
+      throw new UsageError(`--replace ${word}: ${lost} is online, so its instances are not lost`);
     if (!isTrue((await getMember(clusterApi, heir, signal)).status, 'Online'))
       throw new UsageError(`--replace ${word}: ${heir} is not online`);
     replacements.set(lost, heir);
@@ -51,7 +51,7 @@ export async function replaceMember(
   if (volume?.spec.member === lost) await patch({ spec: { member } });
   const ofKind = instance === undefined ? { formerMembers: null } : { evacuation: null };
   await patch({ status: { member, epoch: epoch + 1, move: null, ...ofKind } }, ofStatus);
-  console.error(`${nameSubject(item)} goes from ${lost} to ${member}`);
+  console.error(`${nameSubject(item)} moves from ${lost} to ${member}`);
 }
 
 /** Lets the cluster forget that a shared pool was made. What is there after all is taken as it is, and nothing of it removed. */
@@ -59,7 +59,7 @@ export async function forgetPool({ clusterApi, signal }: ClusterConnection, name
   const pool = await clusterApi.get(storagePools, { name }, signal);
   if (pool === undefined || !isSharedDriver(pool.spec.driver))
     throw new UsageError(
-      `--new-pool ${name}: there is no shared pool of that name; a new host makes its own pools by itself`,
+      `--new-pool ${name}: there is no shared pool of that name; a new host creates its local pools automatically`,
     );
   const online = (await clusterApi.list(members, {}, signal)).items.filter(({ status }) =>
     isTrue(status, 'Online'),
@@ -75,5 +75,5 @@ export async function forgetPool({ clusterApi, signal }: ClusterConnection, name
       ofStatus,
       signal,
     );
-  console.error(`pool ${name} is ${isThere ? 'there' : 'to be made anew'}`);
+  console.error(`pool ${name} is ${isThere ? 'there' : 'to be recreated'}`);
 }

@@ -27,7 +27,7 @@ export async function restoreDisks(
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
   if (cluster?.status?.id !== backup.label.clusterId)
     throw new UsageError(
-      `${backup.label.id} is a backup of another cluster; "musterd cluster restore ${place}" brings that up on a host that has none`,
+      `${backup.label.id} is a backup of another cluster; restore it with "musterd cluster restore ${place}" on a host that is not a member`,
     );
   const replacements = await readReplacements(connection, flags.replace);
   for (const pool of flags.newPool) await forgetPool(connection, pool);
@@ -41,12 +41,11 @@ export async function restoreDisks(
     await Promise.all(Array.from({ length: atOnce }, work));
   }
   const count = (fate: (typeof fates)[number]): number => fates.filter((one) => one === fate).length;
-  console.log(`${count('is restored')} restored, ${count('has its own')} left as they are`);
-  if (count('failed') > 0)
-    throw new Error(`${count('failed')} are not restored; the same command tries them again`);
+  console.log(`${count('is restored')} restored, ${count('already has its data')} unchanged`);
+  if (count('failed') > 0) throw new Error(`${count('failed')} not restored; run the same command to retry`);
   for (const { metadata, spec } of (await clusterApi.list(backupSchedules, {}, signal)).items)
     if (spec.suspend === true)
-      console.error(`No backups are made until "muster backup resume ${metadata.name}"`);
+      console.error(`Backups are suspended until you run "muster backup resume ${metadata.name}"`);
 }
 
 async function restoreOne(
@@ -61,7 +60,7 @@ async function restoreOne(
     console.error(`${nameSubject(item)} ${fate}`);
     return fate;
   } catch (error) {
-    console.error(`${nameSubject(item)} is not restored: ${describeError(error)}`);
+    console.error(`${nameSubject(item)} was not restored: ${describeError(error)}`);
     return 'failed';
   }
 }

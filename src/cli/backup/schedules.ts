@@ -31,11 +31,11 @@ export async function createSchedule(
   const { clusterApi, signal } = connection;
   if (!isBucket(to) && !to.startsWith('/'))
     throw new UsageError(
-      `"${to}" is no place: write the absolute path of a directory, or https://HOST/BUCKET`,
+      `"${to}" is not a valid destination: write the absolute path of a directory, or https://HOST/BUCKET`,
     );
   if ((await clusterApi.get(backupSchedules, { name }, signal)) !== undefined)
     throw new UsageError(
-      `there is a schedule "${name}" already; "kubectl edit backupschedule ${name}" changes it`,
+      `schedule "${name}" already exists; change it with "kubectl edit backupschedule ${name}"`,
     );
   const member = await chooseMember(connection, to, flags.member);
   const { region, ...access } = isBucket(to) ? readBucketAccess(process.env) : { region: undefined };
@@ -72,9 +72,9 @@ export async function createSchedule(
   }
   if (keyFile === undefined)
     console.error(
-      `Whoever can read ${to} has every Secret and the cluster's keys; --key-file encrypts backups.`,
+      `Anyone who can read ${to} gets every Secret and the cluster's keys; pass --key-file to encrypt backups.`,
     );
-  console.error(`Schedule ${name} is made; "muster backup run ${name}" tries it now`);
+  console.error(`Schedule ${name} created; "muster backup run ${name}" runs it now`);
 }
 
 async function chooseMember(
@@ -86,14 +86,14 @@ async function chooseMember(
   if (isBucket(to)) return undefined;
   const names = (await clusterApi.list(members, {}, signal)).items.map(({ metadata }) => metadata.name);
   if (names.length === 1) return names[0];
-  throw new UsageError(`say with --member which of ${names.join(', ')} has the directory ${to}`);
+  throw new UsageError(`pass --member to choose which of ${names.join(', ')} has the directory ${to}`);
 }
 
 async function provideKey(file: string): Promise<string> {
   if (!existsSync(file)) {
     await writeFile(file, await createKeyText(), { flag: 'wx', mode: 0o600, flush: true });
     console.error(
-      `${file} has a new key. Keep a copy away from the cluster: there is no restore without it.`,
+      `A new key was written to ${file}. Keep a copy outside the cluster: backups cannot be restored without it.`,
     );
   }
   const text = await readFile(file, 'utf8');
@@ -124,7 +124,7 @@ export async function runSchedule(
       spec.member !== undefined &&
       isUnheard(await getMember(connection.clusterApi, spec.member, connection.signal))
     )
-      throw new Error(`member ${spec.member} is offline; it makes the backup when it is back`);
+      throw new Error(`member ${spec.member} is offline; the backup runs when it is back`);
     if (running !== undefined) line.show(`${running.id}: ${running.message ?? ''}`);
   }
 }
@@ -151,7 +151,7 @@ export function resumeSchedule(connection: ClusterConnection, name: string): Pro
 export async function deleteSchedule(connection: ClusterConnection, name: string): Promise<void> {
   const { spec } = await getSchedule(connection, name);
   await connection.clusterApi.delete(backupSchedules, { name }, {}, connection.signal);
-  console.error(`Schedule ${name} is deleted; its backups stay in ${spec.to}`);
+  console.error(`Schedule ${name} deleted; its backups remain in ${spec.to}`);
 }
 
 async function change(connection: ClusterConnection, name: string, spec: object): Promise<void> {
@@ -162,6 +162,6 @@ async function change(connection: ClusterConnection, name: string, spec: object)
 async function getSchedule({ clusterApi, signal }: ClusterConnection, name: string): Promise<BackupSchedule> {
   const found = await clusterApi.get(backupSchedules, { name }, signal);
   if (found === undefined)
-    throw new UsageError(`there is no schedule "${name}"; "muster backup list" shows them`);
+    throw new UsageError(`schedule "${name}" not found; "muster backup list" lists the schedules`);
   return found;
 }

@@ -34,7 +34,5 @@ export async function verifyBackup(place: string, choice: BackupChoice): Promise
         '\n',
       ),
     );
-  console.log(
-    `all ${files.length} files of ${label.id}, ${sayBytes(label.sizeBytes)}, are as they were written`,
-  );
+  console.log(`all ${files.length} files of ${label.id}, ${sayBytes(label.sizeBytes)}, are intact`);
 }

@@ -20,7 +20,7 @@ const limitMs = 10 * 60_000;
 export async function carryOutWish(wish: CloudWish, survey: Survey, flags: PlanFlags): Promise<boolean> {
   const problems = checkWish(wish, survey);
   if (problems.length > 0)
-    throw new UsageError(`no disk was touched, because\n${problems.map((one) => `  ${one}`).join('\n')}`);
+    throw new UsageError(`no disk was changed, because\n${problems.map((one) => `  ${one}`).join('\n')}`);
   const plan = planCloud(wish, survey);
   const { disks, changes } = plan;
   process.stdout.write(
@@ -28,7 +28,8 @@ export async function carryOutWish(wish: CloudWish, survey: Survey, flags: PlanF
   );
   if (changes.length === 0 || flags.dryRun === true) return flags.dryRun !== true;
   await withCluster(flags.kubeconfig, (connection) => tryChanges(connection, changes));
-  if (flags.yes !== true && !(await confirm('Go on?', '--yes'))) throw new UsageError('no disk was touched');
+  if (flags.yes !== true && !(await confirm('Continue?', '--yes')))
+    throw new UsageError('no disk was changed');
   const carryOut = async (connection: ClusterConnection): Promise<void> => {
     for (const { member, disk } of disks.filter((one) => one.disk.content !== undefined))
       await askMember(connection, member, describeWipe(disk));
@@ -62,6 +63,6 @@ async function write(
   // A list is written whole, and what somebody has added to it meanwhile would be lost.
   const now = await clusterApi.get(resource, stored.metadata, signal);
   if (now?.metadata.generation !== stored.metadata.generation)
-    throw new Error(`${kind} ${name} was changed meanwhile; run this again, and it goes on from here`);
+    throw new Error(`${kind} ${name} was changed concurrently; run this command again to continue`);
   await clusterApi.mergePatch(resource, stored.metadata, { spec }, options, signal);
 }

@@ -42,7 +42,7 @@ export function findProgramProblem({ name, programs }: CloudHost, program: HostP
   const version = programs[program];
   if (version === undefined) return `${name} lacks ${program}: install ${packages}`;
   const isOlder = version.localeCompare(oldest, 'en', { numeric: true }) < 0;
-  return isOlder ? `${name} has ${program} ${version}, and it takes ${oldest} or later` : undefined;
+  return isOlder ? `${name} has ${program} ${version}, but ${oldest} or later is required` : undefined;
 }
 
 export function findDiskProblem(
@@ -51,19 +51,18 @@ export function findDiskProblem(
   earlier: readonly DiskWish[],
 ): string | undefined {
   const host = hosts.find(({ name }) => name === member);
-  if (host === undefined) return `${member} is no member that is online`;
+  if (host === undefined) return `${member} is not an online member`;
   const disk = findDisk(host, path);
-  if (disk === undefined)
-    return `${member} has no disk ${path}; "muster cloud disk list" shows those that it has`;
+  if (disk === undefined) return `${member} has no disk ${path}; "muster cloud disk list" lists its disks`;
   const what = `${path} of ${member}`;
-  if (disk.inUse !== undefined) return `${what} cannot be had: ${disk.inUse}`;
+  if (disk.inUse !== undefined) return `${what} is not available: ${disk.inUse}`;
   const isSameGround = ({ member: other, path: otherPath }: DiskWish): boolean => {
     const that = other === member ? findDisk(host, otherPath) : undefined;
     return (
       that !== undefined && (that === disk || that.partOf === disk.names[0] || disk.partOf === that.names[0])
     );
   };
-  if (earlier.some(isSameGround)) return `${what} is named twice, or together with a part of it`;
+  if (earlier.some(isSameGround)) return `${what} is listed twice, or together with one of its partitions`;
   // Only these names are the same on two hosts for no other reason.
   const worldwide = disk.names.find((name) => /\/(wwn-|nvme-eui\.|dm-uuid-mpath-)/.test(name)) ?? '';
   const isShared = (other: DiskWish): boolean =>
@@ -71,10 +70,11 @@ export function findDiskProblem(
       (one) => one.name === other.member && findDisk(one, other.path)?.names.includes(worldwide) === true,
     );
   const twin = earlier.find(isShared);
-  if (twin !== undefined) return `${what} is the very disk that ${twin.member} has as ${twin.path}`;
-  if (disk.sizeBytes < smallestBytes) return `${what} has ${sayBytes(disk.sizeBytes)}, and it takes 2 GiB`;
+  if (twin !== undefined) return `${what} is the same disk that ${twin.member} sees as ${twin.path}`;
+  if (disk.sizeBytes < smallestBytes)
+    return `${what} has ${sayBytes(disk.sizeBytes)}, but 2 GiB are required`;
   if (disk.content !== undefined && !wipe)
-    return `${what} holds ${disk.content}; it is taken only if you have it wiped`;
+    return `${what} contains ${disk.content}; it must be wiped before it can be used`;
   return undefined;
 }
 
@@ -97,7 +97,7 @@ function checkCeph(
 
 export function findSubnetProblem(subnet: string, hosts: readonly CloudHost[]): string | undefined {
   if (!subnet.includes('/') || parseRange(subnet) === undefined)
-    return `"${subnet}" is no subnet such as 10.1.0.0/24`;
+    return `"${subnet}" is not a subnet such as 10.1.0.0/24`;
   const outside = hosts.filter(
     (host) => !listAddresses(host).some((address) => containsSubnet(subnet, address)),
   );
@@ -131,7 +131,7 @@ function checkOvn(wish: OvnWish, { hosts, networks }: Survey): readonly string[]
       ),
     ),
     kinds.size > 1
-      ? `the uplink has to be of one kind on all members, not ${[...kinds].join(' and ')}`
+      ? `the uplink must be of the same type on all members, not ${[...kinds].join(' and ')}`
       : undefined,
     isNew && (ipv4Gateway ?? ipv6Gateway) === undefined
       ? 'the uplink needs an IPv4 or an IPv6 gateway'
@@ -141,7 +141,7 @@ function checkOvn(wish: OvnWish, { hosts, networks }: Survey): readonly string[]
       : (findGatewayProblem(ipv4Gateway, 4) ?? findRangeProblem(ipv4Range ?? '', ipv4Gateway, hosts)),
     ipv6Gateway === undefined ? undefined : findGatewayProblem(ipv6Gateway, 6),
     ...nameservers.map((server) =>
-      isIP(server) === 0 ? `the name server "${server}" is no IP address` : undefined,
+      isIP(server) === 0 ? `the name server "${server}" is not an IP address` : undefined,
     ),
     ...strangers.map(([member, address]) => `${member} does not have the address ${address} for its tunnels`),
   ].filter((problem) => problem !== undefined);
@@ -151,17 +151,17 @@ export function findParentProblem(host: CloudHost | undefined, parent: string): 
   if (host === undefined) return `the member with the uplink ${parent} is not online`;
   const found = host.interfaces.find(({ name }) => name === parent);
   if (found === undefined)
-    return `${host.name} has no interface ${parent}, but ${host.interfaces.map(({ name }) => name).join(', ')}`;
+    return `${host.name} has no interface ${parent}; it has ${host.interfaces.map(({ name }) => name).join(', ')}`;
   if (found.master !== undefined) return `${parent} of ${host.name} is a port of ${found.master}`;
   if (found.isBridge || found.addresses.length === 0) return undefined;
-  return `${parent} of ${host.name} has an address, and OVN would take all that arrives there; name a free interface or a bridge`;
+  return `${parent} of ${host.name} has an address, and OVN would take over all its traffic; choose an unused interface or a bridge`;
 }
 
 export function findGatewayProblem(gateway: string, family: 4 | 6): string | undefined {
   const isRight =
     gateway.includes('/') && parseRange(gateway) !== undefined && isIP(hostOfCidr(gateway)) === family;
   const example = family === 4 ? '192.0.2.1/24' : '2001:db8::1/64';
-  return isRight ? undefined : `the gateway "${gateway}" is no address with a prefix, such as ${example}`;
+  return isRight ? undefined : `the gateway "${gateway}" is not an address with a prefix, such as ${example}`;
 }
 
 export function findRangeProblem(
@@ -172,14 +172,14 @@ export function findRangeProblem(
   const ends = range.split('-');
   const [first, last] = ends.map((end) => (isIP(end) === 4 ? parseRange(end)?.first : undefined));
   if (ends.length !== 2 || first === undefined || last === undefined || first > last)
-    return `"${range}" is no range of addresses for OVN's routers, such as 192.0.2.100-192.0.2.199`;
+    return `"${range}" is not an address range for OVN's routers, such as 192.0.2.100-192.0.2.199`;
   if (!ends.every((end) => containsSubnet(gateway, end)))
     return `${range} is not within the subnet of ${gateway}`;
   const taken = [hostOfCidr(gateway), ...hosts.flatMap(listAddresses)].find((address) => {
     const { bits, first: at = -1n } = parseRange(address) ?? {};
     return bits === 32 && first <= at && at <= last;
   });
-  return taken === undefined ? undefined : `${range} holds ${taken}, which the gateway or a member has`;
+  return taken === undefined ? undefined : `${range} includes ${taken}, which the gateway or a member uses`;
 }
 
 /** An object of another kind may have the name that the cloud's would get. */
@@ -198,7 +198,7 @@ function checkNames({ local, ceph, ovn }: CloudWish, { pools, networks }: Survey
     ovn && (findNamed(networks, network)?.spec.type ?? 'ovn') !== 'ovn' ? `network ${network}` : undefined,
   ];
   return taken.flatMap((what) =>
-    what === undefined ? [] : [`the cloud needs the name of the ${what}, which is there and of another kind`],
+    what === undefined ? [] : [`the ${what} already exists with another type, and the setup needs its name`],
   );
 }
 

@@ -39,7 +39,7 @@ function parseClause(clause: string): DiskFilter {
     return (disk) => (read(disk) === value) === (sign === '==');
   const fields = [...texts.keys()].join(', ');
   throw new UsageError(
-    `preseed: find: "${clause}" is not understood; compare size, or with == and != one of ${fields}`,
+    `preseed: find: "${clause}" is invalid; compare size, or use == or != with one of ${fields}`,
   );
 }
 

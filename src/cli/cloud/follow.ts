@@ -40,7 +40,7 @@ export async function follow(
     if (said !== last.said) Object.assign(last, { said, sinceMs: performance.now() });
     if (performance.now() - last.sinceMs > (first.isStalled === true ? stalledMs : silentMs))
       throw new Error(
-        `it does not go on:\n  ${said}\nThe cluster goes on by itself once that is mended; "muster cloud status" shows how it stands`,
+        `no progress:\n  ${said}\nThe cluster continues automatically once that is fixed; "muster cloud status" shows the progress`,
       );
     line.show(first.message + (awaited.length > 1 ? ` (and ${awaited.length - 1} more)` : ''));
     await sleep(lookEveryMs);
@@ -62,7 +62,7 @@ export function listUnready(objects: readonly Conditioned[]): readonly Awaited[]
   return objects.flatMap(({ kind, metadata: { name, generation }, status }) => {
     const ready = findCondition(status, 'Ready');
     if (ready?.status === 'True' && ready.observedGeneration === generation) return [];
-    const message = `${kind} ${name}: ${ready?.message ?? 'nobody has looked at it yet'}`;
+    const message = `${kind} ${name}: ${ready?.message ?? 'it has no status yet'}`;
     return [{ message, isStalled: findCondition(status, 'Stalled')?.status === 'True' }];
   });
 }

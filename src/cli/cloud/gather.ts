@@ -43,7 +43,9 @@ export async function gatherMembers(
   const { dataDir } = flags;
   const held = readHeldMember(dataDir);
   if (held === undefined && !mayFound)
-    throw new UsageError('this host is no member; run this on one, and "muster cloud join" here');
+    throw new UsageError(
+      'this host is not a member; run this command on a member, and "muster cloud join" here',
+    );
   const self = held ?? (preseed === undefined ? await askSelf(flags) : findSelf(flags, preseed));
   if (preseed !== undefined) requireInitiator(self, preseed);
   const plan = {
@@ -62,7 +64,7 @@ export async function gatherMembers(
   if (expected === 0) return kubeconfig;
   if (preseed !== undefined && preseed.passphrase === undefined)
     throw new UsageError(
-      `preseed: session_passphrase is missing, by which ${names?.join(', ') ?? ''} can join`,
+      `preseed: session_passphrase is missing, and ${names?.join(', ') ?? ''} cannot join without it`,
     );
   await openSession({
     ...{ kubeconfig, name: self.name, host: interfaceAddressOf(self.address), expected, names, tell },
@@ -97,10 +99,10 @@ function requireInitiator(
 ): void {
   const wanted = initiator ?? initiatorAddress ?? (systems.length === 1 ? name : undefined);
   if (wanted === undefined)
-    throw new UsageError('preseed: initiator is missing: the name of the host on which this is run');
+    throw new UsageError('preseed: initiator is missing: the name of the host that runs this command');
   if (wanted !== name && wanted !== interfaceAddressOf(address))
     throw new UsageError(
-      `the initiator of the preseed is ${wanted}, and this is ${name}; here run "muster cloud join --preseed FILE"`,
+      `the initiator of the preseed is ${wanted}, and this host is ${name}; run "muster cloud join --preseed FILE" here`,
     );
 }
 
@@ -129,7 +131,7 @@ async function askCount(byDefault: number): Promise<number> {
   using asker = openTerminalAsker();
   const check = (answer: string) => (/^\d\d?$/.test(answer) ? undefined : 'write a number from 0 to 99');
   return Number(
-    await asker.text('How many further hosts join now? With 0 it goes on without them', {
+    await asker.text('How many more hosts should join now? (0 continues without them)', {
       byDefault: String(byDefault),
       check,
     }),

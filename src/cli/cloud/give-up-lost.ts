@@ -14,29 +14,32 @@ const forced = { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } }
 
 /** After a restore on new hosts: forgets the Ceph and the local disks of the former ones, so that they are asked for again. */
 export async function giveUpLost({ kubeconfig, dryRun, yes }: PlanFlags): Promise<void> {
-  if (dryRun === true) throw new UsageError('--anew has no dry run; it asks before it gives anything up');
+  if (dryRun === true) throw new UsageError('--anew has no dry run; it asks before it discards anything');
   const survey = await withCluster(kubeconfig, takeSurvey, 120_000);
   const survivor = findSurvivor(survey);
   if (survivor !== undefined)
     throw new UsageError(
-      `--anew is for a Ceph that is lost, and ${survivor}; leave it out, or take Ceph down by hand`,
+      `--anew is for a lost Ceph cluster, but ${survivor}; omit it, or remove Ceph manually`,
     );
-  if (yes !== true && !(await confirm('Give up the Ceph and the local disks of the former hosts?', '--yes')))
-    throw new UsageError('nothing was given up');
+  if (
+    yes !== true &&
+    !(await confirm('Discard the Ceph cluster and the local disks of the former hosts?', '--yes'))
+  )
+    throw new UsageError('nothing was discarded');
   await withCluster(kubeconfig, (connection) => forget(connection, survey));
   await follow(kubeconfig, ({ ceph, cephDisks: disks }) =>
-    ceph === undefined && disks.length === 0 ? [] : [{ message: 'the former Ceph is being forgotten' }],
+    ceph === undefined && disks.length === 0 ? [] : [{ message: 'the former Ceph cluster is being removed' }],
   );
 }
 
 /** Whatever is left of it may be the only way to data that no backup has. */
 function findSurvivor({ members, hosts, cephDisks: osds, ceph }: Survey): string | undefined {
-  if (isTrue(ceph?.status, 'Ready')) return 'this one works';
+  if (isTrue(ceph?.status, 'Ready')) return 'this one is running';
   const monitor = members.find(({ status }) => status?.ceph?.monitor !== undefined);
-  if (monitor !== undefined) return `${monitor.metadata.name} has a monitor of it`;
+  if (monitor !== undefined) return `${monitor.metadata.name} runs one of its monitors`;
   const uids = new Set(osds.map(({ metadata }) => metadata.uid));
   const holder = hosts.find(({ disks }) => disks.some(({ osd }) => osd !== undefined && uids.has(osd)));
-  return holder && `${holder.name} has a disk of it`;
+  return holder && `${holder.name} has one of its disks`;
 }
 
 /** The pools first: while they count as made, this has to be run again. */

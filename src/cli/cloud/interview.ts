@@ -48,9 +48,7 @@ export async function interview(asker: Asker, survey: Survey, offersParts: boole
       .filter(({ master }) => master === undefined)
       .map((one) => [name, plainLine(one.name), one.addresses.join(' ') || 'free']),
   );
-  asker.tell(
-    `\n${disks.length === 0 ? 'No member has a disk that is not in use.' : formatTable(diskColumns, disks)}`,
-  );
+  asker.tell(`\n${disks.length === 0 ? 'No member has an unused disk.' : formatTable(diskColumns, disks)}`);
   asker.tell(`\n${formatTable(['MEMBER', 'INTERFACE', 'ADDRESSES'], links)}\n`);
   return { local: await askLocal(talk), ceph: await askCeph(talk), ovn: await askOvn(talk) };
 }
@@ -67,7 +65,7 @@ async function askLocal(talk: Talk): Promise<LocalWish | undefined> {
     const isOffered = talk.offersParts && lacking.some((host) => listAvailable(host, talk).length > 0);
     if (
       !isOffered ||
-      !(await asker.yesNo('Local storage, on one disk of each member?', lacking.every(hasTwo)))
+      !(await asker.yesNo('Set up local storage on one disk of each member?', lacking.every(hasTwo)))
     )
       return undefined;
   }
@@ -77,7 +75,7 @@ async function askLocal(talk: Talk): Promise<LocalWish | undefined> {
     // Its only disk is of more use to Ceph.
     const suggested = hasTwo(host) ? listSuggested(host, talk).slice(0, 1) : [];
     disks.push(
-      ...(await askDisks(talk, host, `Local disk of ${host.name} ("${none}" takes a file)`, {
+      ...(await askDisks(talk, host, `Local disk of ${host.name} ("${none}" uses a loop file)`, {
         suggested,
         most: 1,
       })),
@@ -89,11 +87,14 @@ async function askLocal(talk: Talk): Promise<LocalWish | undefined> {
 async function askDriver({ asker, survey: { hosts } }: Talk): Promise<LocalDriver> {
   const check = (answer: string): string | undefined => {
     const driver = localDrivers.find((one) => one === answer);
-    if (driver === undefined) return `there are ${localDrivers.join(', ')}`;
+    if (driver === undefined) return `choose one of ${localDrivers.join(', ')}`;
     return hosts.map((host) => findProgramProblem(host, driver)).find((problem) => problem !== undefined);
   };
   const byDefault = localDrivers.find((driver) => check(driver) === undefined) ?? 'btrfs';
-  return (await asker.text(`Its driver (${localDrivers.join(', ')})`, { byDefault, check })) as LocalDriver; // it is checked
+  return (await asker.text(`Storage driver (${localDrivers.join(', ')})`, {
+    byDefault,
+    check,
+  })) as LocalDriver; // it is checked
 }
 
 async function askCeph(talk: Talk): Promise<CephWish | undefined> {
@@ -106,7 +107,8 @@ async function askCeph(talk: Talk): Promise<CephWish | undefined> {
   if (ceph === undefined) {
     const isSuggested = lacking.some((host) => listSuggested(host, talk).length > 0);
     if (!talk.offersParts || lacking.length === 0) return undefined;
-    if (!(await asker.yesNo('Ceph, so that disks outlive their member?', isSuggested))) return undefined;
+    if (!(await asker.yesNo('Set up Ceph, so that disks survive the loss of a member?', isSuggested)))
+      return undefined;
   }
   const disks: DiskWish[] = [];
   for (const host of lacking)
@@ -117,7 +119,7 @@ async function askCeph(talk: Talk): Promise<CephWish | undefined> {
       })),
     );
   if (ceph !== undefined) return disks.length + cephDisks.length === 0 ? undefined : { disks };
-  const fileSystem = await asker.yesNo('CephFS too, for folders that instances share?', true);
+  const fileSystem = await asker.yesNo('Also set up CephFS, for volumes that instances share?', true);
   return { disks, fileSystem, ...(await askCephNetworks(talk)) };
 }
 
@@ -139,8 +141,8 @@ async function askCephNetworks({ asker, survey: { hosts } }: Talk): Promise<Part
     return answer === 'same' ? undefined : answer;
   };
   return {
-    publicNetwork: await ask('Subnet in which Ceph is reached, if not the same as the members'),
-    clusterNetwork: await ask('Subnet in which Ceph copies its data, if not the same'),
+    publicNetwork: await ask("Ceph public subnet, if it differs from the members' subnet"),
+    clusterNetwork: await ask('Ceph replication subnet, if it differs from the public subnet'),
   };
 }
 
@@ -174,7 +176,7 @@ async function askDisks(
     const { content } = findDisk(host, path) ?? {};
     if (
       content !== undefined &&
-      !(await asker.yesNo(`${path} of ${host.name} holds ${content}. Destroy that?`, false))
+      !(await asker.yesNo(`${path} of ${host.name} contains ${content}. Wipe it?`, false))
     )
       return askDisks(talk, host, question, { suggested, most });
   }
@@ -203,7 +205,10 @@ async function askOvn({ asker, survey, offersParts }: Talk): Promise<OvnWish | u
   const stored = findNamed(networks, cloudNames.uplink);
   if (stored === undefined) {
     const isInstalled = hosts.every(({ programs }) => programs.ovn !== undefined);
-    if (!offersParts || !(await asker.yesNo('OVN, for one network over all members?', isInstalled)))
+    if (
+      !offersParts ||
+      !(await asker.yesNo('Set up OVN, for a network that spans all members?', isInstalled))
+    )
       return undefined;
   }
   const parents = new Map<string, string>();
@@ -214,7 +219,7 @@ async function askOvn({ asker, survey, offersParts }: Talk): Promise<OvnWish | u
     if (able.length === 0) continue;
     const check = (answer: string) => (answer === none ? undefined : findParentProblem(host, answer));
     const byDefault = free.length === 1 ? (free[0]?.name ?? none) : none;
-    const answer = await asker.text(`Interface of ${host.name} that leads out, or "${none}"`, {
+    const answer = await asker.text(`Uplink interface of ${host.name}, or "${none}"`, {
       byDefault,
       check,
     });
@@ -226,13 +231,13 @@ async function askOvn({ asker, survey, offersParts }: Talk): Promise<OvnWish | u
 }
 
 async function askUplink(asker: Asker, hosts: readonly CloudHost[]): Promise<Partial<OvnWish>> {
-  const ipv4Gateway = await asker.text('IPv4 gateway there, such as 192.0.2.1/24', {
+  const ipv4Gateway = await asker.text('IPv4 gateway of the uplink, such as 192.0.2.1/24', {
     check: (answer) => findGatewayProblem(answer, 4),
   });
-  const ipv4Range = await asker.text('Free addresses there for the routers of OVN, as FIRST-LAST', {
+  const ipv4Range = await asker.text('Free uplink addresses for OVN routers, as FIRST-LAST', {
     check: (answer) => findRangeProblem(answer, ipv4Gateway, hosts),
   });
-  const ipv6 = await asker.text('IPv6 gateway there', {
+  const ipv6 = await asker.text('IPv6 gateway of the uplink', {
     byDefault: none,
     check: (answer) => (answer === none ? undefined : findGatewayProblem(answer, 6)),
   });

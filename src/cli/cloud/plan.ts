@@ -98,8 +98,10 @@ function planLocal(
     }));
   if (added.length === 0) return [];
   const own =
-    stored === undefined ? { description: 'A disk of each member', driver, waitsForEntries: true } : {};
-  const what = `${driver} on ${added.map((entry) => entry.name + (entry.source === undefined ? ' (in a file)' : '')).join(', ')}`;
+    stored === undefined
+      ? { description: 'One local disk on each member', driver, waitsForEntries: true }
+      : {};
+  const what = `${driver} on ${added.map((entry) => entry.name + (entry.source === undefined ? ' (in a loop file)' : '')).join(', ')}`;
   return [{ resource: storagePools, name, stored, spec: { ...own, members: [...had, ...added] }, what }];
 }
 
@@ -130,9 +132,9 @@ function planCeph(wish: CephWish, disks: readonly TakenDisk[], survey: Survey): 
     changes.push({ resource: cephDisks, name, spec: { member, path: disk.path }, what: '' });
   }
   const wanted = [
-    [cloudNames.remotePool, 'ceph', 'Disks in Ceph, which outlive their member'],
+    [cloudNames.remotePool, 'ceph', 'Ceph disks, which survive the loss of a member'],
     ...((fileSystem ?? stored?.spec.fileSystem) === true
-      ? [[cloudNames.filePool, 'cephfs', 'Folders in Ceph, which many instances can share']]
+      ? [[cloudNames.filePool, 'cephfs', 'CephFS volumes, which many instances can share']]
       : []),
   ] as const;
   for (const [name, driver, description] of wanted) {
@@ -145,8 +147,8 @@ function planCeph(wish: CephWish, disks: readonly TakenDisk[], survey: Survey): 
 
 function sayRedundancy(disks: readonly TakenDisk[]): string {
   const hosts = new Set(disks.map(({ member }) => member)).size;
-  if (hosts >= 3) return '3 copies of all data, each on another member';
-  return `it does NOT outlast the loss of ${disks.length === 1 ? 'its disk' : 'a member'} until three members have disks`;
+  if (hosts >= 3) return '3 copies of all data, each on a different member';
+  return `it does NOT survive the loss of ${disks.length === 1 ? 'its disk' : 'a member'} until three members have disks`;
 }
 
 function planOvn(wish: OvnWish, survey: Survey): readonly Change[] {
@@ -158,14 +160,14 @@ function planOvn(wish: OvnWish, survey: Survey): readonly Change[] {
       name: member,
       stored,
       spec: { ovn: { tunnelAddress } },
-      what: `tunnels end at ${tunnelAddress}`,
+      what: `tunnel endpoints: ${tunnelAddress}`,
     };
     return stored?.spec.ovn?.tunnelAddress === tunnelAddress ? [] : [change];
   });
-  const spec: NetworkSpec = { description: 'One network over all members', type: 'ovn', ovn: { uplink } };
+  const spec: NetworkSpec = { description: 'A network that spans all members', type: 'ovn', ovn: { uplink } };
   const own =
     findNamed(survey.networks, name) === undefined
-      ? [{ resource: networks, name, spec, what: `OVN, with the way out by ${uplink}` }]
+      ? [{ resource: networks, name, spec, what: `OVN, with the uplink ${uplink}` }]
       : [];
   return [...tunnels, ...planUplink(wish, survey), ...own];
 }
@@ -183,7 +185,7 @@ function planUplink(wish: OvnWish, survey: Survey): readonly Change[] {
       ? []
       : [{ resource: networks, name, stored, spec: { members: [...kept, ...added] }, what }];
   }
-  const description = 'The way out of OVN networks';
+  const description = 'Uplink of the OVN networks';
   if (added.length === 0) {
     const net = chooseSubnet(survey);
     const spec: NetworkSpec = {
@@ -193,7 +195,7 @@ function planUplink(wish: OvnWish, survey: Survey): readonly Change[] {
       ipv6: { address: 'none' },
       uplink: { ovnRanges: [`${net}.10-${net}.250`] },
     };
-    return [{ resource: networks, name, spec, what: 'what leaves gets the address of a member' }];
+    return [{ resource: networks, name, spec, what: "outbound traffic uses a member's address" }];
   }
   const isBridge = survey.hosts.some((host) =>
     host.interfaces.some((one) => one.name === parents.get(host.name) && one.isBridge),
@@ -229,7 +231,7 @@ function planProfile({ local, ceph, ovn }: CloudWish, { freeProfile: stored }: S
   const network = eth0?.nic?.network === 'musterbr0' && ovn !== undefined ? cloudNames.network : undefined;
   if (pool === undefined && network === undefined) return [];
   const devices = { root: pool && { disk: { pool } }, eth0: network && { nic: { network } } };
-  const what = `a root disk in the pool "${pool ?? root?.disk?.pool ?? ''}" and a network card on "${network ?? eth0?.nic?.network ?? ''}"`;
+  const what = `a root disk in the pool "${pool ?? root?.disk?.pool ?? ''}" and a NIC on "${network ?? eth0?.nic?.network ?? ''}"`;
   return [
     {
       resource: profiles,

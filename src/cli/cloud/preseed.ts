@@ -86,19 +86,19 @@ function findProblem({
 }: CloudPreseed): string | undefined {
   const names = systems.map(({ name }) => name);
   const twice = names.find((name, index) => names.indexOf(name) !== index);
-  if (names.length === 0) return 'systems is missing: the hosts, each with its name';
+  if (names.length === 0) return 'systems is missing: list the hosts, each with its name';
   if (twice !== undefined) return `systems names ${twice} twice`;
   if (initiator !== undefined && initiatorAddress !== undefined)
     return 'give initiator or initiator_address, not both';
   if (lookupSubnet !== undefined && (!lookupSubnet.includes('/') || parseRange(lookupSubnet) === undefined))
-    return `lookup_subnet "${lookupSubnet}" is no subnet such as 10.0.0.0/24`;
+    return `lookup_subnet "${lookupSubnet}" is not a subnet such as 10.0.0.0/24`;
   if (passphrase !== undefined && passphrase.length < shortestPassphrase)
-    return `session_passphrase lets a host become a member, and needs ${shortestPassphrase} characters or more`;
+    return `session_passphrase lets a host join, so it must have at least ${shortestPassphrase} characters`;
   if (
     (ovn?.ipv4Gateway ?? ovn?.ipv6Gateway) !== undefined &&
     systems.every(({ uplink }) => uplink === undefined)
   )
-    return 'ovn has a gateway, and no system an ovn_uplink_interface that leads there';
+    return 'ovn has a gateway, but no system has an ovn_uplink_interface';
   return names.map(findNameProblem).find((problem) => problem !== undefined);
 }
 
@@ -107,7 +107,7 @@ function readYaml(text: string): unknown {
     return parseYaml(text, { maxAliases: 1_000 });
   } catch (error) {
     // The parser would quote the lines around it, and one of them may have the passphrase.
-    throw new UsageError(`preseed: this is no YAML: ${describeError(error).split('\n')[0] ?? ''}`);
+    throw new UsageError(`preseed: invalid YAML: ${describeError(error).split('\n')[0] ?? ''}`);
   }
 }
 
@@ -152,11 +152,13 @@ function readNumber(fields: Fields, name: string): number | undefined {
   const text = fields.text(name);
   if (text === undefined) return undefined;
   if (/^\d{1,5}$/.test(text)) return Number(text);
-  throw new UsageError(`preseed: ${name} has to be a whole number, not "${text}"`);
+  throw new UsageError(`preseed: ${name} must be an integer, not "${text}"`);
 }
 
 function readDriver(text: string | undefined): LocalDriver | undefined {
   const driver = localDrivers.find((one) => one === text);
   if (driver !== undefined || text === undefined) return driver;
-  throw new UsageError(`preseed: storage.local_driver is one of ${localDrivers.join(', ')}, not "${text}"`);
+  throw new UsageError(
+    `preseed: storage.local_driver must be one of ${localDrivers.join(', ')}, not "${text}"`,
+  );
 }

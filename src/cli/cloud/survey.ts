@@ -118,7 +118,7 @@ export function withClaims(host: CloudHost, { cephDisks: osds, pools }: CloudObj
     const labelled = osds.find(({ metadata }) => disk.osd !== undefined && metadata.uid === disk.osd);
     const named = disk.names.map((name) => claims.get(name)).find((one) => one !== undefined);
     const claim = labelled === undefined ? named : `CephDisk ${labelled.metadata.name}`;
-    return claim === undefined ? disk : { ...disk, inUse: disk.inUse ?? `it is meant for the ${claim}` };
+    return claim === undefined ? disk : { ...disk, inUse: disk.inUse ?? `it is reserved for the ${claim}` };
   });
   return { ...host, disks };
 }

@@ -12,7 +12,7 @@ export function wishOfPreseed(preseed: CloudPreseed, survey: Survey): CloudWish 
   const ceph: DiskWish[] = [];
   for (const system of preseed.systems) {
     const host = survey.hosts.find(({ name }) => name === system.name);
-    if (host === undefined) throw new UsageError(`${system.name} of the preseed is no member that is online`);
+    if (host === undefined) throw new UsageError(`${system.name} in the preseed is not an online member`);
     const isFree = ({ names }: HostDisk): boolean =>
       ![...system.disks.ceph, ...local, ...ceph].some(
         ({ member, path }) => member === host.name && names.includes(path),
@@ -63,7 +63,7 @@ function applyFilters(
       .toSorted((a, b) => a.sizeBytes - b.sizeBytes)
       .slice(0, Math.max(0, most - counted));
     if (counted + found.length < least) {
-      const what = wipe ? 'disks that are not in use' : 'empty disks';
+      const what = wipe ? 'unused disks' : 'empty disks';
       throw new UsageError(
         `preseed: "${text}" finds ${counted + found.length} ${what} on ${member}, and find_min is ${least}`,
       );

@@ -78,7 +78,7 @@ export function take(
       ...(flags.all === true ? plan.images : []).map((image) => () => bringImage(adoption, image)),
     ]);
     if (groups.length > 0 && flags.prepare !== true)
-      console.error('If all is well, say "muster adopt confirm"; if not, "muster adopt undo".');
+      console.error('Run "muster adopt confirm" if everything works, or "muster adopt undo" to roll back.');
   });
 }
 
@@ -93,18 +93,17 @@ export function undo(
       choose(adoption, names, flags).map((group) => async () => {
         const stages = await readStages(adoption, listDisks(group));
         if (stages.includes('confirmed'))
-          throw new UsageError(`${sayGroup(group)}: it is confirmed, and stays`);
+          throw new UsageError(`${sayGroup(group)}: already confirmed, so it cannot be undone`);
         const isParked = group.instances.some(({ original }) => readKept(original) !== undefined);
         if (!isParked && !stages.includes('taken')) {
-          if (flags.all !== true)
-            console.error(`${sayGroup(group)}: not taken over; there is nothing to undo`);
+          if (flags.all !== true) console.error(`${sayGroup(group)}: not adopted; there is nothing to undo`);
           return;
         }
         for (const instance of group.instances) await requireNoTwin(adoption, instance);
         requireOldBridges(adoption, group);
         await giveBack(adoption, group);
         console.error(
-          `${sayGroup(group)}: back as it was when it was taken; what it has written since stays in its stopped copy here`,
+          `${sayGroup(group)}: the original is back as it was at adoption; later writes remain in the stopped copy in Muster`,
         );
       }),
     ),
@@ -122,7 +121,7 @@ export function confirm(
       choose(adoption, names, flags).map((group) => async () => {
         if (!(await readStages(adoption, listDisks(group))).every(isOurs)) {
           if (flags.all === true) return;
-          throw new UsageError(`${sayGroup(group)}: not taken over; "muster adopt take" does that`);
+          throw new UsageError(`${sayGroup(group)}: not adopted; run "muster adopt take" first`);
         }
         for (const volume of group.volumes) await setStage(adoption, volume, 'confirmed');
         for (const instance of group.instances)
@@ -143,7 +142,7 @@ export function takeNetwork(
     const bridge = bridges.find((one) => one.name === name);
     if (bridge === undefined)
       throw new UsageError(
-        `"${name}" is no bridge that it runs on this host; there are: ${bridges.map((one) => one.name).join(', ') || 'none'}`,
+        `"${name}" is not a managed bridge of the source on this host; available: ${bridges.map((one) => one.name).join(', ') || 'none'}`,
       );
     if (flags.undo !== true) requireAccepted(withNeeds([bridge.own]), flags);
     await keepServerId(adoption);
@@ -159,7 +158,7 @@ function choose(
   names: readonly string[],
   { all = false }: ChoiceFlags,
 ): readonly Group[] {
-  if (all === names.length > 0) throw new UsageError('name instances, or say --all');
+  if (all === names.length > 0) throw new UsageError('name instances, or pass --all');
   return chooseGroups(plan, names, here && inventory.server);
 }
 
@@ -170,13 +169,13 @@ async function chooseMember(
   if (here !== undefined) {
     if ((target ?? here.member) === here.member) return here.member;
     throw new UsageError(
-      `through the socket, instances stay on this host, ${here.member}; "muster move" takes them on afterwards`,
+      `instances adopted through the socket stay on this host, ${here.member}; use "muster move" afterwards`,
     );
   }
   const names = (await clusterApi.list(members, {}, signal)).items.map(({ metadata }) => metadata.name);
   const chosen = target ?? (names.length === 1 ? names[0] : undefined);
   if (chosen !== undefined && names.includes(chosen)) return chosen;
-  throw new UsageError(`say with --target which member gets them: ${names.join(', ')}`);
+  throw new UsageError(`choose a member with --target: ${names.join(', ')}`);
 }
 
 async function readStages(
@@ -190,10 +189,10 @@ async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promis
   const untaken = [];
   for (const group of groups) {
     if (listDisks(await findUntaken(adoption, group)).length === 0)
-      console.error(`${sayGroup(group)}: taken over already`);
+      console.error(`${sayGroup(group)}: already adopted`);
     else if (await wasDeleted(adoption, group))
       console.error(
-        `${sayGroup(group)}: was taken over, and is gone here; "muster adopt undo" frees the original, as old as it is`,
+        `${sayGroup(group)}: was adopted and then deleted here; "muster adopt undo" unblocks the original, without any later writes`,
       );
     else untaken.push(group);
   }
@@ -217,19 +216,22 @@ function requireGranted(groups: readonly Group[], { grantHostAccess: isGranted }
   const grants = groups.flatMap(({ instances }) => instances.flatMap((one) => planHostAccess(one) ?? []));
   if (grants.length === 0 || isGranted === true) return;
   console.error(
-    ['They have this of their host:', ...grants.map((grant) => `  ${plainLine(JSON.stringify(grant))}`)].join(
-      '\n',
-    ),
+    [
+      'These instances use host resources:',
+      ...grants.map((grant) => `  ${plainLine(JSON.stringify(grant))}`),
+    ].join('\n'),
   );
-  throw new UsageError('nothing was changed; --grant-host-access adds it to spec.hostAccess of the Cluster');
+  throw new UsageError(
+    'nothing was changed; pass --grant-host-access to add these to spec.hostAccess of the Cluster',
+  );
 }
 
 function requireAccepted(planned: Iterable<Planned>, { acceptLosses }: LossFlags): void {
   const lines = listLeft(planned).map((line) => `  ${plainLine(line)}`);
   if (lines.length === 0) return;
-  console.error(['Not taken over:', ...lines].join('\n'));
+  console.error(['Not adopted:', ...lines].join('\n'));
   if (acceptLosses !== true)
-    throw new UsageError('nothing was changed; --accept-losses goes on without these');
+    throw new UsageError('nothing was changed; pass --accept-losses to continue without these');
 }
 
 function requireOldBridges({ inventory }: Adoption, { instances }: Group): void {
@@ -241,7 +243,7 @@ function requireOldBridges({ inventory }: Adoption, { instances }: Group): void 
         readKept(one) !== undefined && cards.some(({ network, parent }) => (network ?? parent) === one.name),
     );
   if (taken !== undefined)
-    throw new UsageError(`it would have no network; say "muster adopt network ${taken.name} --undo" first`);
+    throw new UsageError(`it would have no network; run "muster adopt network ${taken.name} --undo" first`);
 }
 
 /** One that fails keeps none of the others from it. */
@@ -258,5 +260,5 @@ async function doEach({ signal }: Adoption, jobs: readonly (() => Promise<void>)
     }
   }
   if (failures.length > 0)
-    throw new Error(`${failures.length} of ${jobs.length} have failed; the same command tries them again`);
+    throw new Error(`${failures.length} of ${jobs.length} failed; run the same command to retry`);
 }

@@ -58,7 +58,7 @@ export async function importAnyInstance(
   if (backup === undefined) {
     if (!flags.profiles || flags.dryRun === true)
       throw new UsageError(
-        `${file} is an export of Muster, for which --no-profiles and --dry-run are not supported`,
+        `${file} is a Muster export, for which --no-profiles and --dry-run are not supported`,
       );
     return importInstance(connection, file, given, flags);
   }
@@ -79,9 +79,9 @@ export async function importAnyInstance(
         { ...wanted, spec: { ...wanted.spec, image } },
         own.signal,
       );
-      return waitForInstance(own, created, { judge: judgeMaking, done: 'is made' });
+      return waitForInstance(own, created, { judge: judgeMaking, done: 'is created' });
     });
-    if (made === undefined) throw new Error(`${name} was deleted meanwhile`);
+    if (made === undefined) throw new Error(`${name} was deleted during the import`);
     await bringSnapshots(
       own,
       read,
@@ -89,7 +89,9 @@ export async function importAnyInstance(
       snapshots,
     );
   });
-  console.error(`${name} is here with ${snapshots.length} snapshots; "muster start ${name}" starts it`);
+  console.error(
+    `Instance ${name} imported with ${snapshots.length} snapshots; "muster start ${name}" starts it`,
+  );
 }
 
 /** A member tries for ever to unpack what it cannot. */
@@ -108,7 +110,7 @@ async function planInstance(
 ) {
   const { clusterApi, namespace, signal } = connection;
   if (backup.instance === undefined)
-    throw new UsageError(`${file} holds a volume; for that there is "muster volume import"`);
+    throw new UsageError(`${file} contains a volume; use "muster volume import"`);
   const name = given ?? mapName('instance', backup.instance.name);
   await requireFreeName(connection, name);
   const { spec: fitted, left, notes } = fitInstance(backup.instance, flags, await lookAround(connection));
@@ -151,10 +153,9 @@ export async function importAnyVolume(
   const isIso = flags.type === undefined ? /\.iso$/i.test(file) : flags.type === 'iso';
   const backup = isIso ? undefined : await openBackup({ file, signal: connection.signal }, 'volume');
   if (backup === undefined && flags.dryRun === true)
-    throw new UsageError('--dry-run is not served for ISO images and exports of Muster');
+    throw new UsageError('--dry-run is not supported for ISO images and Muster exports');
   if (backup === undefined) return importVolume(connection, pool, file, given, flags);
-  if (backup.volume === undefined)
-    throw new UsageError(`${file} holds an instance; for that there is "muster import"`);
+  if (backup.volume === undefined) throw new UsageError(`${file} contains an instance; use "muster import"`);
   await requirePlace(connection, pool, flags.target);
   const name = given ?? mapName('volume', backup.volume.name);
   const { spec: translated, left } = translateVolume(backup.volume, pool);
@@ -187,13 +188,13 @@ export async function importAnyVolume(
       { of: { kind: 'StorageVolume', name: made.metadata.name }, member },
       snapshots,
     );
-    console.error(`Volume ${name} is on ${member ?? 'its member'} with ${snapshots.length} snapshots`);
+    console.error(`Volume ${name} imported on ${member ?? 'its member'} with ${snapshots.length} snapshots`);
   });
 }
 
 function announce(backup: Backup, file: string, left: readonly string[], notes: readonly string[]) {
   const fitted = fitSnapshots(backup.snapshots, systemClock.now());
-  const lacking = [...left, ...backup.left].map((what) => `No counterpart: ${what}`);
+  const lacking = [...left, ...backup.left].map((what) => `Not supported: ${what}`);
   for (const line of [`${file} is ${backup.what}`, ...lacking, ...notes, ...fitted.notes])
     console.error(showText(line));
   return fitted.snapshots;

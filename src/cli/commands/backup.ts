@@ -83,7 +83,7 @@ async function save(response: IncomingMessage, file: string): Promise<void> {
     `wrote ${file}: cluster ${clusterId} at revision ${revision} (${entryCount} entries), ${createdAt}`,
   );
   console.log(
-    `sha256 ${hash.digest('hex')}, ${receivedBytes} bytes. Keep it secret: it holds the cluster's keys.`,
+    `sha256 ${hash.digest('hex')}, ${receivedBytes} bytes. Keep it secret: it contains the cluster's keys.`,
   );
 }
 

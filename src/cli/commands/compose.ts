@@ -25,10 +25,10 @@ export function printCompose(file: string, { storage }: { readonly storage: stri
     process.stdout.write(objects.map(formatYaml).join('---\n'));
     for (const note of notes) console.error(plainLine(note));
     if (objects.some(needsHost))
-      console.error('Ports and folders work once spec.hostAccess of the Cluster allows them.');
+      console.error('Published ports and bind mounts work once spec.hostAccess of the Cluster allows them.');
     const override = file.replace(/\.ya?ml$/, '.override$&');
     if (override !== file && existsSync(override))
-      console.error(`${override} is not read; "docker compose config" makes one file of both`);
+      console.error(`${override} is not read; merge both files with "docker compose config"`);
   } catch (error) {
     throw new UsageError(`${file}: ${describeError(error)}`);
   }

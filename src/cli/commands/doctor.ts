@@ -53,11 +53,11 @@ async function examineCluster({
 
 function judgeFailure(error: unknown): Finding {
   if (error instanceof NoClusterNamed || isApiError(error, 'Forbidden'))
-    return { subject: 'cluster', state: 'unknown', message: `not looked at: ${error.message}` };
+    return { subject: 'cluster', state: 'unknown', message: `not checked: ${error.message}` };
   if (isNoQuorum(error)) {
-    const message = 'the member that was asked has reached no majority of the voters since it started';
+    const message = 'the member that answered has not reached a quorum since it started';
     return bad('database', `${message}; "musterd cluster list-database" on its host names them`, quorumHelp);
   }
-  const help = 'look at the member of the kubeconfig, or name another one';
+  const help = 'check the member in the kubeconfig, or connect to another one';
   return bad('cluster', `does not answer: ${describeError(error)}`, help);
 }

@@ -80,7 +80,7 @@ async function edit<T extends Editable>(
     console.error(`${title} changed.`);
     return;
   }
-  const header = `# ${title}: what you want of it. Lines that begin with "#" are left out.\n`;
+  const header = `# Desired state of ${title}. Lines that begin with "#" are ignored.\n`;
   const state = { text: header + before };
   for (;;) {
     const saved = await openEditor(state.text, process.env);
@@ -95,7 +95,7 @@ async function edit<T extends Editable>(
       return;
     } catch (error) {
       const problem = describeError(error).replaceAll('\n', '\n# ');
-      const next = `${header}# Refused: ${problem}\n# Save it as it is to give up.\n${spec}`;
+      const next = `${header}# Refused: ${problem}\n# Save without changes to cancel.\n${spec}`;
       if (next === saved) throw error;
       state.text = next;
     }
@@ -107,9 +107,9 @@ function parseSpec(text: string): object {
     const spec = parseYaml(text);
     if (typeof spec === 'object' && spec !== null && !Array.isArray(spec)) return spec;
   } catch (error) {
-    throw new UsageError('this is no YAML', { cause: error });
+    throw new UsageError('invalid YAML', { cause: error });
   }
-  throw new UsageError('this is no map of settings: write one "name: value" a line');
+  throw new UsageError('expected a map of settings: write one "name: value" per line');
 }
 
 function withoutComments(text: string): string {

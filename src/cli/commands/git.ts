@@ -59,11 +59,11 @@ export async function addRepository(
     .create(gitRepositories, { apiVersion, kind, metadata: { name, namespace }, spec }, signal)
     .catch((error: unknown) => {
       throw isApiError(error, 'AlreadyExists')
-        ? new UsageError(`repository "${name}" exists already; "kubectl edit gitrepo ${name}" changes it`)
+        ? new UsageError(`repository "${name}" already exists; change it with "kubectl edit gitrepo ${name}"`)
         : error;
     });
   if (flags.wait === false) return;
-  const stays = `it is added, and tried again; "muster git sync ${name}" does so now, "muster git remove ${name}" gives up`;
+  const stays = `the repository was added and will be retried; "muster git sync ${name}" retries now, and "muster git remove ${name}" removes it`;
   await waitForSync(connection, made, [stays]);
 }
 
@@ -78,15 +78,14 @@ export async function listRepositories(
 
 export async function showRepository(connection: ClusterConnection, name: string): Promise<void> {
   const { spec, status = {} } = await readRepository(connection, name);
-  const { reason = 'Unknown', message = 'nobody has looked at it yet' } =
-    findCondition(status, 'Ready') ?? {};
+  const { reason = 'Unknown', message = 'it has no status yet' } = findCondition(status, 'Ready') ?? {};
   const drift = status.drift?.map(({ object, fields, managers }) => {
     return `${object}: ${fields?.join(', ') ?? 'deleted'}${managers === undefined ? '' : ` (by ${managers.join(', ')})`}`;
   });
   const lists = {
     Problems: status.problems,
     Drifted: drift,
-    'No longer in the folder, and not deleted': status.leftOver,
+    'Removed from the repository, but not deleted': status.leftOver,
   };
   console.log(`${reason}: ${message}`);
   for (const [title, lines] of Object.entries(lists))
@@ -101,7 +100,7 @@ export async function syncRepository(
 ): Promise<void> {
   const { spec } = await readRepository(connection, name);
   if (spec.suspend === true)
-    throw new UsageError(`repository "${name}" is suspended: "muster git resume ${name}" goes on`);
+    throw new UsageError(`repository "${name}" is suspended: run "muster git resume ${name}"`);
   const asked = await change(connection, name, {
     metadata: { annotations: { [syncRequestAnnotation]: new Date().toISOString() } },
   });
@@ -129,7 +128,7 @@ async function readRepository(
 ): Promise<GitRepository> {
   const repository = await clusterApi.get(gitRepositories, { name, namespace }, signal);
   if (repository === undefined)
-    throw new UsageError(`there is no repository "${name}" in namespace ${namespace}`);
+    throw new UsageError(`repository "${name}" not found in namespace ${namespace}`);
   return repository;
 }
 

@@ -49,7 +49,7 @@ export async function initHost(flags: InitFlags): Promise<void> {
   };
   const plan = planHeldMember(flags) ?? planInit(await readPreseed(flags), host);
   if (flags.discover === true && flags.yes !== true && !process.stdin.isTTY) {
-    throw new UsageError('nobody is there to say who may join: pass --yes');
+    throw new UsageError('stdin is not a terminal, so joining hosts cannot be confirmed: pass --yes');
   }
   await carryOut(plan, { daemon, dataDir, tell });
   if (flags.discover !== true) return;
@@ -79,7 +79,7 @@ export function planHeldMember({
 async function readPreseed({ dataDir, preseed }: InitFlags): Promise<Preseed> {
   if (preseed !== undefined) return withCertificate(parsePreseed(await readInput(preseed)));
   if (!process.stdin.isTTY) {
-    throw new UsageError('nobody is there to ask: pass --preseed FILE, or "--preseed -" for standard input');
+    throw new UsageError('stdin is not a terminal: pass --preseed FILE, or "--preseed -" for standard input');
   }
   using asker = openTerminalAsker();
   const answers = await interview({
@@ -91,7 +91,7 @@ async function readPreseed({ dataDir, preseed }: InitFlags): Promise<Preseed> {
         systemClock,
       ),
   });
-  if (await asker.yesNo('Would you like the YAML of a preseed with these answers to be printed?', false)) {
+  if (await asker.yesNo('Would you like a YAML preseed with these answers to be printed?', false)) {
     process.stdout.write(formatPreseed(answers));
   }
   return answers;

@@ -41,6 +41,6 @@ export async function joinHost(flags: JoinFlags): Promise<void> {
 function refuseOtherName(granted: string, wanted = granted): void {
   if (wanted === granted) return;
   throw new UsageError(
-    `this token lets a host in as ${granted}, not as ${wanted}; leave out --name, or have a member print one with "muster cluster add ${wanted}"`,
+    `this token is for member ${granted}, not ${wanted}; omit --name, or create a token with "muster cluster add ${wanted}" on a member`,
   );
 }

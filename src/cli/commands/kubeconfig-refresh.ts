@@ -49,7 +49,7 @@ export async function refreshKubeconfig(flags: GlobalFlags): Promise<void> {
     // Whole or not at all: it holds a private key that may be nowhere else.
     await writeFile(`${file}.new`, formatYaml(written), { mode: 0o600 });
     await rename(`${file}.new`, file);
-    console.error(`${file} names ${items.length} members now`);
+    console.error(`${file} now lists ${items.length} members`);
   });
 }
 
@@ -74,8 +74,9 @@ function warnOfLogin(certPem: string | undefined, { certificates, endsAt }: Auth
   const login = new X509Certificate(certPem);
   if (login.verify(new X509Certificate(signing).publicKey)) return;
   console.error(
-    `Its login ends with the former authority, at ${endsAt} or later: an administrator gives another one with ` +
-      '"muster auth add NAME --renew"; that of admin.kubeconfig is renewed on each member\'s host, to be copied again.',
+    `Its login expires with the old CA, at ${endsAt} or later. An administrator can issue a new one ` +
+      'with "muster auth add NAME --renew". admin.kubeconfig is renewed on each member; copy it again ' +
+      'from there.',
   );
 }
 

@@ -31,10 +31,10 @@ export async function createProject({ clusterApi, signal }: ClusterConnection, n
   try {
     await clusterApi.create(namespaces, { apiVersion, kind, metadata: { name } }, signal);
   } catch (error) {
-    if (isApiError(error, 'AlreadyExists')) throw new UsageError(`namespace "${name}" exists already`);
+    if (isApiError(error, 'AlreadyExists')) throw new UsageError(`namespace "${name}" already exists`);
     throw error;
   }
-  console.error(`Namespace ${name} is made; "-n ${name}" means it`);
+  console.error(`Namespace ${name} created; select it with "-n ${name}"`);
 }
 
 export async function deleteProject(
@@ -45,13 +45,13 @@ export async function deleteProject(
   const { clusterApi, signal } = connection;
   const { uid } = (await clusterApi.get(namespaces, { name }, signal))?.metadata ?? {};
   if (uid === undefined)
-    throw new UsageError(`namespace "${name}" does not exist; "muster project list" shows them`);
+    throw new UsageError(`namespace "${name}" does not exist; "muster project list" lists them`);
   // The API would accept the deletion, which cannot be taken back. Whoever comes from LXD counts on a refusal.
   if (force !== true) await requireNoData(connection, name);
   await clusterApi.delete(namespaces, { name }, { uid }, signal);
   if (wait === false) return;
   await waitUntilGone(connection, name, uid);
-  console.error(`Namespace ${name} is deleted`);
+  console.error(`Namespace ${name} deleted`);
 }
 
 async function requireNoData({ clusterApi, signal }: ClusterConnection, namespace: string): Promise<void> {

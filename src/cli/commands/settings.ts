@@ -56,7 +56,7 @@ export async function changeSettings(
   } else if (isClusterSetting(target)) {
     await changeClusterSettings(readKeyValues([target, ...settings]), flags);
   } else {
-    if (settings.length === 0) throw new UsageError(`say what to set: ${target} KEY=VALUE`);
+    if (settings.length === 0) throw new UsageError(`specify what to set: ${target} KEY=VALUE`);
     await changeMemberSettings(target, readKeyValues(settings), flags);
   }
 }
@@ -70,7 +70,7 @@ export async function unsetSetting(
   if (key !== undefined) await changeMemberSettings(target, new Map([[key, undefined]]), flags);
   else if (target === trustPasswordKey) await unsetTrustPassword(flags);
   else if (isClusterSetting(target)) await changeClusterSettings(new Map([[target, undefined]]), flags);
-  else throw new UsageError(`say what to unset: ${target} KEY`);
+  else throw new UsageError(`specify what to unset: ${target} KEY`);
 }
 
 export async function printFailureDomain(connection: ClusterConnection, member: string): Promise<void> {
@@ -103,17 +103,17 @@ async function setTrustPassword(flags: GlobalFlags): Promise<void> {
   const problem = findPasswordProblem(password);
   if (problem !== undefined) throw new UsageError(problem);
   if (process.stdin.isTTY && (await readSecret('Again')) !== password) {
-    throw new UsageError('the two are not the same; nothing was changed');
+    throw new UsageError('the passwords do not match; nothing was changed');
   }
   await withCluster(flags.kubeconfig, ({ clusterApi, signal }) =>
     storeTrustPassword(clusterApi, password, signal),
   );
   console.error(
-    'Hosts can join with this password now; "muster cluster unset core.trust_password" ends that.',
+    'Hosts can now join with this password; "muster cluster unset core.trust_password" disables it.',
   );
 }
 
 async function unsetTrustPassword(flags: GlobalFlags): Promise<void> {
   await withCluster(flags.kubeconfig, ({ clusterApi, signal }) => storeTrustPassword(clusterApi, '', signal));
-  console.error('No host can join with a password any more.');
+  console.error('Joining with a password is disabled.');
 }

@@ -57,8 +57,8 @@ export async function writeSupportBundle(
     ];
   });
   await writeFile(file, [...blocks, tarEnd], { mode: 0o600 });
-  for (const problem of problems) console.error(`left out: ${problem}`);
+  for (const problem of problems) console.error(`skipped: ${problem}`);
   console.log(
-    `wrote ${file} with ${texts.length} files. It shows names and addresses: read it before you pass it on.`,
+    `wrote ${file} with ${texts.length} files. It contains names and addresses: review it before you share it.`,
   );
 }

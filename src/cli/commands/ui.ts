@@ -28,7 +28,7 @@ interface UiFlags extends GlobalFlags {
 export async function openUi(flags: UiFlags): Promise<void> {
   if ((process.env[linkVariable] ?? '') !== '')
     throw new UsageError(
-      'the page of a linked cluster is not served through the link: use a kubeconfig of that cluster',
+      'the web page of a linked cluster is not available through the link: use a kubeconfig of that cluster',
     );
   await (flags.link === true ? withCluster(flags.kubeconfig, printLink) : forward(flags));
 }
@@ -45,10 +45,12 @@ async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): P
   if (!(await ways.look()))
     throw new UsageError(`no member answers at ${endpoints.map(({ server }) => server).join(', ')}`);
   const { user } = await askState(ways);
-  if (user === undefined) throw new UsageError('the cluster does not take the login of this kubeconfig');
+  if (user === undefined) throw new UsageError('the cluster rejected the credentials in this kubeconfig');
   const loopback = undo.use(await listenOnLoopback(Number(port)));
   const tellLink = (link: string): void =>
-    console.log(`Signs in once as ${user.name}, until Ctrl-C: ${withNamespace(link, namespace)}`);
+    console.log(
+      `Single-use link that signs in as ${user.name}, valid until Ctrl-C: ${withNamespace(link, namespace)}`,
+    );
   const forwarder = new Forwarder({ ways, port: loopback.port, isByIp: ip, isOwnUser, tellLink });
   loopback.serve((request, response, head) => forwarder.handle(request, response, head));
   tellLink(forwarder.link);
@@ -70,7 +72,7 @@ async function isOwnUser(socket: Socket): Promise<boolean> {
 
 function openBrowser(link: string): void {
   const advise = (): void =>
-    console.error('No browser could be opened here: open the link, or try "muster ui --link".');
+    console.error('Cannot open a browser: open the link yourself, or try "muster ui --link".');
   spawn(process.platform === 'darwin' ? 'open' : 'xdg-open', [link], { stdio: 'ignore', detached: true })
     .on('error', advise)
     .on('exit', (code) => (code === 0 ? undefined : advise()))
@@ -91,7 +93,7 @@ async function printLink({ endpoint, namespace, signal }: ClusterConnection): Pr
   const text = await readText(answer, 65_536);
   if (answer.statusCode !== 200) throw refusalFrom(answer.statusCode ?? 0, text, doing);
   const { code } = JSON.parse(text) as SignInCode; // a member has said it
-  console.error('This link signs a browser in as you, once and within five minutes.');
+  console.error('This link signs a browser in as you. It works once, within five minutes.');
   console.error(
     `If the browser warns, compare the SHA-256 fingerprint that it shows with\n${fingerprint256}`,
   );

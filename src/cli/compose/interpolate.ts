@@ -40,7 +40,7 @@ function fill(text: string, variables: Variables, note: (why: string) => void): 
     if (operator === '+') return value === undefined ? '' : fill(other, variables, note);
     if (value !== undefined) return value;
     if (operator === '?') throw new UsageError(`the variable ${name} is not set: ${other}`);
-    if (operator === undefined) note(`the variable ${name} is not set, and counts as empty`);
+    if (operator === undefined) note(`the variable ${name} is not set; using an empty string`);
     return fill(other, variables, note);
   });
 }

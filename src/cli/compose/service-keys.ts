@@ -35,7 +35,7 @@ const field =
   (path: string, read: (value: unknown) => unknown): Rule =>
   (value, { set, note }) => {
     const found = read(value);
-    if (found === undefined) note(`${JSON.stringify(value)} is not understood`);
+    if (found === undefined) note(`${JSON.stringify(value)} is not valid`);
     else set(path.split('.'), found);
   };
 
@@ -70,17 +70,23 @@ const rules: ReadonlyMap<string, Rule> = new Map([
     'restart',
     (value, { note }) => {
       if (value !== 'always' && value !== 'unless-stopped')
-        note('an instance is started again whenever it ends');
+        note('an instance is always restarted when it exits');
     },
   ],
   ['expose', needless],
   ['tty', needless],
   ['stdin_open', needless],
-  ['build', because('Muster builds no images: push it to a registry, and say its image')],
-  ['depends_on', because('all start at once; one that ends for lack of another is started again')],
-  ['networks', because('all are on the network of the profile "default"; a NetworkACL keeps them apart')],
-  ['container_name', because('an instance is called as its service is')],
-  ['deploy.replicas', because('one is made; an InstanceSet makes more')],
+  ['build', because('Muster does not build images: push the image to a registry, and set "image"')],
+  [
+    'depends_on',
+    because('all services start at once; one that exits because another is not ready is restarted'),
+  ],
+  [
+    'networks',
+    because('all services are on the network of the profile "default"; use a NetworkACL to isolate them'),
+  ],
+  ['container_name', because('an instance is named after its service')],
+  ['deploy.replicas', because('one instance is created; use an InstanceSet for more')],
 ]);
 
 /** All but its image. */
@@ -96,8 +102,7 @@ export function translateService(
     const set: Sheet['set'] = (path, found) => setByPath(spec, path, found);
     if (value !== undefined) rule(value, { ...surroundings, set, note: (why) => note(key, why) });
   }
-  for (const key of given.keys())
-    if (!rules.has(key) && !key.startsWith('x-')) note(key, 'has no counterpart');
+  for (const key of given.keys()) if (!rules.has(key) && !key.startsWith('x-')) note(key, 'is not supported');
   return spec;
 }
 
@@ -165,7 +170,7 @@ function devices(read: (entry: unknown) => NamedDevice | undefined, form: string
   return (value, { set, note }) => {
     for (const entry of [value].flat()) {
       const found = read(entry);
-      if (found === undefined) note(`${JSON.stringify(entry)} is left out; write ${form}`);
+      if (found === undefined) note(`${JSON.stringify(entry)} is ignored; write ${form}`);
       else set(['devices', found[0]], found[1]);
     }
   };

@@ -39,8 +39,8 @@ export function translateCompose(document: unknown, wishes: ComposeWishes): Comp
     version: _version,
     ...others
   } = fieldsOf(interpolate(document, wishes.variables, note));
-  if (!isJsonObject(services)) throw new UsageError('it has no services, and is no Compose file');
-  for (const key of Object.keys(others)) if (!key.startsWith('x-')) note(key, 'has no counterpart');
+  if (!isJsonObject(services)) throw new UsageError('it has no services, so it is not a Compose file');
+  for (const key of Object.keys(others)) if (!key.startsWith('x-')) note(key, 'is not supported');
   const project = toName(String(name).slice(0, 63)) || 'compose';
   const made = Object.entries(services).flatMap(([service, fields]) =>
     makeService(service, fieldsOf(fields), { ...wishes, project }, (key, why) =>
@@ -73,11 +73,11 @@ function makeService(
 ): readonly Made[] {
   const spec = translateService(fields, wishes, note);
   if (typeof fields['image'] !== 'string') {
-    note('', 'is left out: it has no image');
+    note('', 'is skipped: it has no image');
     return [];
   }
   if (fields['profiles'] !== undefined) {
-    note('', 'is left out: it runs only with a profile');
+    note('', 'is skipped: it runs only with a profile');
     return [];
   }
   const name = toName(
@@ -85,7 +85,7 @@ function makeService(
       .replace(/^(?![a-z])/, 's-')
       .slice(0, 63),
   );
-  if (name !== service) note('', `is called ${name} here, also by the other services`);
+  if (name !== service) note('', `is renamed to ${name}, which other services must use too`);
   const { host, alias } = splitImage(fields['image']);
   const source = { remote: host === undefined ? 'docker' : toName(host), alias };
   const image = nameRemoteImage(source);
@@ -119,7 +119,7 @@ function makeVolume(
   note: Note,
 ): readonly StorageVolume[] {
   const { external, ...others } = fieldsOf(fields);
-  for (const key of Object.keys(others)) note(`volumes.${name}.${key}`, 'has no counterpart');
+  for (const key of Object.keys(others)) note(`volumes.${name}.${key}`, 'is not supported');
   return external === true ? [] : [{ ...headOf(storageVolumes, toName(name)), spec: { pool } }];
 }
 

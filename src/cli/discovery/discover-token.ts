@@ -34,8 +34,8 @@ export async function discoverToken(options: DiscoverTokenOptions): Promise<stri
   });
   tell(`Found ${initiator.name} at ${initiator.address}.`);
   const passphrase =
-    options.passphrase ?? readPassphrase(await askPassphrase('Passphrase that it shows (four words)'));
+    options.passphrase ?? readPassphrase(await askPassphrase('Passphrase shown there (four words)'));
   if (passphrase === undefined) throw new UsageError('a passphrase is four words of five letters each');
-  tell(`Waiting for ${initiator.name} to let this host in…`);
+  tell(`Waiting for ${initiator.name} to accept this host…`);
   return askForToken(initiator, { passphrase, name, address, timeoutMs: sessionTimeout * 1_000 });
 }

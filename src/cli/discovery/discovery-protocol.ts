@@ -84,7 +84,7 @@ export async function readLine(socket: Socket, signal: AbortSignal): Promise<str
     received += chunk;
     const end = received.indexOf('\n');
     if (end >= 0) resolve(received.slice(0, end));
-    else if (received.length > longestMessage) reject(new Error('it sends more than a message can have'));
+    else if (received.length > longestMessage) reject(new Error('the peer sent a message that is too large'));
   });
   socket.once('close', () => reject(new Error('the connection was closed')));
   socket.once('error', reject);

@@ -66,9 +66,9 @@ export async function findInitiator({ host, initiatorAddress, timeoutMs }: LookU
   const cancelGiveUp = systemClock.after(timeoutMs, () => {
     const advice =
       initiatorAddress === undefined
-        ? 'does "muster cloud init" or "muster init --discover" wait on a host of the same network? --initiator-address ADDRESS asks it directly'
-        : 'does "muster cloud init" or "muster init --discover" wait there?';
-    reject(new UsageError(`nobody has answered within ${timeoutMs / 1_000} s: ${advice}`));
+        ? 'check that "muster cloud init" or "muster init --discover" is waiting on a host in this network, or pass --initiator-address ADDRESS'
+        : 'check that "muster cloud init" or "muster init --discover" is waiting there';
+    reject(new UsageError(`no answer within ${timeoutMs / 1_000} s: ${advice}`));
   });
   ask();
   try {
@@ -103,12 +103,12 @@ export async function askForToken(
     const verdict = seal.open('to-joiner', answer);
     if (verdict?.['nonce'] !== nonce) {
       throw new UsageError(
-        `${initiator.address} does not know the passphrase: it is not the one that shows it`,
+        `${initiator.address} does not know the passphrase, so it is not the host that shows it`,
       );
     }
     const { token, refusal } = verdict;
     if (typeof token === 'string') return token;
-    throw new UsageError(`${initiator.name} does not let this host in: ${String(refusal)}`);
+    throw new UsageError(`${initiator.name} refused this host: ${String(refusal)}`);
   } finally {
     socket.destroy();
   }

@@ -39,9 +39,9 @@ export async function openSession(options: OpenSessionOptions): Promise<void> {
   const ended = new AbortController();
   const joined = new Set<string>();
   const asking = { last: Promise.resolve() };
-  tell(`\nOn each further host: ${joinCommand}`);
+  tell(`\nOn each additional host: ${joinCommand}`);
   if (options.passphrase === undefined) tell(`Passphrase: ${passphrase}`);
-  tell(`The session ends after ${timeoutSeconds} s; Ctrl-C ends it before.`);
+  tell(`The session ends after ${timeoutSeconds} s, or with Ctrl-C.`);
   const interrupt = (): void => ended.abort();
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
   const cancelTimer = systemClock.after(timeoutSeconds * 1_000, interrupt);
@@ -50,9 +50,9 @@ export async function openSession(options: OpenSessionOptions): Promise<void> {
     try {
       await waitUntilOnline(options.kubeconfig, member);
       joined.add(member);
-      tell(`${member} is a member.`);
+      tell(`${member} has joined.`);
     } catch (error) {
-      tell(`${member} has got its token, and was not seen as a member: ${describeError(error)}`);
+      tell(`${member} received its token, but did not join: ${describeError(error)}`);
     }
     if (expected !== undefined && joined.size >= expected) ended.abort();
   };
@@ -87,8 +87,8 @@ async function admitHost(
 ): Promise<string> {
   tell(`${member} at ${address} knows the passphrase.`);
   if (names?.includes(member) === false) throw new UsageError(`only ${names.join(', ')} may join now`);
-  if (!isUnasked && !(await confirm(`Shall ${member} at ${address} become a member?`, '--yes'))) {
-    throw new UsageError('the person there has said no');
+  if (!isUnasked && !(await confirm(`Accept ${member} at ${address} as a member?`, '--yes'))) {
+    throw new UsageError('the operator declined');
   }
   return withCluster(kubeconfig, async ({ clusterApi, endpoint, signal }) => {
     try {

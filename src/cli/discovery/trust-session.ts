@@ -43,14 +43,14 @@ export async function runTrustSession(options: TrustSessionOptions, signal: Abor
   const guesses = { count: 0 };
   const onWrong = (from: string): void => {
     guesses.count += 1;
-    options.tell(`Somebody at ${from} does not know the passphrase.`);
+    options.tell(`A host at ${from} sent a wrong passphrase.`);
     if (guesses.count < mostFailures) return;
-    failed.reject(new Error(`the session has ended: ${mostFailures} attempts had another passphrase`));
+    failed.reject(new Error(`the session has ended after ${mostFailures} attempts with a wrong passphrase`));
   };
   await using stack = new AsyncDisposableStack();
   const server = await listen((socket) => {
     serve(socket, { ...options, seal, onWrong }).catch((error: unknown) => {
-      options.tell(`A host has gone away: ${describeError(error)}`);
+      options.tell(`A host disconnected: ${describeError(error)}`);
       socket.destroy();
     });
   });
@@ -125,7 +125,7 @@ async function serve(socket: Socket, { seal, admit, onWrong, tell }: Serving): P
     try {
       return { nonce, token: await admit({ name, address }) };
     } catch (error) {
-      tell(`${name} at ${from} was not let in: ${describeError(error)}`);
+      tell(`${name} at ${from} was refused: ${describeError(error)}`);
       return { nonce, refusal: describeError(error) };
     }
   };

@@ -19,8 +19,7 @@ export function judgeCeph(
       ),
     );
   if (ceph === undefined) return ofDisks;
-  const said = (type: string): string =>
-    findCondition(ceph.status, type)?.message ?? 'nobody has looked at it yet';
+  const said = (type: string): string => findCondition(ceph.status, type)?.message ?? 'it has no status yet';
   const look = 'on a member: ceph --conf /var/lib/muster/ceph/ceph.conf health detail';
   if (!isTrue(ceph.status, 'Ready')) return [bad('Ceph', said('Ready'), look), ...ofDisks];
   // Ceph moves data whenever a pool grows, and warns if a copy is missing meanwhile.

@@ -44,7 +44,7 @@ const skewLimitMs = 5_000; // as LXD warns
 const namedAtMost = 10;
 
 export const quorumHelp =
-  'start those that are down, or mend the network between them; if they are lost for good: musterd cluster recover-from-quorum-loss';
+  'start the voters that are down, or fix the network between them; if they are permanently lost: musterd cluster recover-from-quorum-loss';
 
 export function judgeCluster(reading: ClusterReading): readonly Finding[] {
   if (reading.lacksQuorum === true) return judgeWithoutQuorum(reading);
@@ -73,11 +73,11 @@ function judgeWithoutQuorum({ members, unreachable }: ClusterReading): readonly 
   return [
     bad(
       'database',
-      `the member that was asked reaches no majority of the voters (${names}), and can change nothing`,
+      `the member that answered cannot reach a quorum of the voters (${names}), so writes fail`,
       quorumHelp,
     ),
     ...Array.from(unreachable, ([name, problem]) =>
-      bad(`member ${name}`, `does not answer: ${problem}`, `look at the log of musterd on ${name}`),
+      bad(`member ${name}`, `does not answer: ${problem}`, `read the log of musterd on ${name}`),
     ),
     ...members.flatMap(judgeDisk),
   ];
@@ -88,13 +88,13 @@ function judgeQuorum({ cluster, members }: ClusterReading): Finding {
   const online = voters.filter((voter) => !isUnheard(voter));
   const leader = cluster?.status?.leader;
   const survives = online.length - (Math.floor(voters.length / 2) + 1);
-  const message = `${leader ?? 'nobody'} leads; ${online.length} of ${voters.length} voters are online`;
+  const message = `${leader ?? 'nobody'} is the leader; ${online.length} of ${voters.length} voters are online`;
   if (leader === undefined || online.length === 0) {
     const help = 'a member that has just started needs a moment; if this lasts, read the log of musterd';
     return (online.length === 0 ? bad : warning)('database', message, help);
   }
   if (survives >= 1 || members.length < 3) return good('database', message);
-  const help = 'bring the voters that are offline back: the loss of one more stops every change';
+  const help = 'bring the offline voters back: losing one more stops all writes';
   return warning('database', message, help);
 }
 
@@ -114,11 +114,11 @@ function judgeAuthority({ cluster, members }: ClusterReading): readonly Finding[
 const exchangeHelp: ReadonlyMap<string, string> = new Map([
   [
     'Trusted',
-    'it goes on when every member that is online has answered; "muster cluster rotate-authority --cancel" goes back',
+    'the rotation continues when all online members have confirmed; "muster cluster rotate-authority --cancel" rolls back',
   ],
   ['Signing', 'before that date: muster kubeconfig refresh, and muster auth add NAME --renew for each login'],
-  ['Ended', 'bring the members back that are missing, or remove them: they still have to follow'],
-  ['Returning', 'it goes on when every member that is online has answered'],
+  ['Ended', 'bring the missing members back, or remove them: they have not rotated yet'],
+  ['Returning', 'the rotation continues when all online members have confirmed'],
 ]);
 
 function judgeAcme({ cluster }: ClusterReading): readonly Finding[] {
@@ -134,16 +134,20 @@ function judgeMember({ metadata: { name }, status }: Member, reading: ClusterRea
   if (state === 'Offline' || state === 'Blocked' || state === 'Unknown') {
     const help =
       state === 'Blocked'
-        ? 'its message says which release it needs'
-        : `look at the log of musterd on ${name}`;
-    return bad(subject, `${state}: ${status?.message ?? 'nothing is known of it'}`, help);
+        ? 'its message names the release that it needs'
+        : `read the log of musterd on ${name}`;
+    return bad(subject, `${state}: ${status?.message ?? 'it has no status'}`, help);
   }
   if (state === 'Leaving') {
-    const help = `delete what keeps it; "muster cluster remove --force ${name}" gives that up as lost`;
+    const help = `delete what is still on it, or discard that with "muster cluster remove --force ${name}"`;
     return warning(subject, `Leaving: ${status?.message ?? ''}`, help);
   }
   if (problem !== undefined) {
-    return warning(subject, `Online, but not from here: ${problem}`, 'open its port towards this host');
+    return warning(
+      subject,
+      `Online, but unreachable from here: ${problem}`,
+      'allow this host to reach its port',
+    );
   }
   const skewMs = reading.clockSkewMs.get(name) ?? 0;
   if (Math.abs(skewMs) > skewLimitMs) {
@@ -161,7 +165,7 @@ function judgeDisk({ metadata: { name }, status }: Member): readonly Finding[] {
   const condition = findCondition(status, 'DiskPressure');
   if (condition?.status !== 'True') return [];
   const say = condition.reason === 'DiskFull' ? bad : warning;
-  return [say(`member ${name}`, condition.message, `muster doctor on ${name} says how much is free`)];
+  return [say(`member ${name}`, condition.message, `run "muster doctor" on ${name} to see the free space`)];
 }
 
 /** Addresses that the member was told to serve at, and cannot; each says in its message what would help. */
@@ -210,15 +214,18 @@ function judgeDrift({ instances, members, others }: ClusterReading): readonly Fi
   // A cluster that works has at least one Member, so an empty answer is from before its objects were written or loaded.
   if (members.length === 0 && objects.length === 0)
     return [
-      { subject: 'objects', state: 'unknown', message: 'not checked: the member has none to show yet' },
+      { subject: 'objects', state: 'unknown', message: 'not checked: the member has no certificate yet' },
     ];
   const notReady = objects.flatMap((object) => {
     const ready = findCondition(object.status, 'Ready');
-    return ready?.status === 'True' ? [] : [{ object, message: ready?.message ?? 'nothing is known of it' }];
+    return ready?.status === 'True' ? [] : [{ object, message: ready?.message ?? 'it has no status' }];
   });
-  if (notReady.length === 0) return [good('objects', `all ${objects.length} are as they are wanted`)];
+  if (notReady.length === 0) return [good('objects', `all ${objects.length} are in their desired state`)];
   const findings = notReady.slice(0, namedAtMost).map(({ object, message }) => warnOf(object, message));
   const more = notReady.length - findings.length;
   if (more === 0) return findings;
-  return [...findings, warning('objects', `${more} more are not as they are wanted`, 'kubectl get all -A')];
+  return [
+    ...findings,
+    warning('objects', `${more} more are not in their desired state`, 'kubectl get all -A'),
+  ];
 }

@@ -40,11 +40,11 @@ export function judgeHost(host: HostReading): readonly Finding[] {
 function judgeRights({ isRoot }: HostReading): Finding {
   return isRoot
     ? good('rights', 'running as root')
-    : warning('rights', 'not running as root: some looks see less', 'run it as root');
+    : warning('rights', 'not running as root: some checks are incomplete', 'run it as root');
 }
 
 function judgePackages({ missingPackages }: HostReading): Finding {
-  if (missingPackages.length === 0) return good('packages', 'every program that members need is there');
+  if (missingPackages.length === 0) return good('packages', 'all required programs are installed');
   const names = missingPackages.join(' ');
   return bad('packages', `missing: ${names}`, `apt-get install ${names}`);
 }
@@ -52,30 +52,30 @@ function judgePackages({ missingPackages }: HostReading): Finding {
 function judgeApplications({ missingForApplications }: HostReading): readonly Finding[] {
   if (missingForApplications.length === 0) return [];
   const names = missingForApplications.join(' ');
-  return [warning('applications', `images of registries need: ${names}`, `apt-get install ${names}`)];
+  return [warning('applications', `OCI images need: ${names}`, `apt-get install ${names}`)];
 }
 
 function judgeContainers({ hasUserNamespaces, subordinateIds }: HostReading): Finding {
   if (!hasUserNamespaces) {
     const help = 'boot a kernel with CONFIG_USER_NS, and allow it: sysctl user.max_user_namespaces';
-    return bad('containers', 'the kernel gives no user namespaces, so that no container can start', help);
+    return bad('containers', 'the kernel does not allow user namespaces, so no container can start', help);
   }
   if (subordinateIds < idsOfAContainer) {
     const help = 'add "root:1000000:1000000000" to /etc/subuid and /etc/subgid';
     return bad(
       'containers',
-      `root may hand out ${subordinateIds} ids, and a container needs ${idsOfAContainer}`,
+      `root has ${subordinateIds} subordinate IDs, and a container needs ${idsOfAContainer}`,
       help,
     );
   }
-  return good('containers', 'user namespaces and ids are there');
+  return good('containers', 'user namespaces and subordinate IDs are available');
 }
 
 function judgeSpace({ freeBytes, dataDir }: HostReading): readonly Finding[] {
   if (freeBytes === undefined) return [];
   const free = `${(freeBytes / gibibyte).toFixed(1)} GiB free in ${dataDir}`;
   if (freeBytes > 2 * gibibyte) return [good('space', free)];
-  const help = 'make room: a member whose disk is full cannot take part in the database';
+  const help = 'free some space: a member with a full disk cannot replicate the database';
   return [freeBytes < gibibyte / 4 ? bad('space', free, help) : warning('space', free, help)];
 }
 
@@ -83,7 +83,7 @@ function judgeDisk({ syncMs }: HostReading): readonly Finding[] {
   if (syncMs === undefined) return [];
   const message = `a small write needs ${syncMs.toFixed(1)} ms to reach the disk`;
   if (syncMs < slowSyncMs) return [good('disk', message)];
-  const help = 'every change of the cluster waits for it: put the data directory on a faster disk';
+  const help = 'every write to the cluster waits for this disk: put the data directory on a faster one';
   return [syncMs < tooSlowSyncMs ? warning('disk', message, help) : bad('disk', message, help)];
 }
 
@@ -92,11 +92,11 @@ function judgeMember({ member, isListening, dataDir }: HostReading): Finding {
     return {
       subject: 'member',
       state: 'unknown',
-      message: `${dataDir} holds no member; "muster init" makes one`,
+      message: `${dataDir} contains no member; "muster init" creates one`,
     };
   }
   const { name, address } = member;
   if (isListening === true) return good('member', `${name} answers on ${address}`);
-  const help = `start it: systemctl start muster, or musterd run --data-dir ${dataDir}; its log says why it ended`;
+  const help = `start it: systemctl start muster, or musterd run --data-dir ${dataDir}; its log shows why it stopped`;
   return bad('member', `${name} does not answer on ${address}`, help);
 }

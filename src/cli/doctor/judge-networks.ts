@@ -5,15 +5,15 @@ import { warning, type Finding } from './finding.ts';
 export function judgeNetworks(networks: readonly Network[]): readonly Finding[] {
   return networks.flatMap(({ metadata: { name }, status: { members = [] } = {} }) => {
     const troubles = members.flatMap(({ name: member, firewall, bgpPeers = [] }) => [
-      ...(firewall === undefined ? [] : [{ member, what: 'a firewall is in its way', help: firewall }]),
+      ...(firewall === undefined ? [] : [{ member, what: 'a firewall blocks its traffic', help: firewall }]),
       ...bgpPeers
         .filter(({ state }) => state !== 'Established')
         .map(({ address, message }) => ({
           member,
-          what: `there is no BGP session with ${address}`,
+          what: `no BGP session with ${address}`,
           help:
             message ??
-            'see that its port 179 is reached, and that it expects the member with this AS number and password',
+            "check that the peer's port 179 is reachable, and that it is configured with this member's AS number and password",
         })),
     ]);
     return [...Map.groupBy(troubles, ({ what, help }) => what + help).values()].flatMap((same) =>

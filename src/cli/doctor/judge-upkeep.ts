@@ -9,7 +9,7 @@ import { bad, good, warning, type Finding } from './finding.ts';
 /** To have no schedule is a choice, and is only said. */
 export function judgeBackups(schedules: readonly BackupSchedule[], nowMs: number): readonly Finding[] {
   if (schedules.length > 0) return schedules.map((one) => judgeSchedule(one, nowMs));
-  return [good('backups', 'none are scheduled; "muster backup create" does that')];
+  return [good('backups', 'none are scheduled; create a schedule with "muster backup create"')];
 }
 
 function judgeSchedule(schedule: BackupSchedule, nowMs: number): Finding {
@@ -21,12 +21,12 @@ function judgeSchedule(schedule: BackupSchedule, nowMs: number): Finding {
   const subject = `backup ${name}`;
   const newest =
     lastComplete === undefined
-      ? 'there is no complete one'
-      : `the newest complete one is of ${lastComplete.startedAt}`;
+      ? 'there is no complete backup'
+      : `the newest complete backup is from ${lastComplete.startedAt}`;
   if (spec.suspend === true) return warning(subject, `suspended; ${newest}`, `muster backup resume ${name}`);
   const trouble =
     lastRun === undefined || lastRun.state === 'Complete' ? '' : `; ${lastRun.id}: ${lastRun.message}`;
-  const help = `mend what is in the way, then: muster backup run ${name}`;
+  const help = `fix the problem, then run: muster backup run ${name}`;
   if (isOverdue(schedule, nowMs)) return bad(subject, `overdue: ${newest}${trouble}`, help);
   if (lastComplete === undefined && spec.schedule === undefined && trouble === '')
     return warning(subject, `${newest}, and it has no schedule`, `muster backup run ${name}`);
@@ -46,5 +46,8 @@ export function judgeUpgrade(cluster: Cluster | undefined, members: readonly Mem
       : [];
   });
   if (state !== 'Paused') return reboots;
-  return [warning('upgrade', `paused: ${message}`, 'mend that, then: muster cluster upgrade'), ...reboots];
+  return [
+    warning('upgrade', `paused: ${message}`, 'fix the problem, then run: muster cluster upgrade'),
+    ...reboots,
+  ];
 }

@@ -51,13 +51,13 @@ export async function openArchive(path: string): Promise<ArchiveReader> {
     for (let position = 0; ;) {
       const header = Buffer.alloc(tarBlockBytes);
       const { bytesRead } = await file.read(header, 0, tarBlockBytes, position);
-      if (bytesRead < tarBlockBytes) throw new Error(`${path} is cut off`);
+      if (bytesRead < tarBlockBytes) throw new Error(`${path} is truncated`);
       const entry = readTarHeader(header);
       if (entry === undefined) break;
       const start = position + tarBlockBytes;
       places.set(entry.name, { start, sizeBytes: entry.sizeBytes });
       position = start + entry.sizeBytes + tarPadding(entry.sizeBytes).length;
-      if (position > size) throw new Error(`${path} is cut off`);
+      if (position > size) throw new Error(`${path} is truncated`);
     }
   } catch (error) {
     await file.close();

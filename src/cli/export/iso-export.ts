@@ -15,7 +15,7 @@ export async function openIso(path: string): Promise<ArchiveReader> {
     names: [diskEntry],
     async *read() {
       const { buffer } = await file.read(Buffer.alloc(isoHeadBytes), 0, isoHeadBytes, 0);
-      if (!isIso(buffer)) throw new UsageError(`${path} is no ISO image`);
+      if (!isIso(buffer)) throw new UsageError(`${path} is not an ISO image`);
       const { before, after } = wrapIso((await file.stat()).size);
       yield Buffer.concat(before);
       yield* file.createReadStream({ start: 0, autoClose: false }) as AsyncIterable<Buffer>;

@@ -47,8 +47,8 @@ export async function bringUp(
     const isGone = isWaste && (await giveBack(host, goal, { ...deps, tell }));
     tell(
       isGone
-        ? 'nothing is left of it'
-        : 'it is left as it is: the same command goes on, "muster host delete" gives up',
+        ? 'the host was removed'
+        : 'the host was kept: run the same command to continue, or "muster host delete" to remove it',
     );
     return undefined;
   }
@@ -65,18 +65,17 @@ async function follow(
     const { state, message, isReached } = await look(host, goal, source);
     if (isReached) return state;
     failedLooks = state === undefined ? failedLooks + 1 : 0;
-    if (failedLooks > mostFailedLooks)
-      throw new Error(`it could not be looked at ${failedLooks} times: ${message}`);
+    if (failedLooks > mostFailedLooks) throw new Error(`checking it failed ${failedLooks} times: ${message}`);
     if (state?.kind === 'failed') throw new HostRefused(message);
     if (state?.kind === 'unstarted') {
-      if (run.isStartedHere) throw new Error(`somebody has taken it away again: ${message}`);
+      if (run.isStartedHere) throw new Error(`it was removed by another client: ${message}`);
       run.isStartedHere = true;
-      tell('asking for it');
+      tell('requesting it');
       await source.start(host, await goal.buildUserData());
     } else if (message !== told) tell((told = message));
     await clock.sleep(lookEveryMs, signal);
   }
-  throw new Error('it has not come in the time that --timeout allows');
+  throw new Error('it was not ready within --timeout');
 }
 
 async function look(host: HostRecord, goal: Goal, source: HostSource) {
@@ -98,7 +97,7 @@ async function giveBack(host: HostRecord, goal: Goal, { source, tell }: BringUpD
     await goal.forget();
     return true;
   } catch (error) {
-    tell(`giving it back: ${describeError(error)}`);
+    tell(`releasing it: ${describeError(error)}`);
     return false;
   }
 }

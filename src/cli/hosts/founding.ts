@@ -26,7 +26,7 @@ export async function readFounding(kubeconfig: string): Promise<Founding | undef
   const host = readRecord(fields);
   if (host !== undefined && typeof key === 'string') return { host, key };
   throw new UsageError(
-    `${file} is not what "muster host create" has written; take another name for the kubeconfig`,
+    `${file} was not written by "muster host create"; choose another name for the kubeconfig`,
   );
 }
 

@@ -58,7 +58,7 @@ export async function fetchKubeconfig(
       text += String(chunk);
       if (text.endsWith(end) || text.length > mostChars) break;
     }
-    if (!text.endsWith(end)) throw new Error('what it has sent is no whole kubeconfig');
+    if (!text.endsWith(end)) throw new Error('it sent an incomplete kubeconfig');
     socket.on('error', () => undefined); // the host ends the offer by itself, later
     await keep(text.slice(0, -1));
     if (!socket.destroyed) await once(socket.end('kept').resume(), 'close').catch(() => undefined);

@@ -45,7 +45,7 @@ function parseRecord({ metadata, data = {} }: ConfigMap): HostRecord {
   const record = readRecord(data);
   if (record !== undefined) return record;
   throw new Error(
-    `the ConfigMap ${systemNamespace}/${metadata.name} is no record of a host; mend or delete it`,
+    `the ConfigMap ${systemNamespace}/${metadata.name} is not a valid host record; fix or delete it`,
   );
 }
 

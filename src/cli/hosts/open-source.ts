@@ -55,7 +55,7 @@ export async function withSource<T>(flags: SourceFlags, run: (source: HostSource
   );
   if (foreign !== undefined)
     throw new UsageError(
-      `--${foreign.replace(/[A-Z]/g, '-$&').toLowerCase()} is not for --from ${flags.from}`,
+      `--${foreign.replace(/[A-Z]/g, '-$&').toLowerCase()} cannot be used with --from ${flags.from}`,
     );
   if (flags.from === 'maas')
     return run(await openMaasSource(await findMaasServer(flags), readMaasWishes(flags)));
@@ -90,7 +90,7 @@ export async function withSourceOf<T>(
 export function requireSamePlace(host: HostRecord, { where }: HostSource): void {
   if (host.source === where.source && host.placeId === where.placeId) return;
   const way =
-    host.source === 'vm' ? 'name that cluster with --on or --on-context' : 'name that with --maas-url';
+    host.source === 'vm' ? 'name that cluster with --on or --on-context' : 'name that server with --maas-url';
   throw new UsageError(
     `host ${host.name} is from ${host.source}, ${host.place}, and not from ${where.place}; ${way}`,
   );
@@ -99,13 +99,13 @@ export function requireSamePlace(host: HostRecord, { where }: HostSource): void 
 /** That of the flags, else the one that the cluster knows. */
 export async function findMaasServer({ kubeconfig, maasUrl, maasKeyFile }: PlaceFlags): Promise<MaasServer> {
   if ((maasUrl === undefined) !== (maasKeyFile === undefined))
-    throw new UsageError('--maas-url URL and --maas-key-file FILE go together');
+    throw new UsageError('--maas-url URL and --maas-key-file FILE must be used together');
   const server =
     maasUrl === undefined || maasKeyFile === undefined
       ? await withCluster(kubeconfig, ({ clusterApi, signal }) => readMaasServer(clusterApi, signal))
       : { url: maasUrl, key: await readKeyFile(maasKeyFile) };
   if (server === undefined)
-    throw new UsageError('the cluster knows no MAAS server: "muster host connect-maas URL" tells it of one');
+    throw new UsageError('the cluster has no MAAS server: add one with "muster host connect-maas URL"');
   return checkMaasServer(server);
 }
 

@@ -32,10 +32,10 @@ export async function readInstallation(flags: InstallFlags): Promise<Installatio
   const { bundle, repository, repositoryKey, install, preinstalled } = flags;
   if ([repository, bundle, flags.package[0], preinstalled].filter((way) => way !== undefined).length !== 1)
     throw new UsageError(
-      'say in one way how the hosts get Muster: --repository, --package, --bundle or --preinstalled',
+      'choose exactly one way to install Muster on the hosts: --repository, --package, --bundle or --preinstalled',
     );
   if ((repository === undefined) !== (repositoryKey === undefined))
-    throw new UsageError('--repository URL and --repository-key FILE go together');
+    throw new UsageError('--repository URL and --repository-key FILE must be used together');
   const odd = install.find((name) => !/^[a-z0-9][\w.+~:=-]+$/.test(name));
   if (odd !== undefined) throw new UsageError(`--install "${odd}": write the name of one package`);
   const names = install.some((name) => name.startsWith('muster=')) ? install : ['muster', ...install];
@@ -52,7 +52,7 @@ function readDownload(text: string, flag: string): Download {
   // It is installed by root, on a host that gets the keys of the cluster.
   if (sha256 === undefined && (url.protocol === 'http:' || url.hash !== ''))
     throw new UsageError(
-      `${flag}: end the URL with #sha256= and what sha256sum says; only https can do without`,
+      `${flag}: append #sha256= and the file's SHA-256 to the URL; only https URLs may omit it`,
     );
   url.hash = '';
   return { url: url.href, ...(sha256 !== undefined && { sha256 }) };
@@ -63,7 +63,7 @@ function readUrl(text: string, flag: string): URL {
   if (url === null || !['http:', 'https:'].includes(url.protocol))
     throw new UsageError(`${flag}: write a URL with http or https, which the hosts can reach`);
   if (url.username + url.password !== '')
-    throw new UsageError(`${flag}: a password in the URL would stand in the log of each host`);
+    throw new UsageError(`${flag}: a password in the URL would appear in the log of each host`);
   return url;
 }
 
@@ -73,7 +73,7 @@ async function readKey(file: string): Promise<Buffer> {
   });
   const isPublic = isArmored(key) ? !key.includes('PRIVATE KEY') : publicKeyTags.includes(key[0] ?? 0);
   if (isPublic && key.length <= mostKeyBytes) return key;
-  throw new UsageError(`--repository-key ${file}: it has to be a public key, as "gpg --export" writes it`);
+  throw new UsageError(`--repository-key ${file}: it must be a public key, as "gpg --export" writes it`);
 }
 
 export function isArmored(key: Buffer): boolean {

@@ -44,7 +44,9 @@ export async function requireRemoteImage(
     });
   }
   if (!isDeepStrictEqual(image.spec.source, wanted.spec.source)) {
-    throw new UsageError(`image "${name}" comes from ${nameSource(image)}; make an Image of another name`);
+    throw new UsageError(
+      `image "${name}" already comes from ${nameSource(image)}; create an Image with another name`,
+    );
   }
   // What a launch has left in the cache is now wanted for its own sake.
   if (keeping.cached !== true)
@@ -62,13 +64,13 @@ export async function waitForImage({ clusterApi, signal }: Connection, image: Im
     if (isTrue(seen.status, readyCondition)) return seen;
     const { message = '', reason } = findCondition(seen.status, readyCondition) ?? {};
     if (isTrue(seen.status, 'Stalled')) {
-      const retry = message.endsWith(permanentFailureNote) ? '' : 'it is tried again from time to time; ';
-      const advice = `${retry}"muster image delete ${name}" gives up`;
+      const retry = message.endsWith(permanentFailureNote) ? '' : 'it will be retried; ';
+      const advice = `${retry}"muster image delete ${name}" deletes it`;
       throw new Error(`${source}: ${message}; ${advice}`);
     }
     if (reason === 'NotImported') line.show(message);
     await sleep(lookEveryMs, undefined, { signal });
     seen = await clusterApi.get(images, { name, namespace }, signal);
   }
-  throw new Error(`image "${name}" was deleted meanwhile`);
+  throw new Error(`image "${name}" was deleted during the import`);
 }

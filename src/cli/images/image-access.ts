@@ -16,7 +16,7 @@ export async function getImage({ clusterApi, namespace, signal }: Connection, wo
   const found = items.find(({ metadata }) => metadata.name === word) ?? findByFingerprint(items, word);
   if (found !== undefined) return found;
   const names = items.map(({ metadata }) => metadata.name).join(', ') || 'none';
-  throw new UsageError(`image "${word}" does not exist in namespace ${namespace}; there are: ${names}`);
+  throw new UsageError(`image "${word}" does not exist in namespace ${namespace}; available: ${names}`);
 }
 
 /** Where several are the same, any of them. */

@@ -37,9 +37,9 @@ export async function allOrNothing(
     if (made.length === 0) throw cause;
     const stay = await undo(clusterApi, made);
     // What waits for an object says how it would go on, which it no longer does.
-    const why = describeError(cause).replace(/; it (goes on|is tried again)\b.*$/s, '');
+    const why = describeError(cause).replace(/; it (continues|will be retried)\b.*$/s, '');
     throw new Error(
-      `${why}; ${stay.length === 0 ? 'nothing of it is left' : `not yet deleted: ${stay.join(', ')}`}`,
+      `${why}; ${stay.length === 0 ? 'everything that was created has been removed' : `not yet deleted: ${stay.join(', ')}`}`,
     );
   } finally {
     for (const name of signals) process.off(name, interrupt);

@@ -36,9 +36,11 @@ export interface Fitted {
 /** An instance of elsewhere among the profiles, pools and networks of this cluster. Fails with the way on where one is missing. */
 export function fitInstance(original: LxdInstance, flags: FitFlags, here: Here): Fitted {
   if (!flags.profiles && flags.profile.length > 0)
-    throw new UsageError('--profile and --no-profiles exclude each other');
+    throw new UsageError('--profile and --no-profiles cannot be used together');
   if (isApplication(original))
-    throw new UsageError('it runs an OCI image; import its volumes, and "muster launch" the image anew');
+    throw new UsageError(
+      'it runs an OCI image; import its volumes, and run the image again with "muster launch"',
+    );
   const wished = withWishes(flags.profiles ? original : withoutProfiles(original), flags);
   const { spec, left } = translateInstance(wished);
   const profiles = flags.profile.length > 0 ? [...flags.profile] : (spec.profiles ?? []);
@@ -48,7 +50,7 @@ export function fitInstance(original: LxdInstance, flags: FitFlags, here: Here):
       'profile',
       name,
       known,
-      '--profile names others, and with --no-profiles what they said becomes its own',
+      'choose others with --profile, or pass --no-profiles to copy their settings into the instance',
     );
   const find = (name: string) => here.profiles?.find(({ metadata }) => metadata.name === name);
   const usual = expandPresent({ spec: { profiles } }, find).devices;
@@ -86,7 +88,7 @@ function withWishes(instance: LxdInstance, flags: FitFlags): LxdInstance {
     const before = given['type'] === undefined ? { ...instance.expanded_devices, ...devices }[name] : {};
     if (before === undefined || words.length === 0)
       throw new UsageError(
-        `--device "${text}": write one of its devices and settings, such as eth0,network=lan; a new one needs its type=`,
+        `--device "${text}": write a device name and settings, such as eth0,network=lan; a new device needs type=`,
       );
     devices = { ...devices, [name]: { ...before, ...given } };
   }
@@ -108,7 +110,9 @@ function describeInherited({ config, devices, expanded_config, expanded_devices 
   const given = [...keys, ...others.map(([name]) => `device ${name}`)].join(', ');
   return given === ''
     ? []
-    : [`Its profiles gave it ${given}; now those of this cluster count. --no-profiles keeps what it had`];
+    : [
+        `Its original profiles set ${given}; this cluster's profiles apply now. Pass --no-profiles to keep the original settings`,
+      ];
 }
 
 interface Fitting {
@@ -133,10 +137,10 @@ function fitCard(
     'network',
     network,
     here.networks,
-    `--network names one for all its cards, --device ${name},network=NAME for this one`,
+    `choose one with --network for all its NICs, or --device ${name},network=NAME for this one`,
   );
   if (network !== was && flags.network === undefined)
-    notes.push(`Card ${name} was on ${was}, and is on ${network} here`);
+    notes.push(`NIC ${name} was on ${was}, and is now on ${network}`);
   return { ...card, nic: { ...card.nic, network } };
 }
 
@@ -151,21 +155,21 @@ function fitDisk(
       'volume',
       disk.volume,
       here.volumes,
-      `"muster volume import" brings it, and --device ${name},type=none leaves it out`,
+      `import it with "muster volume import", or omit it with --device ${name},type=none`,
     );
   if (disk?.pool === undefined) return device;
   const isHere = here.pools?.includes(disk.pool) !== false;
   const standIn = isHere ? undefined : usual.values().find((one) => one.disk?.path === '/')?.disk?.pool;
   const pool = flags.storage ?? standIn ?? disk.pool;
-  requireHere('storage pool', pool, here.pools, '--storage names another');
+  requireHere('storage pool', pool, here.pools, 'choose another with --storage');
   if (pool !== disk.pool && flags.storage === undefined)
-    notes.push(`Its root disk was in pool ${disk.pool}, and is in ${pool} here`);
+    notes.push(`Its root disk was in pool ${disk.pool}, and is now in ${pool}`);
   return { ...device, disk: { ...disk, pool } };
 }
 
 function requireHere(what: string, name: string, known: readonly string[] | undefined, wayOn: string): void {
   if (known?.includes(name) !== false) return;
   throw new UsageError(
-    showText(`${what} "${name}" does not exist here; there are: ${known.join(', ') || 'none'}; ${wayOn}`),
+    showText(`${what} "${name}" does not exist here; available: ${known.join(', ') || 'none'}; ${wayOn}`),
   );
 }

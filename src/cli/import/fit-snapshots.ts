@@ -20,7 +20,7 @@ export function fitSnapshots(known: readonly LxdSnapshot[], nowMs: number) {
     const name = names.get(was) ?? was;
     const takenMs = readTime(created_at);
     const { expiresAt, note } = fitExpiry(name, expires_at, nowMs);
-    if (name !== was) notes.push(`Snapshot ${was} is called ${name} here`);
+    if (name !== was) notes.push(`Snapshot ${was} renamed to ${name}`);
     if (note !== undefined) notes.push(note);
     return {
       was,

@@ -12,15 +12,12 @@ import { isTarHeader } from './tar/header-fields.ts';
 import { readEntries } from './tar/read-entries.ts';
 
 const refusals: readonly (readonly [RegExp, string])[] = [
-  [
-    /^VMA\0/,
-    'it is the dump of a virtual machine of Proxmox; there "vma extract" makes raw disks of it, and those can be imported',
-  ],
+  [/^VMA\0/, 'it is a Proxmox VM dump; run "vma extract" on the Proxmox host, and import the raw disks'],
   [
     /^# Disk DescriptorFile/,
-    'it only names the files that hold a disk, which are not followed; import the file NAME-flat.vmdk, or what "qemu-img convert -O qcow2" makes of a disk that you trust',
+    'it is a descriptor that refers to other files, which are not followed; import NAME-flat.vmdk, or convert a disk that you trust with "qemu-img convert -O qcow2"',
   ],
-  [/^conectix/, 'the format VHD is not served; "qemu-img convert -f vpc -O qcow2" makes a disk that is'],
+  [/^conectix/, 'the VHD format is not supported; convert it with "qemu-img convert -f vpc -O qcow2"'],
 ];
 
 /** Says by its first bytes what a file is. Undefined: an export of our own. */
@@ -52,7 +49,7 @@ async function recognise(source: Source, wanted: 'instance' | 'volume'): Promise
   if (!/^backup\/(disk|index\.json|snapshots\/[^/]+)$/.test(first?.name ?? ''))
     return wanted === 'instance' ? openRootFileSystem(source, name) : openFiles(source, name);
   if (content.compression === undefined) return undefined;
-  throw new Error(`it is an export of Muster in ${content.compression}; take that compression off first`);
+  throw new Error(`it is a Muster export compressed with ${content.compression}; decompress it first`);
 }
 
 /** All these programs begin with a file that says what the rest is. A squashfs is sorted by name, though. */

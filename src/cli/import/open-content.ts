@@ -76,7 +76,7 @@ async function openFile(file: string) {
   try {
     handle = await open(file);
     const found = await handle.stat();
-    if (!found.isFile()) throw new Error('it is no plain file');
+    if (!found.isFile()) throw new Error('it is not a regular file');
     const { buffer, bytesRead } = await handle.read(Buffer.alloc(512), { position: 0 });
     return { handle, sizeBytes: found.size, start: buffer.subarray(0, bytesRead) };
   } catch (cause) {

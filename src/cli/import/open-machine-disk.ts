@@ -44,5 +44,5 @@ async function* readPieces(reader: ByteReader, sizeBytes: number): AsyncGenerato
     yield { at, bytes };
     at += bytes.length;
   }
-  if (at !== sizeBytes) throw new Error('it has changed meanwhile');
+  if (at !== sizeBytes) throw new Error('it changed during the import');
 }

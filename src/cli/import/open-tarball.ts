@@ -15,10 +15,10 @@ export function openVzdump(source: Source, name: string, pctConfig: string): Bac
   const { instance, left } = parsePctConfig(pctConfig, name);
   const read = (reading: Reading) =>
     readTree(source, reading, instance, ({ name: path }) => {
-      if (path === 'etc/vzdump/pct.fw') reading.leaveOut('the rules of its firewall', 'pct.fw');
+      if (path === 'etc/vzdump/pct.fw') reading.leaveOut('its firewall rules', 'pct.fw');
       return within('etc/vzdump', path) === undefined;
     });
-  return { what: 'a dump of Proxmox', instance, snapshots: [], left, read };
+  return { what: 'a Proxmox dump', instance, snapshots: [], left, read };
 }
 
 export function openRootFileSystem(source: Source, name: string): Backup {
@@ -26,13 +26,12 @@ export function openRootFileSystem(source: Source, name: string): Backup {
   async function read(reading: Reading) {
     const seen = { system: false };
     const disks = await readTree(source, reading, instance, ({ name: path }) => {
-      if (path === 'metadata.yaml')
-        throw new Error('it is an image; for that there is "muster image import"');
+      if (path === 'metadata.yaml') throw new Error('it is an image; use "muster image import"');
       seen.system ||= /^(usr\/)?s?bin(\/|$)/.test(path);
       return true;
     });
     if (seen.system) return disks;
-    throw new Error('it is no export, and no root file system: it has neither bin nor sbin at its top');
+    throw new Error('it is neither an export nor a root file system: it has no top-level bin or sbin');
   }
   return { what: 'a root file system', instance, snapshots: [], left: [], read };
 }

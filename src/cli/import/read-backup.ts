@@ -31,7 +31,7 @@ export async function readBackup(
     throw new Error(`cannot import ${file}`, { cause });
   }
   for (const [what, { example, count }] of left)
-    console.error(`Left out: ${what} (${example}${count > 1 ? `, and ${count - 1} more` : ''})`);
+    console.error(`Skipped: ${what} (${example}${count > 1 ? `, and ${count - 1} more` : ''})`);
   return {
     async treeOf(was, name = was) {
       const disk = disks.get(was);

@@ -22,7 +22,7 @@ export async function* readTool(
   let failure: Error | undefined;
   child.stderr.on('data', (chunk: Buffer) => (said = `${said}${chunk.toString()}`.slice(-mostSaidChars)));
   child.once('error', (cause) => {
-    failure = new Error(`it takes the program ${program}, of the package ${packageName}`, { cause });
+    failure = new Error(`it requires the program ${program}, from the package ${packageName}`, { cause });
   });
   const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
   async function* feed(): AsyncGenerator<Buffer> {
@@ -40,7 +40,7 @@ export async function* readTool(
     const code = await ended;
     signal.throwIfAborted();
     if (failure !== undefined) throw failure;
-    if (code !== 0) throw new Error(showText(said.trim().replaceAll('\n', '; ')) || `${program} has failed`);
+    if (code !== 0) throw new Error(showText(said.trim().replaceAll('\n', '; ')) || `${program} failed`);
   } finally {
     child.kill('SIGKILL');
     await Promise.all([ended, fed]);

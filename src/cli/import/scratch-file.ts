@@ -14,7 +14,9 @@ const withoutName = 0o20_000_000 | constants.O_DIRECTORY;
 export function openScratchFile(): Promise<FileHandle> {
   const scratchFolder = findScratchFolder();
   return open(scratchFolder, withoutName | constants.O_RDWR, 0o600).catch((cause: unknown) => {
-    throw new Error(`making a temporary file in ${scratchFolder}; TMPDIR names another folder`, { cause });
+    throw new Error(`creating a temporary file in ${scratchFolder}; set TMPDIR to use another directory`, {
+      cause,
+    });
   });
 }
 
@@ -24,7 +26,7 @@ export async function requireRoom(): Promise<number> {
   const { bavail, bsize } = await statfs(scratchFolder);
   const roomBytes = bavail * bsize - keptFreeBytes;
   if (roomBytes > 0) return roomBytes;
-  throw new Error(`${scratchFolder} has no room for what it holds; TMPDIR names another folder`);
+  throw new Error(`not enough space in ${scratchFolder}; set TMPDIR to use another directory`);
 }
 
 export interface Range {

@@ -74,10 +74,7 @@ function keepServed(entry: Entry, leaveOut: LeaveOut): Entry | undefined {
   const kept = new Map([...records].filter(([key]) => !key.startsWith('SCHILY.xattr.trusted.')));
   if (kept.size < records.size) leaveOut('attributes trusted.*', `of /${showName(name)}`);
   return withAclsAsAttributes({ ...entry, records: kept }, findId, (rule) =>
-    leaveOut(
-      'rules of ACLs for names that this host does not know',
-      `${showName(rule)} of /${showName(name)}`,
-    ),
+    leaveOut('ACL entries for names that this host does not know', `${showName(rule)} of /${showName(name)}`),
   );
 }
 

@@ -24,7 +24,7 @@ export function readAddresses(
   }
   if (own === undefined && core !== undefined && isWildcard(core)) {
     throw new UsageError(
-      'preseed: config: core.https_address is a wildcard, so that cluster.https_address has to say where the other members reach this one',
+      'preseed: config: core.https_address is a wildcard, so cluster.https_address must give the address at which other members reach this one',
     );
   }
   const address = withPort(own ?? core ?? host.address, 'config: cluster.https_address');
@@ -50,7 +50,8 @@ export function withPort(text: string, field: string): string {
 
 /** What is wrong with an answer that has to be an address; undefined when it will do. */
 export function checkAddress(text: string): string | undefined {
-  if (/^(0\.0\.0\.0|\[?::\]?)(:\d+)?$/.test(text)) return 'nobody can reach a server at a wildcard address';
+  if (/^(0\.0\.0\.0|\[?::\]?)(:\d+)?$/.test(text))
+    return 'other members cannot connect to a wildcard address';
   try {
     withPort(text, 'the address');
     return undefined;

@@ -23,7 +23,7 @@ export async function askForNetwork(
       check: (name) =>
         interfaces.has(name)
           ? undefined
-          : `this host has no ${name}, but ${[...interfaces.keys()].join(', ')}`,
+          : `this host has no ${name}; it has ${[...interfaces.keys()].join(', ')}`,
     });
     const nictype = interfaces.get(parent) === 'bridge' ? 'bridged' : 'macvlan';
     return { networks: [], card: { type: 'nic', name: 'eth0', nictype, parent } };

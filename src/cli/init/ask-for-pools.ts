@@ -13,7 +13,7 @@ export async function askForPools(asker: Asker, survey: HostSurvey): Promise<rea
   const pools: PreseedPool[] = [];
   if (await asker.yesNo('Do you want to configure a new local storage pool?', true))
     pools.push(await askForLocal(asker, survey));
-  else asker.tell('The pool "local" is a folder in the data directory then.');
+  else asker.tell('The pool "local" will be a directory in the data directory.');
   if (await asker.yesNo('Do you want to configure a new remote storage pool?', false))
     pools.push(...(await askForRemote(asker, survey)));
   return pools;
@@ -35,7 +35,7 @@ function askForDriver(asker: Asker, offered: readonly string[], byDefault: strin
     check: (name) =>
       offered.includes(name)
         ? undefined
-        : `take one of ${offered.join(', ')}; for another, install its tools and begin again`,
+        : `choose one of ${offered.join(', ')}; for another, install its tools and start again`,
   });
 }
 
@@ -72,7 +72,7 @@ async function askForGround(asker: Asker, survey: HostSurvey, driver: string): P
       check: (file) =>
         file.startsWith('/dev/') && survey.isBlockDevice(file)
           ? undefined
-          : `${file} is no block device below /dev; "lsblk --paths" lists them`,
+          : `${file} is not a block device in /dev; "lsblk --paths" lists them`,
     });
     return { source };
   }
@@ -89,14 +89,16 @@ async function askForThickness(asker: Asker): Promise<Values> {
   asker.tell('takes its whole size, and copies are slow.');
   if (await asker.yesNo('Do you want to continue without thin provisioning?', true))
     return { 'lvm.use_thinpool': 'false' };
-  throw new UsageError('install thin-provisioning-tools, and begin again; nothing was changed');
+  throw new UsageError('install thin-provisioning-tools, and start again; nothing was changed');
 }
 
 async function askForRemote(asker: Asker, survey: HostSurvey): Promise<readonly PreseedPool[]> {
   const offered = survey.drivers.filter((driver) => remoteDrivers.includes(driver));
   const [first] = offered;
   if (first === undefined) {
-    asker.tell('That needs the package ceph-common. "muster storage create" makes such a pool later.');
+    asker.tell(
+      'That needs the package ceph-common. You can create such a pool later with "muster storage create".',
+    );
     return [];
   }
   const driver = await askForDriver(asker, offered, first);
@@ -129,7 +131,7 @@ async function askForCephfsPath(asker: Asker): Promise<Values> {
 }
 
 function checkAbsolute(path: string): string | undefined {
-  return path.startsWith('/') ? undefined : 'name it from the root, such as /srv/muster';
+  return path.startsWith('/') ? undefined : 'write an absolute path, such as /srv/muster';
 }
 
 function matching(pattern: RegExp, example: string): (text: string) => string | undefined {

@@ -29,7 +29,7 @@ export interface CarryOutDeps {
 }
 
 const applyMs = 5 * 60_000;
-const applyAdvice = 'Create the rest by hand, or with "muster init --preseed FILE", which can be repeated';
+const applyAdvice = 'Create the rest manually, or with "muster init --preseed FILE", which can be repeated';
 
 /** Does what the plan says. What is there already is left as it is, so that it can be repeated. */
 export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void> {
@@ -39,11 +39,11 @@ export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void
   if (holder !== undefined) {
     if (holder !== name) {
       throw new UsageError(
-        `this host is the member ${holder} already (${dataDir}), and cannot become ${name} besides; to make it ` +
+        `this host is already the member ${holder} (${dataDir}), and cannot also be ${name}; to make it ` +
           `${name}, remove ${holder} from its cluster first`,
       );
     }
-    tell(`${dataDir} holds a member already; going on with that one.`);
+    tell(`${dataDir} already contains a member; continuing with it.`);
   } else {
     // Otherwise the member is made, and cannot start.
     const problem = await findListeningProblem(plan.address);
@@ -60,13 +60,11 @@ export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void
   await awaitMember(plan, deps);
   if (plan.kind === 'bootstrap') await putObjects(plan, deps);
   if (deps.isPartOfMore === true) {
-    tell(`${name} is a member.`);
+    tell(`${name} has joined.`);
     return;
   }
-  tell(
-    `\n${name} is ready. The members, from here: muster --kubeconfig ${kubeconfigOf(dataDir)} cluster list`,
-  );
-  tell(`For a further member: muster --kubeconfig ${kubeconfigOf(dataDir)} cluster add NAME`);
+  tell(`\n${name} is ready. To list the members: muster --kubeconfig ${kubeconfigOf(dataDir)} cluster list`);
+  tell(`To add a member: muster --kubeconfig ${kubeconfigOf(dataDir)} cluster add NAME`);
 }
 
 /** The pool "local" is in every new cluster, and stays what and where it is first made: the member has to know that before. */
@@ -169,7 +167,7 @@ async function putObjects(
     async ({ clusterApi, signal }) => {
       for (const object of objects) {
         const result = await putObject(clusterApi, object, signal);
-        tell(`${object.kind} ${keyOf(object)}: ${result === 'unchanged' ? 'as it should be' : result}`);
+        tell(`${object.kind} ${keyOf(object)}: ${result === 'unchanged' ? 'unchanged' : result}`);
       }
       if (trustPassword !== undefined)
         tell(`Trust password: ${await storeTrustPassword(clusterApi, trustPassword, signal)}`);

@@ -24,7 +24,7 @@ export function findDaemon(): Daemon {
       child.stdin.on('error', () => undefined);
       child.stdin.end(input);
       const [code] = (await once(child, 'exit')) as [number | null];
-      if (code !== 0) throw new Error(`musterd ${args[0] ?? ''} failed; it has said why above`);
+      if (code !== 0) throw new Error(`musterd ${args[0] ?? ''} failed; see its output above`);
     },
 
     async start(dataDir) {

@@ -51,7 +51,7 @@ export function describeParentNetwork(device: Values, namespace: string, where: 
   const type = types.get(nictype);
   if (type === undefined)
     throw new UsageError(
-      `${where}: the nictype "${nictype}" is not served by this release; there are ${[...types.keys()].join(', ')}`,
+      `${where}: the nictype "${nictype}" is not supported by this release; use one of ${[...types.keys()].join(', ')}`,
     );
   if (parent === undefined && type !== 'routed') throw new UsageError(`${where}: parent is missing`);
   if (vlan !== undefined && integer().read(vlan) === undefined)

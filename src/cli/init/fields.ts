@@ -11,7 +11,7 @@ export class Fields {
 
   constructor(value: unknown, path: string) {
     if (value !== null && value !== undefined && (typeof value !== 'object' || Array.isArray(value))) {
-      throw new UsageError(`preseed: ${path || 'the file'} has to be a map of fields`);
+      throw new UsageError(`preseed: ${path || 'the file'} must be a map`);
     }
     this.#path = path;
     this.#values = (value ?? {}) as Readonly<Record<string, unknown>>; // checked above
@@ -35,7 +35,7 @@ export class Fields {
   flag(name: string): boolean | undefined {
     const value = this.#take(name);
     if (value === undefined || typeof value === 'boolean') return value;
-    throw this.#problem(name, 'has to be true or false');
+    throw this.#problem(name, 'must be true or false');
   }
 
   /** Values of a `config` map may be written as numbers and booleans; they are text all the same. */
@@ -50,7 +50,7 @@ export class Fields {
 
   list(name: string): readonly Fields[] {
     const value = this.#take(name) ?? [];
-    if (!Array.isArray(value)) throw this.#problem(name, 'has to be a list');
+    if (!Array.isArray(value)) throw this.#problem(name, 'must be a list');
     return value.map((item, index) => new Fields(item, `${this.#pathOf(name)}[${index}]`));
   }
 
@@ -69,7 +69,7 @@ export class Fields {
     const unknown = this.names().filter((name) => !this.#asked.has(name));
     if (unknown.length === 0) return;
     const known = [...this.#asked].toSorted().join(', ');
-    throw new UsageError(`preseed: unknown field ${this.#pathOf(unknown[0] ?? '')}; there are ${known}`);
+    throw new UsageError(`preseed: unknown field ${this.#pathOf(unknown[0] ?? '')}; valid fields: ${known}`);
   }
 
   #take(name: string): unknown {
@@ -80,7 +80,7 @@ export class Fields {
   #toText(value: unknown, name: string): string {
     if (typeof value === 'string') return value;
     if (typeof value === 'number' || typeof value === 'boolean') return String(value);
-    throw this.#problem(name, 'has to be text');
+    throw this.#problem(name, 'must be a string');
   }
 
   #pathOf(name: string): string {

@@ -13,7 +13,7 @@ export async function findListeningProblem(address: string): Promise<string | un
   const { host, port } = at;
   const isName = isIP(host) === 0;
   if (isName && !(await lookup(host).catch(() => undefined))) {
-    return `the name ${host} has no address; give it one that all members know, or take an IP address`;
+    return `the name ${host} does not resolve; make it resolve on all members, or use an IP address`;
   }
   try {
     // A name is served at whatever the host has.
@@ -23,8 +23,8 @@ export async function findListeningProblem(address: string): Promise<string | un
     const code = systemCodeOf(error);
     if (code === 'EADDRNOTAVAIL') return `this host has no address ${host}; it has ${listAddresses()}`;
     if (code === 'EADDRINUSE')
-      return `another program listens on port ${port} already; stop it, or name another port, as ADDRESS:PORT`;
-    return `nothing can listen on ${address}: ${describeError(error)}`;
+      return `port ${port} is already in use; stop the program that uses it, or choose another port with ADDRESS:PORT`;
+    return `cannot listen on ${address}: ${describeError(error)}`;
   }
 }
 
@@ -39,5 +39,5 @@ async function tryListening(port: number, host: string | undefined): Promise<voi
 function listAddresses(): string {
   const all = Object.values(networkInterfaces()).flatMap((found = []) => found);
   const useful = all.filter(({ address, internal }) => !internal && !/^fe80:/i.test(address));
-  return useful.map(({ address }) => address).join(', ') || 'none but that of the loopback';
+  return useful.map(({ address }) => address).join(', ') || 'only the loopback address';
 }

@@ -76,7 +76,7 @@ export async function interview(deps: InterviewDeps): Promise<Preseed> {
 
 function changeProfile(devices: PreseedProfile['devices']): readonly PreseedProfile[] {
   if (Object.keys(devices).length === 0) return [];
-  return [{ name: 'default', description: 'A root disk and a network card', config: {}, devices }];
+  return [{ name: 'default', description: 'A root disk and a NIC', config: {}, devices }];
 }
 
 async function askForPassword(asker: Asker): Promise<Values> {
@@ -86,7 +86,7 @@ async function askForPassword(asker: Asker): Promise<Values> {
     'Trust password for new members',
     async (text) =>
       findPasswordProblem(text) ??
-      ((await asker.secret('Again')) === text ? undefined : 'the two are not the same'),
+      ((await asker.secret('Again')) === text ? undefined : 'the passwords do not match'),
   );
   return { 'core.trust_password': password };
 }
@@ -110,9 +110,9 @@ async function askForSecret(
     const secret = await asker.secret(question);
     const problem = await check(secret);
     if (problem === undefined) return secret;
-    asker.tell(`That does not work: ${problem}`);
+    asker.tell(`That failed: ${problem}`);
   }
-  throw new UsageError(`none of ${mostAttempts} answers would do; nothing was changed`);
+  throw new UsageError(`no valid answer after ${mostAttempts} attempts; nothing was changed`);
 }
 
 async function interviewJoiner(deps: InterviewDeps, serverAddress: string): Promise<Preseed> {

@@ -28,9 +28,9 @@ const mostAttempts = 3;
 export async function askForJoinToken(deps: AskForTokenDeps, serverAddress: string): Promise<string> {
   const { asker, ways } = deps;
   asker.tell(
-    'Instead of a token, answer "password" for the trust password of the cluster, or "discover" to be',
+    'Instead of a token, answer "password" to use the cluster\'s trust password, or "discover" to join',
   );
-  asker.tell('let in by a host of this network that runs "muster init --discover".');
+  asker.tell('through a host on this network that runs "muster init --discover".');
   const answer = await asker.text('Please provide join token', { check: checkTokenOrWay });
   if (answer === 'password') return askWithPassword(deps);
   if (answer !== 'discover') return answer;
@@ -72,7 +72,7 @@ async function tryAgain<T>(asker: Asker, attempt: () => Promise<T>): Promise<T> 
     try {
       return await attempt();
     } catch (error) {
-      asker.tell(`That does not work: ${describeError(error)}`);
+      asker.tell(`That failed: ${describeError(error)}`);
     }
   }
   return attempt();
@@ -95,5 +95,5 @@ function checkFingerprint(text: string, shown: string): string | undefined {
   if (!/^[0-9a-f]{64}$/.test(typed)) return 'answer yes, no, or with the fingerprint itself';
   return typed === shown
     ? undefined
-    : 'that is not the one which this address shows: it is of another cluster, or somebody stands in between';
+    : 'that fingerprint does not match this address: it belongs to another cluster, or the connection is being intercepted';
 }

@@ -3,7 +3,7 @@ import { UsageError } from '../usage-error.ts';
 import { Fields } from './fields.ts';
 import type { Preseed, PreseedCluster, PreseedNetwork, PreseedPool, PreseedProfile } from './preseed.ts';
 
-const notServed = 'is not served by this release';
+const notServed = 'is not supported by this release';
 
 /** LXD's preseed YAML, strictly: every field is understood or refused by name. */
 export function parsePreseed(text: string): Preseed {
@@ -26,7 +26,7 @@ function load(text: string): unknown {
   try {
     return text.trim() === '' ? {} : parseYaml(indentCertificate(text));
   } catch (error) {
-    throw new UsageError('preseed: this is no YAML', { cause: error });
+    throw new UsageError('preseed: invalid YAML', { cause: error });
   }
 }
 

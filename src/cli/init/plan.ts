@@ -83,7 +83,7 @@ function planJoin(cluster: PreseedCluster, host: HostDefaults, clientAddresses: 
   const { enabled, clusterToken, clusterPassword, serverAddress } = cluster;
   // LXD writes an empty value for what is left to the default.
   const memberConfig = cluster.memberConfig.filter(({ value }) => value !== '');
-  if (!enabled) throw new UsageError('preseed: cluster.enabled has to be true for joining a cluster');
+  if (!enabled) throw new UsageError('preseed: cluster.enabled must be true to join a cluster');
   const address = withPort(serverAddress ?? host.address, 'cluster.server_address');
   if (clusterToken !== undefined && clusterPassword !== undefined) {
     throw new UsageError('preseed: give cluster.cluster_token or cluster.cluster_password, not both');
@@ -107,12 +107,12 @@ function planPassword(
     throw new UsageError('preseed: cluster.server_name is missing: the name of this member');
   }
   if (clusterAddress === undefined) {
-    throw new UsageError('preseed: cluster.cluster_address is missing: where a member of the cluster is');
+    throw new UsageError('preseed: cluster.cluster_address is missing: the address of an existing member');
   }
   if (clusterCertificate === undefined) {
     throw new UsageError(
-      'preseed: cluster.cluster_certificate is missing: without it the password could be sent to anybody; ' +
-        'it is cluster.crt in the data directory of any member',
+      'preseed: cluster.cluster_certificate is missing: it verifies the cluster before the password is ' +
+        'sent; use cluster.crt from the data directory of any member',
     );
   }
   return {
@@ -127,7 +127,7 @@ function readFingerprint(pem: string): string {
   try {
     return new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase();
   } catch {
-    throw new UsageError('preseed: cluster.cluster_certificate has to be a PEM-encoded X.509 certificate');
+    throw new UsageError('preseed: cluster.cluster_certificate must be a PEM-encoded X.509 certificate');
   }
 }
 
@@ -136,16 +136,16 @@ function checkBootstrap({ enabled, serverName, serverAddress, memberConfig }: Pr
     throw new UsageError('preseed: cluster.server_name is missing: the name of this member');
   }
   if (!enabled && serverName !== undefined) {
-    throw new UsageError('preseed: cluster.server_name has to be empty while cluster.enabled is not true');
+    throw new UsageError('preseed: cluster.server_name must be empty unless cluster.enabled is true');
   }
   if (serverAddress !== undefined) {
     throw new UsageError(
-      'preseed: cluster.server_address is for joining; a first member takes cluster.https_address of config',
+      'preseed: cluster.server_address is only for joining; for the first member, set cluster.https_address in config',
     );
   }
   if (memberConfig.length > 0) {
     throw new UsageError(
-      'preseed: cluster.member_config is for joining; write it into the pool or network itself',
+      'preseed: cluster.member_config is only for joining; put the settings in the pool or network itself',
     );
   }
 }

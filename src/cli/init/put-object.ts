@@ -42,6 +42,6 @@ export async function putObject(
 
 function resourceOf(kind: string): Resource<KubernetesObject> {
   const resource = made.find((one) => one.kind === kind);
-  if (resource === undefined) throw new Error(`a preseed makes no ${kind}`);
+  if (resource === undefined) throw new Error(`a preseed cannot create a ${kind}`);
   return resource;
 }

@@ -38,9 +38,9 @@ export function openTerminalAsker(): Asker & Disposable {
     for (;;) {
       const hint = byDefault === undefined || byDefault === '' ? '' : ` [default=${byDefault}]`;
       const answer = (await ask(`${question}${hint}: `)) || (byDefault ?? '');
-      const problem = answer === '' && byDefault !== '' ? 'an answer is needed' : await check?.(answer);
+      const problem = answer === '' && byDefault !== '' ? 'an answer is required' : await check?.(answer);
       if (problem === undefined) return answer;
-      console.error(`That does not work: ${problem}`);
+      console.error(`That failed: ${problem}`);
     }
   }
 

@@ -17,7 +17,7 @@ export function translatePoolConfig({ name, driver, config }: PreseedPool, membe
   const settings = given.filter(([key]) => !key.startsWith('user.'));
   const unknown = settings.find(([key]) => !isPoolSetting(key));
   if (unknown !== undefined)
-    throw new UsageError(`${where}: the key "${unknown[0]}" is not served by this release`);
+    throw new UsageError(`${where}: the key "${unknown[0]}" is not supported by this release`);
   const isOwn = source !== '' && !Object.hasOwn(sharedSources, driver);
   try {
     return {

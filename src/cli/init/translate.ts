@@ -136,5 +136,5 @@ function build<T extends KubernetesObject>(
 }
 
 function notServed(where: string, key: string): UsageError {
-  return new UsageError(`preseed: ${where}: the key "${key}" is not served by this release`);
+  return new UsageError(`preseed: ${where}: the key "${key}" is not supported by this release`);
 }

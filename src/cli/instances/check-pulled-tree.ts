@@ -27,7 +27,7 @@ export async function* checkPulledTree(chunks: AsyncIterable<Buffer>, top: strin
       yield passed;
     }
   }
-  if (!hasEnded) throw refusal('ends in the middle');
+  if (!hasEnded) throw refusal('is truncated');
   yield Buffer.from(tarEnd);
 }
 
@@ -53,7 +53,7 @@ class Tree {
     const [parent, last] = [path.posix.dirname(name), path.posix.basename(name)];
     const depth = name === this.#top ? 0 : this.#open.indexOf(parent) + 1;
     const isBelow = depth > 0 && name === `${parent}/${last}` && !['', '.', '..'].includes(last);
-    if (name !== this.#top && !isBelow) throw refusal(`has ${encodeURI(name)}, which was not asked for`);
+    if (name !== this.#top && !isBelow) throw refusal(`has ${encodeURI(name)}, which was not requested`);
     this.#open = [...this.#open.slice(0, depth), ...(type === types.directory ? [name] : [])];
   }
 }
@@ -74,7 +74,7 @@ function readEntry(bytes: Buffer): Entry | 'end' | 'unfinished' {
   const { type } = header;
   const isEmpty = (type === types.directory || type === types.link) && sizeBytes === 0;
   if (type !== types.file && !isEmpty)
-    throw refusal(`has ${encodeURI(name)}, which is no file, directory or symbolic link`);
+    throw refusal(`has ${encodeURI(name)}, which is not a file, directory or symbolic link`);
   return { name, type, wholeBytes: start + tarBlockBytes + paddedBytes(sizeBytes) };
 }
 
@@ -85,7 +85,7 @@ function readHeader(bytes: Buffer) {
   const text = bytes.toString('latin1', 0, tarBlockBytes);
   // Mode, owners, size, time and sum as plain numbers, and nothing behind the format's name, where a name can have a prefix.
   if (!/^.{100}([0-7]{7}\0){3}([0-7]{11}\0){2}[0-7]{6}\0.{102}ustar\0[0]{2}\0+$/s.test(text))
-    throw refusal('has a header of an unknown form');
+    throw refusal('has a header in an unknown format');
   return { name: text.slice(0, 100).replace(/\0.*/s, ''), type: text.charAt(156), sizeBytes };
 }
 
@@ -98,7 +98,7 @@ function readRecords(text: string): ReadonlyMap<string, string> {
       /^(\d+) (path|linkpath)=([^\0]+)\n$/.exec(record) ??
       /^(\d+) (size|uid|gid)=(\d{1,15})\n$/.exec(record) ??
       [];
-    if (length !== `${record.length}` || records.has(key)) throw refusal('has a record of an unknown form');
+    if (length !== `${record.length}` || records.has(key)) throw refusal('has a record in an unknown format');
     records.set(key, value);
     rest = rest.slice(record.length);
   }
@@ -106,5 +106,5 @@ function readRecords(text: string): ReadonlyMap<string, string> {
 }
 
 function refusal(what: string): Error {
-  return new Error(`the archive that the instance has sent ${what}; the rest of it was not unpacked`);
+  return new Error(`the archive from the instance ${what}; the rest of it was not unpacked`);
 }

@@ -48,6 +48,6 @@ export async function getProfile(
   const names = (await clusterApi.list(profiles, { namespace }, signal)).items.map(
     ({ metadata }) => metadata.name,
   );
-  const known = names.length === 0 ? '"muster profile create" makes one' : nameKnown(name, names);
+  const known = names.length === 0 ? 'create one with "muster profile create"' : nameKnown(name, names);
   throw new UsageError(`profile "${name}" does not exist in namespace ${namespace}; ${known}`);
 }

@@ -27,7 +27,7 @@ export async function createWithVolumes(
         { apiVersion, kind, metadata: { namespace, name }, spec: { pool } },
         signal,
       );
-      console.error(`Made volume ${name} in pool ${pool}`);
+      console.error(`Volume ${name} created in pool ${pool}`);
     } catch (error) {
       // A launch beside this one may have made it, and with that reached a quota.
       if (!(await isThere())) throw error;

@@ -32,10 +32,7 @@ export function describeInstance(instance: Instance, expanded: ExpandedInstance,
     ...describeVolumes(expanded).map((volume) => ['Volume', volume] as const),
     ...Object.keys(findDueWishes(instance)).map(
       (wish) =>
-        [
-          'Due',
-          `a ${wish} will replace its disk, unless spec.${wish} is taken out before it begins`,
-        ] as const,
+        ['Due', `a ${wish} will replace its disk, unless spec.${wish} is removed before it begins`] as const,
     ),
     ['Changed', findDeferred(instance)],
     ...describeHealing(instance),

@@ -4,7 +4,7 @@ import type { InstanceDevice } from '../../api/generated/instance.ts';
 export type NamedDevice = readonly [name: string, InstanceDevice];
 
 export const publishForm = '[ADDRESS:]PORT:PORT[/udp], such as 8080:80, with ports up to 65535';
-export const volumeForm = 'VOLUME:/PATH[:ro] or /FOLDER:/PATH[:ro], such as data:/data';
+export const volumeForm = 'VOLUME:/PATH[:ro] or /DIRECTORY:/PATH[:ro], such as data:/data';
 
 /** A port as Docker publishes it. Undefined: it is not of `publishForm`. */
 export function readPublish(text: string): NamedDevice | undefined {

@@ -31,5 +31,5 @@ export async function tellHindrance(
   changed: Instance,
 ): Promise<void> {
   const hindrance = await findHindrance(connection, changed);
-  if (hindrance !== undefined) console.error(`${changed.metadata.name} is changed, but: ${hindrance}`);
+  if (hindrance !== undefined) console.error(`${changed.metadata.name} was updated, but: ${hindrance}`);
 }

@@ -11,5 +11,5 @@ export async function getInstance(
   if (found !== undefined) return found;
   const { items } = await clusterApi.list(instances, { namespace }, signal);
   const names = items.map(({ metadata }) => metadata.name).join(', ') || 'none';
-  throw new UsageError(`instance "${name}" does not exist in namespace ${namespace}; there are: ${names}`);
+  throw new UsageError(`instance "${name}" does not exist in namespace ${namespace}; available: ${names}`);
 }

@@ -37,7 +37,7 @@ export function instanceColumns(
 function columnOf(letter: string): Column<Instance> {
   const column = columns.get(letter);
   if (column !== undefined) return column;
-  throw new UsageError(`there is no column "${letter}"; there are ${columnsHelp}`);
+  throw new UsageError(`unknown column "${letter}"; available: ${columnsHelp}`);
 }
 
 function addressesOf({ status }: Instance, family: 'inet' | 'inet6'): string {

@@ -54,7 +54,7 @@ export function requireProfileKeys(keys: Iterable<string>): void {
     (key) => Object.hasOwn(instanceKeys, key) && !Object.hasOwn(profileKeys.keys, key),
   );
   if (own !== undefined)
-    throw new UsageError(`a profile cannot say ${own}; "muster config set" gives it to an instance`);
+    throw new UsageError(`a profile cannot set ${own}; set it on an instance with "muster config set"`);
 }
 
 function pathsOf(key: string): readonly (readonly string[])[] {

@@ -69,13 +69,16 @@ function readDockerDevices({ publish = [], volume = [] }: LaunchWishes): readonl
   const words = new Set(volume.flatMap((text) => /^[^/:]+/.exec(text) ?? []));
   for (const [name, same] of Map.groupBy(words, toName))
     if (same.length > 1)
-      throw new UsageError(`--volume: ${same.join(' and ')} would be one volume, ${name}; rename one`);
+      throw new UsageError(
+        `--volume: ${same.join(' and ')} would all be the same volume, ${name}; rename one`,
+      );
   return [...publish.map((text) => readPublish(text) ?? refuse('--publish', text, publishForm)), ...mounts];
 }
 
 /** Undefined: the default ones. */
 export function namedProfiles({ profile, profiles }: LaunchWishes): readonly string[] | undefined {
-  if (!profiles && profile.length > 0) throw new UsageError('--profile and --no-profiles exclude each other');
+  if (!profiles && profile.length > 0)
+    throw new UsageError('--profile and --no-profiles cannot be used together');
   if (!profiles) return [];
   return profile.length === 0 ? undefined : profile;
 }
@@ -118,7 +121,7 @@ function readDevice(
 ): InstanceDevice {
   if (fields['type'] === undefined && before === undefined) {
     throw new UsageError(
-      `--device ${name}: the profiles have no such device; for a new one write its type=, too`,
+      `--device ${name}: the profiles have no such device; to add a new one, include type=`,
     );
   }
   const base = fields['type'] === undefined ? before : undefined;

@@ -13,7 +13,7 @@ export function startTar(args: readonly string[]): {
 } {
   const child = spawn('tar', args, { stdio: ['pipe', 'pipe', 'inherit'] });
   const ended = once(child, 'close').then(([code]) => {
-    if (code !== 0) throw new Error('tar has failed, as it says above');
+    if (code !== 0) throw new Error('tar failed; see its output above');
   });
   const cancel = (): void => {
     ended.catch(() => undefined);

@@ -27,7 +27,7 @@ export function parseFilter(word: string): (instance: Instance) => boolean {
   if (test !== undefined) return (instance) => values.some((value) => test(instance, value));
   if (!key.includes('.'))
     throw new UsageError(
-      `there is no filter "${key}"; there are ${[...tests.keys()].join(', ')}, and the settings of an instance`,
+      `unknown filter "${key}"; use ${[...tests.keys()].join(', ')}, or an instance setting`,
     );
   // A manifest may say 512MiB where "muster config set" has stored 512Mi.
   const spellings = values.flatMap((value) => [value, readConfigKey(configChangeFor([[key, value]]), key)]);

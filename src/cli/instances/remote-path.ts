@@ -13,12 +13,12 @@ export function parseRemotePath(text: string): RemotePath {
   const [, instance, rest] = /^([^/]+)(\/.*)$/s.exec(text) ?? [];
   if (instance === undefined || rest === undefined) {
     throw new UsageError(
-      `"${text}" names no file of an instance; write INSTANCE/PATH, such as web/etc/hosts`,
+      `"${text}" is not a path in an instance; write INSTANCE/PATH, such as web/etc/hosts`,
     );
   }
   if (instance.endsWith(':')) {
     // As scp and kubectl have it.
-    throw new UsageError(`"${text}" names no file of an instance; write ${instance.slice(0, -1)}${rest}`);
+    throw new UsageError(`"${text}" is not a path in an instance; write ${instance.slice(0, -1)}${rest}`);
   }
   return {
     instance,

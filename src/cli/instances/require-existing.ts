@@ -10,7 +10,7 @@ import { UsageError } from '../usage-error.ts';
 /** Names that somebody has typed, and what they are meant to be: `['profile', profiles, ['web']]`. */
 export type Named = readonly [what: string, resource: Resource<KubernetesObject>, names: readonly string[]];
 
-const remoteHint = 'one of a remote is written as images:debian/13 or docker:nginx';
+const remoteHint = 'for a remote image, write images:debian/13 or docker:nginx';
 
 /**
  * The API takes an instance before what it names, since one apply brings all at once. Somebody who types a name means
@@ -37,7 +37,7 @@ export async function requireExisting(
     const where = resource.namespaced ? ` in namespace ${namespace}` : '';
     const hint = what === 'image' && !missing.includes(':') ? `; ${remoteHint}` : '';
     throw new UsageError(
-      `${what} "${missing}" does not exist${where}; there are: ${enumerate(known)}${hint}`,
+      `${what} "${missing}" does not exist${where}; available: ${enumerate(known)}${hint}`,
     );
   }
 }
@@ -67,7 +67,7 @@ export async function requireNamespace(
   const known = found?.map(({ metadata }) => metadata.name);
   if (known?.includes(namespace) !== false) return;
   throw new UsageError(
-    `namespace "${namespace}" does not exist; there are: ${enumerate(known)}; a network is named with --network`,
+    `namespace "${namespace}" does not exist; available: ${enumerate(known)}; to choose a network, use --network`,
   );
 }
 

@@ -14,7 +14,7 @@ export async function savePulled(content: Readable, target: string, mode: number
   // An instance may have chosen where it leads, in a tree that was pulled before.
   if (found?.isSymbolicLink() === true && !ownOutput.test(target)) {
     content.destroy();
-    throw new UsageError(`${target} is a link; remove it, or name the file that it leads to`);
+    throw new UsageError(`${target} is a symbolic link; remove it, or name its target`);
   }
   if (found?.isFile() === false) return pipeline(content, createWriteStream(target));
   const draft = path.join(path.dirname(target), `muster-${randomBytes(4).toString('hex')}.part`);

@@ -11,7 +11,7 @@ import { getInstance } from './instance-access.ts';
 export async function serveScreen(connection: ClusterConnection, name: string): Promise<void> {
   const { endpoint, namespace } = connection;
   if ((await getInstance(connection, name)).spec.type !== 'virtual-machine')
-    throw new UsageError(`${name} is a container, which has no screen; leave out --vga`);
+    throw new UsageError(`${name} is a container, which has no VGA console; omit --vga`);
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo; // it listens on TCP

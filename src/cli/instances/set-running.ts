@@ -65,7 +65,7 @@ function requireResolved(instance: Instance): void {
   const problem = findUnresolved(instance);
   if (problem === undefined) return;
   throw new UsageError(
-    `${instance.metadata.name} is left as it is, since it may not start again: ${problem}; --force kills it, and tries`,
+    `${instance.metadata.name} was not restarted, because it might not start again: ${problem}; pass --force to kill it and try anyway`,
   );
 }
 
@@ -98,5 +98,5 @@ async function waitUntilRunning(connection: Connection, instance: Instance, runn
     judge: (current) => judgeRunning(current, running),
     done: running ? 'runs' : 'is stopped',
   });
-  if (left === undefined) throw new Error(`${instance.metadata.name} was deleted meanwhile`);
+  if (left === undefined) throw new Error(`${instance.metadata.name} was deleted during the import`);
 }

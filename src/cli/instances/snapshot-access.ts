@@ -48,7 +48,7 @@ export async function getSnapshot(
     kind: source.kind === 'StorageVolume' ? source.kind : 'Instance',
     name: source.metadata.name,
   };
-  throw new UsageError(`${nameSource(of)} has no snapshot "${snapshot}"; there are: ${names}`);
+  throw new UsageError(`${nameSource(of)} has no snapshot "${snapshot}"; available: ${names}`);
 }
 
 /** Until it is taken. */
@@ -61,7 +61,8 @@ export async function waitForSnapshot(
   using line = openProgressLine();
   for (;;) {
     const seen = await clusterApi.get(snapshots, { namespace, name }, signal);
-    if (seen === undefined || seen.metadata.uid !== uid) throw new Error(`${name} was deleted meanwhile`);
+    if (seen === undefined || seen.metadata.uid !== uid)
+      throw new Error(`${name} was deleted during the import`);
     if (isTrue(seen.status, 'Ready')) return seen;
     if (isTrue(seen.status, 'Stalled')) throw new Error(`${name}: ${explainSnapshot(seen)}`);
     if (isWorthShowing(performance.now() - startMs)) line.show(`${name}: ${explainSnapshot(seen)}`);

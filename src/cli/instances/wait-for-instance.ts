@@ -76,8 +76,8 @@ function refuseToWait(
   }
   if (isStalled) {
     const hasData = status?.imageDigest !== undefined || spec.renamedFrom !== undefined;
-    const wayOut = hasData ? '' : `, "muster delete ${name}" gives up`;
-    throw new Error(`${name}: ${message}; it goes on once that is mended${wayOut}`);
+    const wayOut = hasData ? '' : `, or cancel with "muster delete ${name}"`;
+    throw new Error(`${name}: ${message}; it continues once that is fixed${wayOut}`);
   }
 }
 
@@ -89,13 +89,13 @@ function refuseUnplaced({ metadata: { name }, status }: Instance): void {
   )
     return;
   throw new Error(
-    `${name}: ${message}; it goes on once a member can take it, "muster delete ${name}" gives up`,
+    `${name}: ${message}; it continues once a member can take it, or cancel with "muster delete ${name}"`,
   );
 }
 
 function explainPatience(name: string, message: string): Error {
   const seconds = patienceMs / 1_000;
   return new Error(
-    `${name} after ${seconds} s: ${message}; it goes on by itself, "muster info ${name}" says how far it is`,
+    `${name} after ${seconds} s: ${message}; it continues in the background, and "muster info ${name}" shows its progress`,
   );
 }

@@ -2,8 +2,8 @@ import { gitRepositoryLabel } from '../../api/cluster/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 
 const outcomes = {
-  changed: 'what Git sets may be put back',
-  gone: 'while it is in Git, it may be made anew from its image',
+  changed: 'fields that Git sets may be reverted',
+  gone: 'while it is in Git, it may be recreated from its image',
 };
 
 /** Or the command seems to succeed, and is undone without a word. "May": the repository can be suspended, or only report. */

@@ -34,7 +34,7 @@ export async function createLink(
     spec: buildLinkSpec(name, words, flags),
   };
   const link = await clusterApi.create(clusterLinks, wanted, signal).catch((error: unknown) => {
-    throw isApiError(error, 'AlreadyExists') ? new UsageError(`link "${name}" exists already`) : error;
+    throw isApiError(error, 'AlreadyExists') ? new UsageError(`link "${name}" already exists`) : error;
   });
   try {
     if (token !== undefined) await takeToken(connection, link, token);
@@ -86,9 +86,9 @@ async function confirmSite(connection: ClusterConnection, name: string): Promise
   );
   if (!isActive(link)) {
     const fingerprint = link.status?.fingerprint ?? '';
-    const question = `The authority of the other cluster has the fingerprint ${fingerprint}. Is that the right one?`;
-    if (!(await confirm(question, `--fingerprint, if ${fingerprint} is the right one`))) {
-      throw new Error('the fingerprint was not confirmed, so there is no link');
+    const question = `The other cluster's CA has the fingerprint ${fingerprint}. Is that correct?`;
+    if (!(await confirm(question, `--fingerprint, if ${fingerprint} is correct`))) {
+      throw new Error('the fingerprint was not confirmed; no link was created');
     }
     await connection.clusterApi.mergePatch(
       clusterLinks,
@@ -117,10 +117,10 @@ async function waitFor(
   for (;;) {
     const link = await getLink(connection, name);
     if (isThere(link)) return link;
-    const { reason = '', message = 'the cluster has not looked at it' } =
+    const { reason = '', message = 'the cluster has not reconciled it' } =
       findCondition(link.status, 'Ready') ?? {};
     if (failures.has(reason) || systemClock.monotonicMs() > endMs)
-      throw new Error(`link ${name} was not made: ${message}`);
+      throw new Error(`link ${name} was not created: ${message}`);
     await systemClock.sleep(lookEveryMs, connection.signal);
   }
 }

@@ -6,5 +6,5 @@ import { UsageError } from '../usage-error.ts';
 export async function getLink({ clusterApi, signal }: ClusterConnection, name: string): Promise<ClusterLink> {
   const link = await clusterApi.get(clusterLinks, { name }, signal);
   if (link !== undefined) return link;
-  throw new UsageError(`link "${name}" does not exist; "muster cluster link list" shows those that do`);
+  throw new UsageError(`link "${name}" does not exist; "muster cluster link list" lists the links`);
 }

@@ -40,14 +40,13 @@ export async function showLink(
 export async function printLinkInfo(connection: ClusterConnection, name: string): Promise<void> {
   const link = await getLink(connection, name);
   const { spec, status = {} } = link;
-  const { reason = 'Unknown', message = 'nobody has looked at it yet' } =
-    findCondition(status, 'Ready') ?? {};
+  const { reason = 'Unknown', message = 'it has no status yet' } = findCondition(status, 'Ready') ?? {};
   console.log(`Type: ${linkTypeOf(link)}\nState: ${reason} (${message})`);
   const failover = findCondition(status, failoverCondition);
   if (failover !== undefined) console.log(`Failover: ${failover.reason} (${failover.message})`);
   if (status.fingerprint !== undefined) console.log(`Fingerprint: ${status.fingerprint}`);
   if (isAnswering(link))
-    console.log(`Known here as: ${[linkUserName(name), ...(spec.groups ?? [])].join(', in group ')}`);
+    console.log(`Local user name: ${[linkUserName(name), ...(spec.groups ?? [])].join(', in group ')}`);
   const rows = (status.members ?? []).map((one) => [
     one.address,
     one.name ?? '',
@@ -85,5 +84,5 @@ async function patchConfig(
 export async function deleteLink(connection: ClusterConnection, name: string): Promise<void> {
   await getLink(connection, name);
   await connection.clusterApi.delete(clusterLinks, { name }, {}, connection.signal);
-  console.error(`Link ${name} deleted. What the other cluster has of it opens nothing here any more.`);
+  console.error(`Link ${name} deleted. The other cluster's credentials no longer work here.`);
 }

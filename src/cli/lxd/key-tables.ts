@@ -114,7 +114,7 @@ export const networkKeys: KeyTable = {
     'ipv4.dhcp.expiry': {
       path: ['ipv4', 'dhcpExpirySeconds'],
       read: readLeaseTime,
-      expects: 'a time, such as 45m or 2h',
+      expects: 'a duration, such as 45m or 2h',
     },
     'ipv4.dhcp.ranges': list('ipv4', 'dhcpRanges'),
     'ipv4.gateway': text('uplink', 'ipv4Gateway'),

@@ -88,7 +88,7 @@ const flags: ReadonlySet<string> = new Set([
 ]);
 
 const parentHint =
-  'a card names a network, such as one of "muster network create lan --type macvlan parent=eth0"';
+  'a NIC needs a network; create one with "muster network create lan --type macvlan parent=eth0"';
 
 export function translateDevice(device: Values, where: string): object {
   const { type = '', ...fields } = nameVolume(expandMaximum(device));
@@ -109,7 +109,7 @@ export function translateDevice(device: Values, where: string): object {
 
 /** A merge patch of a device that takes one of LXD's keys away. */
 export function translateUnset(type: string, key: string, where: string): object {
-  if (key === 'type') throw new UsageError(`${where}: a device cannot be without its type`);
+  if (key === 'type') throw new UsageError(`${where}: a device needs a type`);
   const { type: _type, ...fields } = expandMaximum({ type, [key]: '' });
   const known = requireServed(type, fields, where);
   return {
@@ -132,13 +132,13 @@ function requireServed(type: string, fields: Values, where: string): Values {
   const known = fieldsOf.get(type);
   if (known === undefined) {
     throw new UsageError(
-      `${where}: the device type "${type}" is not served by this release; there are ${[...fieldsOf.keys()].join(', ')}`,
+      `${where}: the device type "${type}" is not supported by this release; use one of ${[...fieldsOf.keys()].join(', ')}`,
     );
   }
   const unknown = Object.keys(fields).find((field) => known[field] === undefined);
   if (unknown !== undefined) {
     const hint = ['nictype', 'parent'].includes(unknown) ? `; ${parentHint}` : '';
-    throw new UsageError(`${where}: the key "${unknown}" is not served by this release${hint}`);
+    throw new UsageError(`${where}: the key "${unknown}" is not supported by this release${hint}`);
   }
   return known;
 }

@@ -56,7 +56,7 @@ export function translateInstance(instance: LxdInstance, naming = plainNaming): 
     },
     left: [
       ...(ephemeral === true ? ['ephemeral'] : []),
-      ...(isApplication(instance) ? ['all of it: it runs an OCI image'] : []),
+      ...(isApplication(instance) ? ['everything, because it runs an OCI image'] : []),
       ...left,
     ],
   };

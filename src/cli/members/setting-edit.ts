@@ -61,7 +61,7 @@ export function changeFor(key: string, value: string | undefined): MemberChange 
     case 'description':
       return { description: value ?? null };
     case 'cluster.https_address':
-      if (value === undefined) throw new UsageError('a member cannot be without cluster.https_address');
+      if (value === undefined) throw new UsageError('cluster.https_address of a member cannot be unset');
       return { address: withPort(value) };
     case 'core.https_address':
       return { clientAddresses: value === undefined || value === '' ? null : value.split(',').map(withPort) };
@@ -74,7 +74,7 @@ export function changeFor(key: string, value: string | undefined): MemberChange 
 function checkScheduling(value: string): NonNullable<MemberSpec['scheduling']> {
   const known = schedulings.find((scheduling) => scheduling === value);
   if (known !== undefined) return known;
-  throw new UsageError(`scheduler.instance cannot be "${value}"; it is one of ${schedulings.join(', ')}`);
+  throw new UsageError(`scheduler.instance cannot be "${value}"; use one of ${schedulings.join(', ')}`);
 }
 
 function checkUserKey(key: string): string {

@@ -2,52 +2,49 @@ import type { Command } from 'commander';
 import { does, doesInCluster, listOption, longestMs, noSizeOption } from './flags.ts';
 
 const load = () => import('../commands/adopt.ts');
-const lossesText = 'go on without the settings that have no counterpart here';
+const lossesText = 'continue without the settings that Muster does not support';
 
 /** `muster adopt …`: from a running LXD or Incus. */
 export function addAdoptCommands(program: Command): void {
   const adopt = program
     .command('adopt')
-    .description('take over what runs in LXD or Incus; by itself it only shows the plan');
+    .description('adopt instances from LXD or Incus; without a subcommand, show the plan');
   const add = (usage: string, description: string, isDefault = false): Command =>
     adopt
       .command(usage, { isDefault })
       .description(description)
       .option(
         '--from <socket|url>',
-        'LXD or Incus: its socket or folder, or https://HOST:8443; by default the socket on this host',
+        'the LXD or Incus socket, directory or https://HOST:8443; default: the socket on this host',
       )
-      .option('--cert <file>', 'with an address: a client certificate that it trusts')
+      .option('--cert <file>', 'with an address: a client certificate that the server trusts')
       .option('--key <file>', 'the key of that certificate')
-      .option('--server-cert <file>', 'with an address: its own certificate')
-      .addOption(listOption('--map <kind/old=new>', 'another name, such as pool/default=local'));
-  add('plan', 'print what it would become, as YAML, and what would be left', true).action(
+      .option('--server-cert <file>', "with an address: the server's certificate")
+      .addOption(listOption('--map <kind/old=new>', 'rename an object, such as pool/default=local'));
+  add('plan', 'print the resulting objects as YAML, and what would not be adopted', true).action(
     does(async () => (await load()).showPlan),
   );
-  add(
-    'take [instances...]',
-    'take instances over, each NAME or PROJECT/NAME, with their snapshots and volumes',
-  )
-    .option('--all', 'all of this host, and the images, profiles and volumes that none uses')
-    .option('--prepare', 'only copy, and stop nothing: a later run is short')
+  add('take [instances...]', 'adopt instances (NAME or PROJECT/NAME) with their snapshots and volumes')
+    .option('--all', 'all instances on this host, and unused images, profiles and volumes')
+    .option('--prepare', 'only copy, and stop nothing, so that a later run has less downtime')
     .option('--accept-losses', lossesText)
-    .option('--grant-host-access', 'let them keep their folders, ports, devices and privileges of the host')
-    .option('--no-snapshots', 'leave the snapshots with the originals')
+    .option(
+      '--grant-host-access',
+      'grant the host directories, ports, devices and privileges that the instances use',
+    )
+    .option('--no-snapshots', 'do not adopt snapshots')
     .option('--force', 'kill the originals instead of shutting them down')
-    .option('--target <member>', 'with an address: the member that gets them')
+    .option('--target <member>', 'with an address: the target member')
     .addOption(noSizeOption())
     .action(doesInCluster(async () => (await load()).take, longestMs));
-  add('undo [instances...]', 'stop them here, and start the originals again')
-    .option('--all', 'all of this host')
+  add('undo [instances...]', 'stop the adopted instances, and start the originals again')
+    .option('--all', 'all instances on this host')
     .action(doesInCluster(async () => (await load()).undo, longestMs));
-  add('confirm [instances...]', 'keep them for good: there is no undo after this')
-    .option('--all', 'all of this host that are taken over')
+  add('confirm [instances...]', 'make the adoption permanent; it cannot be undone afterwards')
+    .option('--all', 'all adopted instances on this host')
     .action(doesInCluster(async () => (await load()).confirm, longestMs));
-  add(
-    'network <bridge>',
-    'take the subnet of a bridge over, when nothing old runs on it; its instances restart',
-  )
-    .option('--undo', 'give it back')
+  add('network <bridge>', "take over a bridge's subnet once no original runs on it; its instances restart")
+    .option('--undo', 'return the subnet to the original bridge')
     .option('--accept-losses', lossesText)
     .action(doesInCluster(async () => (await load()).takeNetwork, longestMs));
 }

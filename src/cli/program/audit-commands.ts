@@ -4,20 +4,20 @@ import { doesInCluster, longestMs } from './flags.ts';
 export function addAuditCommand(program: Command): void {
   program
     .command('audit')
-    .description('who changed what, when and from where: the logs of all members, oldest first')
+    .description('show the audit logs of all members, oldest first')
     .option(
       '-n, --namespace <namespace>',
-      "only there; by default the whole cluster, or for a tenant the kubeconfig's",
+      "only this namespace; default: the whole cluster, or a tenant's own namespace",
     )
-    .option('--user <user>', 'who sent it, or for whom')
-    .option('--kind <kind>', 'as kubectl calls it, such as instance')
-    .option('--name <name>', 'of the object')
-    .option('--verb <verbs>', 'create, update, patch, delete, ..., joined by commas')
+    .option('--user <user>', 'only requests by this user, or impersonating this user')
+    .option('--kind <kind>', 'only this kind, as kubectl names it, such as instance')
+    .option('--name <name>', 'only objects with this name')
+    .option('--verb <verbs>', 'only these verbs, separated by commas: create, update, patch, delete, ...')
     .option('--since <time>', 'such as 2027-01-31T12:00:00Z, or how long ago: 30m, 2h, 7d')
-    .option('--denied', 'only what was refused for want of a login or a right, or by a limit')
-    .option('-f, --follow', 'go on with what comes; without --since, show only that')
+    .option('--denied', 'only requests that were refused by authentication, authorization or a limit')
+    .option('-f, --follow', 'follow new entries; without --since, show only those')
     .addOption(
-      new Option('-o, --output <form>', 'json is one object a line')
+      new Option('-o, --output <form>', 'output format; json prints one object per line')
         .choices(['table', 'json'])
         .default('table'),
     )

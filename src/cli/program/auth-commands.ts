@@ -4,14 +4,14 @@ import { formatOption, outputOption, does, doesInCluster, listOption, namespaceO
 /** `muster auth …`: logins of people and programs, and what they may do: short words for objects of RBAC. */
 export function addAuthCommands(program: Command): void {
   const load = () => import('../commands/auth/auth.ts');
-  const auth = program.command('auth').description('who may log in, and do what');
+  const auth = program.command('auth').description('manage logins and roles');
   auth
     .command('add <name>')
-    .description('make a login, and print a kubeconfig with its key')
-    .addOption(listOption('-g, --group <user-group>', 'a group of the user'))
-    .option('--expires <duration>', 'how long the certificate is good, such as 8H, 90d or 1y', '1y')
-    .option('--description <text>', 'a note for people')
-    .option('--renew', 'another certificate for a login that there is; the others stay good')
+    .description('create a login, and print its kubeconfig')
+    .addOption(listOption('-g, --group <user-group>', 'add the user to this group'))
+    .option('--expires <duration>', 'lifetime of the certificate, such as 8H, 90d or 1y', '1y')
+    .option('--description <text>', 'a description')
+    .option('--renew', 'issue another certificate for an existing login; the others stay valid')
     .action(does(async () => (await load()).addIdentity));
   auth
     .command('list')
@@ -29,9 +29,9 @@ const subjects = '\nWHO is a user, group:NAME or serviceaccount:NAMESPACE/NAME.'
 const roles = `${subjects}
 
 ROLE       --instance                 --namespace                      --cluster-wide
-viewer     sees it                    sees all but secrets             sees all but secrets
+viewer     reads it                   reads all but secrets            reads all but secrets
 user       shell, console, files
-operator   also starts and stops it   makes and changes all in it      instances everywhere, evacuation
+operator   also starts and stops it   creates and changes objects      instances everywhere, evacuation
 manager    also changes, deletes it   also grants, reads the audit     also namespaces, limits, pools, networks, audit
 admin                                                                  everything`;
 
@@ -39,18 +39,16 @@ function addGrantCommands(auth: Command): void {
   const load = () => import('../commands/auth/auth-grants.ts');
   const placed = (command: Command): Command =>
     command
-      .option('-n, --namespace <namespace>', 'of this namespace')
-      .option('--instance <instance>', 'of this instance alone')
-      .option('--cluster-wide', 'of the whole cluster')
+      .option('-n, --namespace <namespace>', 'in this namespace')
+      .option('--instance <instance>', 'for this instance only')
+      .option('--cluster-wide', 'in the whole cluster')
       .addHelpText('after', roles);
   placed(auth.command('grant <who> <role>'))
-    .description('give somebody a role in the cluster, a namespace or an instance')
+    .description('grant a role in the cluster, a namespace or an instance')
     .action(doesInCluster(async () => (await load()).grantRole));
   placed(auth.command('revoke <who> [role]'))
     .alias('rm')
-    .description(
-      'take a role away; without one, make every certificate of a login void, at once and everywhere',
-    )
+    .description('revoke a role; without a role, immediately revoke all certificates of a login')
     .action(doesInCluster(async () => (await load()).revoke));
 }
 
@@ -58,21 +56,21 @@ function addGroupCommands(auth: Command): void {
   const load = () => import('../commands/auth/auth-groups.ts');
   const group = auth
     .command('group')
-    .description('groups of users; one is there as soon as something names it');
+    .description('manage user groups; a group exists as soon as something refers to it');
   group
     .command('list')
     .alias('ls')
-    .description('list the groups, who is in them, and their roles')
+    .description('list the groups with their users and roles')
     .action(doesInCluster(async () => (await load()).listGroups));
   for (const [usage, description, act] of [
-    ['add <user-group> <login>', 'put a login into a group', 'addToGroup'],
-    ['remove <user-group> <login>', 'take a login out of a group', 'removeFromGroup'],
+    ['add <user-group> <login>', 'add a login to a group', 'addToGroup'],
+    ['remove <user-group> <login>', 'remove a login from a group', 'removeFromGroup'],
     [
       'map <user-group> <provider-group>',
-      'put all of a group of the OpenID Connect provider into a group',
+      'map a group of the OpenID Connect provider to a group',
       'mapGroup',
     ],
-    ['unmap <user-group> <provider-group>', 'take them out again', 'unmapGroup'],
+    ['unmap <user-group> <provider-group>', 'remove such a mapping', 'unmapGroup'],
   ] as const) {
     group
       .command(usage)
@@ -84,24 +82,27 @@ function addGroupCommands(auth: Command): void {
 function addQuestions(auth: Command): void {
   const load = () => import('../commands/auth/auth-questions.ts');
   const output = (...forms: readonly string[]): Option =>
-    new Option('-o, --output <form>', 'form of the answer')
+    new Option('-o, --output <form>', 'output format')
       .choices(['table', ...forms, 'json', 'yaml'])
       .default('table');
   auth
     .command('who-can <verb> <resource> [name]')
     .description(
-      'who may do this, and by which role: "delete instance web", "create instances/exec", "get /metrics"',
+      'show who may do something, and through which role: "delete instance web", "create instances/exec", "get /metrics"',
     )
     .addOption(namespaceOption())
-    .option('-A, --all-namespaces', 'who may in all of them')
+    .option('-A, --all-namespaces', 'check all namespaces')
     .addOption(output())
     .action(doesInCluster(async () => (await load()).printWhoCan));
   auth
     .command('what-can <who>')
-    .description('the roles of somebody, with those of their groups; with -o wide, every right')
-    .option('-n, --namespace <namespace>', 'only what holds there')
+    .description("show a subject's roles, including those of its groups; with -o wide, every permission")
+    .option('-n, --namespace <namespace>', 'only roles that apply in this namespace')
     .addOption(
-      listOption('-g, --group <user-group>', 'as if in this group too, as an identity provider would say'),
+      listOption(
+        '-g, --group <user-group>',
+        'assume membership in this group, as if from an identity provider',
+      ),
     )
     .addOption(output('wide'))
     .addHelpText('after', subjects)

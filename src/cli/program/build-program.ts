@@ -31,10 +31,10 @@ import { does, doesInCluster, namespaceOption } from './flags.ts';
 /** The commands of `muster`; `output` says where their help and complaints go, if not to the terminal. */
 export function buildProgram(output: OutputConfiguration = {}): Command {
   const program = new Command('muster')
-    .description('Shows and changes a Muster cluster. For everything else there is kubectl.')
+    .description('Manage a Muster cluster. Use kubectl for anything that has no command here.')
     .option(
       '--kubeconfig <file>',
-      "the cluster, and who you are; else KUBECONFIG, ~/.kube/config, or that of this host's member",
+      "kubeconfig file; default: KUBECONFIG, ~/.kube/config, or that of this host's member",
     )
     .version(readVersion())
     .exitOverride();
@@ -86,18 +86,18 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
 function addKubeconfigCommands(program: Command): void {
   program
     .command('kubeconfig')
-    .description('the file that says where the cluster is')
+    .description('manage the kubeconfig')
     .command('refresh')
-    .description('write into the kubeconfig where every member is reached now')
+    .description("update the members' addresses in the kubeconfig")
     .action(does(async () => (await import('../commands/kubeconfig-refresh.ts')).refreshKubeconfig));
 }
 
 function addExplainCommands(program: Command): void {
   program
     .command('explain')
-    .description('why the cluster has decided as it has')
+    .description("explain the cluster's decisions")
     .command('placement <instance>')
-    .description('name each member with the reason for or against it')
+    .description('list each member with the reason why it was or was not chosen')
     .addOption(namespaceOption())
     .action(
       doesInCluster(async () => (await import('../commands/instance/explain-placement.ts')).explainPlacement),
@@ -107,14 +107,12 @@ function addExplainCommands(program: Command): void {
 function addDoctorCommand(program: Command): void {
   program
     .command('doctor')
-    .description('find what is wrong on this host and in the cluster, and say what to do')
+    .description('diagnose this host and the cluster, and suggest fixes')
     .addOption(dataDirOption())
     .addOption(
-      new Option('-o, --output <form>', 'form of the answer')
-        .choices(['table', 'json', 'yaml'])
-        .default('table'),
+      new Option('-o, --output <form>', 'output format').choices(['table', 'json', 'yaml']).default('table'),
     )
-    .addHelpText('after', '\nExit code: 0 all is well, 1 something is bad, 3 there are warnings only.')
+    .addHelpText('after', '\nExit code: 0 no problems, 1 errors, 3 warnings only.')
     .action(does(async () => (await import('../commands/doctor.ts')).examine));
 }
 
@@ -122,7 +120,7 @@ function addSupportCommand(program: Command): void {
   program
     .command('support-bundle [file]')
     .description(
-      "write what helps others to find a fault into one tar file, without secrets: versions, findings, objects, events, metrics, this host's log",
+      "write a tar file for troubleshooting, without secrets: versions, findings, objects, events, metrics and this host's log",
     )
     .addOption(dataDirOption())
     .action(does(async () => (await import('../commands/support-bundle.ts')).writeSupportBundle));

@@ -9,7 +9,7 @@ import { addMemberSettingCommands } from './member-setting-commands.ts';
 export function addClusterCommands(program: Command): void {
   const cluster = program
     .command('cluster')
-    .description('the members, the settings of the cluster, and links to other clusters');
+    .description('manage members, cluster settings and links to other clusters');
   cluster
     .command('list')
     .alias('ls')
@@ -19,7 +19,7 @@ export function addClusterCommands(program: Command): void {
     .action(doesInCluster(async () => (await import('../commands/cluster/cluster-list.ts')).listMembers));
   cluster
     .command('show [member]')
-    .description('show everything about a member, or of the cluster as a whole')
+    .description('show the details of a member, or of the cluster')
     .addOption(outputOption('yaml'))
     .action(doesInCluster(async () => (await import('../commands/cluster/cluster-list.ts')).showMember));
   addJoinCommands(cluster);
@@ -36,34 +36,37 @@ export function addClusterCommands(program: Command): void {
 function addJoinCommands(cluster: Command): void {
   cluster
     .command('add <member>')
-    .description('print a token with which a host can join under this name, once')
-    .option('-q, --quiet', 'print the token and nothing else')
+    .description('print a single-use token with which a host can join under this name')
+    .option('-q, --quiet', 'print only the token')
     .action(doesInCluster(async () => (await import('../commands/cluster/cluster-tokens.ts')).addMember));
   cluster
     .command('list-tokens')
-    .description('list the join tokens that have not been used')
+    .description('list the unused join tokens')
     .addOption(outputOption())
     .addOption(formatOption())
     .action(doesInCluster(async () => (await import('../commands/cluster/cluster-tokens.ts')).listTokens));
   cluster
     .command('revoke-token <member>')
-    .description('make the join token for this name void')
+    .description('revoke the join token for this name')
     .action(doesInCluster(async () => (await import('../commands/cluster/cluster-tokens.ts')).revokeToken));
 }
 
 function addLeaveCommands(cluster: Command): void {
   cluster
     .command('fenced <member>')
-    .description('say that the host of an offline member is off, so that its instances are healed')
-    .option('-y, --yes', 'do not ask')
+    .description("confirm that an offline member's host is off, so that its instances are healed")
+    .option('-y, --yes', 'do not ask for confirmation')
     .action(does(async () => (await import('../commands/cluster/cluster-fenced.ts')).declareFenced));
   cluster
     .command('remove <member>')
     .alias('rm')
-    .description('take a member out of the cluster, once nothing depends on it')
-    .option('--force', 'even if it is lost together with what only it has')
-    .option('--compromised', 'somebody else has its disk: --force, and new keys for the cluster at once')
-    .option('-y, --yes', 'do not ask')
+    .description('remove a member that nothing depends on')
+    .option('--force', 'remove a lost member, and lose the data that only it has')
+    .option(
+      '--compromised',
+      "its disk is in other hands: implies --force, and immediately rotates the cluster's keys",
+    )
+    .option('-y, --yes', 'do not ask for confirmation')
     .action(does(async () => (await import('../commands/cluster/cluster-remove.ts')).removeMember));
 }
 
@@ -71,7 +74,7 @@ function addRenameCommand(cluster: Command): void {
   cluster
     .command('rename <member> <new-name>')
     .alias('mv')
-    .description('give a member another name; its instances run on')
+    .description('rename a member; its instances keep running')
     .action(does(async () => (await import('../commands/cluster/cluster-rename.ts')).renameMember));
 }
 
@@ -81,21 +84,21 @@ function addCertificateCommand(cluster: Command): void {
     .command('update-certificate <certificate> <key>')
     .alias('update-cert')
     .description(
-      "show clients a certificate of your own: PEM, the server's first, each followed by its issuer",
+      "serve a custom certificate to clients: PEM, the server's first, each followed by its issuer",
     )
     .action(does(async () => (await load()).updateCertificate));
   cluster
     .command('remove-certificate')
-    .description("show clients the members' own certificates again")
+    .description("serve the members' own certificates again")
     .action(does(async () => (await load()).removeCertificate));
   cluster
     .command('rotate-authority')
-    .description("exchange the cluster's authority for one with a new key, for when the key has leaked")
-    .option('--end-in <duration>', 'until the former one ceases to count: 30d unless said')
-    .option('--now', 'as soon as every member that is online signs with the new one')
-    .option('--cancel', 'go back to the former one, while it still counts')
-    .option('--again', 'although it was exchanged within the last day')
-    .option('-y, --yes', 'with --now: do not ask when that ends the login of this kubeconfig, too')
+    .description("replace the cluster's CA with a new one, for example after its key has leaked")
+    .option('--end-in <duration>', 'how long the old CA stays trusted; default 30d')
+    .option('--now', 'revoke the old CA as soon as all online members sign with the new one')
+    .option('--cancel', 'roll back to the old CA, while it is still trusted')
+    .option('--again', 'rotate even if the CA was rotated within the last day')
+    .option('-y, --yes', 'with --now: do not ask, even if that invalidates this kubeconfig')
     .action(does(async () => (await import('../commands/cluster/rotate-authority.ts')).rotateAuthority));
 }
 
@@ -104,20 +107,20 @@ function addVirtualAddressCommands(cluster: Command): void {
   const load = () => import('../commands/cluster/cluster-virtual-address.ts');
   const virtual = cluster
     .command('virtual-address')
-    .description('one address for the API, which moves to a member that is ready');
+    .description('manage a virtual IP address for the API, which moves to a ready member');
   virtual
     .command('get')
     .description('print the address')
     .action(doesInCluster(async () => (await load()).printVirtualAddress));
   virtual
     .command('set <address>')
-    .description('let the members hold this address; they need keepalived for it')
-    .option('--interface <name>', 'which interface gets it; by default the one in the same subnet')
-    .option('--port <port>', 'of the API there; by default 8443')
-    .option('--router-id <id>', 'of VRRP, where other routers use the same; by default 51')
+    .description('set the address; members need keepalived')
+    .option('--interface <name>', 'the interface that gets the address; default: the one in the same subnet')
+    .option('--port <port>', 'API port at that address; default 8443')
+    .option('--router-id <id>', 'VRRP router ID, if other routers use the default, 51')
     .action(doesInCluster(async () => (await load()).setVirtualAddress));
   virtual
     .command('unset')
-    .description('have the members give the address up')
+    .description('remove the address')
     .action(doesInCluster(async () => (await load()).unsetVirtualAddress));
 }

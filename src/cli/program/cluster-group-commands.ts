@@ -4,7 +4,9 @@ import { formatOption, outputOption, doesInCluster } from './flags.ts';
 /** `muster cluster group …`. */
 export function addClusterGroupCommands(cluster: Command): void {
   const load = () => import('../commands/cluster/cluster-groups.ts');
-  const group = cluster.command('group').description('named sets of members, as targets for placement');
+  const group = cluster
+    .command('group')
+    .description('manage cluster groups: named sets of members for placement');
   group
     .command('list')
     .alias('ls')
@@ -14,17 +16,17 @@ export function addClusterGroupCommands(cluster: Command): void {
     .action(doesInCluster(async () => (await load()).listGroups));
   group
     .command('show <group>')
-    .description('show everything about a group')
+    .description('show the details of a group')
     .addOption(outputOption('yaml'))
     .action(doesInCluster(async () => (await load()).showGroup));
   group
     .command('create <group>')
-    .description('make a group, without members')
-    .option('--description <text>', 'a note for people')
+    .description('create an empty group')
+    .option('--description <text>', 'a description')
     .action(doesInCluster(async () => (await load()).createGroup));
   group
     .command('delete <group>')
-    .description('delete a group that has no members')
+    .description('delete an empty group')
     .alias('rm')
     .action(doesInCluster(async () => (await load()).deleteGroup));
   group
@@ -37,6 +39,6 @@ export function addClusterGroupCommands(cluster: Command): void {
     .action(doesInCluster(async () => (await load()).addToGroup));
   group
     .command('remove <member> <group>')
-    .description('take a member out of a group')
+    .description('remove a member from a group')
     .action(doesInCluster(async () => (await load()).removeFromGroup));
 }

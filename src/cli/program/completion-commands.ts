@@ -36,7 +36,7 @@ complete -c muster -f -a '(muster __complete -- (commandline -opc)[2..] (command
 export function addCompletionCommands(program: Command): void {
   program
     .command('completion')
-    .description('print a script that makes a shell complete the words of this program')
+    .description('print a shell completion script')
     .addArgument(new Argument('<shell>').choices(Object.keys(completionScripts)))
     .action((shell: Shell) => {
       process.stdout.write(completionScripts[shell]);

@@ -5,21 +5,19 @@ import { does, doesInCluster, longestMs, namespaceOption } from './flags.ts';
 
 const keys = [...Object.keys(instanceKeys), 'environment.*', 'user.*'];
 const help = `
-Of an instance:
+Instance keys:
 ${keys.join(', ').replaceAll(/(.{1,100})(?: |$)/g, '  $1\n')}
-Limits are changed while it runs; what has to wait for the next start is named.
-In place of an instance, a setting of the cluster, as with "muster cluster set".`;
+Limits apply while the instance runs; the command reports changes that wait for the next start.
+A cluster key in place of the instance sets that key, like "muster cluster set".`;
 
 /** `muster config …`: what `lxc config` does for instances, and for the cluster where none is named. */
 export function addConfigCommands(program: Command): void {
   const load = () => import('../commands/instance/instance-config.ts');
-  const config = program
-    .command('config')
-    .description('settings of instances, by the keys that LXD has for them');
+  const config = program.command('config').description("manage instance settings, with LXD's keys");
   config
     .command('show <instance>')
-    .description('print what an instance says itself, beside its profiles')
-    .option('-e, --expanded', 'with what its profiles add')
+    .description("print an instance's own configuration, without its profiles")
+    .option('-e, --expanded', 'include the configuration from its profiles')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).showConfig));
   config
@@ -36,12 +34,12 @@ export function addConfigCommands(program: Command): void {
     .action(does(async () => (await load()).changeConfig));
   config
     .command('unset <instance> [key]')
-    .description('leave a setting to the profiles again')
+    .description('unset a setting, so that the profiles apply again')
     .addOption(namespaceOption())
     .action(does(async () => (await load()).unsetConfig));
   config
     .command('edit <instance>')
-    .description('edit its spec, or take one from standard input')
+    .description("edit an instance's spec, or read it from standard input")
     .addOption(namespaceOption())
     .action(
       doesInCluster(async () => (await import('../commands/edit-settings.ts')).editInstance, longestMs),

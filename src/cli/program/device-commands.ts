@@ -7,14 +7,14 @@ const examples = `
   muster config device add web scratch disk source=tmpfs: path=/scratch size=1GiB
   muster config device add web modem unix-char source=/dev/ttyUSB0
   muster config device add web http proxy listen=tcp:0.0.0.0:80 connect=tcp:127.0.0.1:80
-What belongs to the member, the cluster has to allow: its spec.hostAccess.`;
+Host resources need a grant in spec.hostAccess of the Cluster.`;
 
 /** `muster config device …` and `muster profile device …`: what instances get and lose while they run. */
 export function addDeviceCommands(parent: Command, kind: ConfiguredKind): void {
   const load = () => import('../commands/instance/instance-devices.ts');
   const device = parent
     .command('device')
-    .description(`devices of ${kind}s; they come and go without a restart`);
+    .description(`manage the devices of ${kind}s; they are added and removed without a restart`);
   device
     .command(`add <${kind}> <device> <type> [settings...]`)
     .description('add a device')
@@ -28,12 +28,12 @@ export function addDeviceCommands(parent: Command, kind: ConfiguredKind): void {
     .action(doesWithConfigured(kind, async () => (await load()).changeDevice));
   device
     .command(`unset <${kind}> <device> <key>`)
-    .description('take a setting of a device away')
+    .description('unset a setting of a device')
     .addOption(namespaceOption())
     .action(doesWithConfigured(kind, async () => (await load()).unsetDeviceKey));
   device
     .command(`remove <${kind}> <device>`)
-    .description('take a device away')
+    .description('remove a device')
     .addOption(namespaceOption())
     .action(doesWithConfigured(kind, async () => (await load()).removeDevice));
   device

@@ -2,20 +2,22 @@ import type { Command } from 'commander';
 import { doesInCluster, longestMs, namespaceOption } from './flags.ts';
 
 const help = `
-A file of an instance is written INSTANCE/PATH: web/etc/hosts. A container need not run.`;
+A file in an instance is written INSTANCE/PATH: web/etc/hosts. A container does not have to be running.`;
 
 /** `muster file …`: what `lxc file` does. */
 export function addFileCommands(program: Command): void {
   const load = () => import('../commands/instance/file.ts');
-  const file = program.command('file').description('the files of instances').addHelpText('after', help);
+  const file = program.command('file').description('manage files in instances').addHelpText('after', help);
   file
     .command('push <files...>')
-    .description('copy files into an instance; the last argument is where, and "-" is standard input')
-    .option('-r, --recursive', 'directories with all in them')
-    .option('-p, --create-dirs', 'make the directories that are missing')
+    .description(
+      'copy files into an instance; the last argument is the destination, and "-" is standard input',
+    )
+    .option('-r, --recursive', 'include directories and their contents')
+    .option('-p, --create-dirs', 'create missing directories')
     .option(
       '--uid <uid>',
-      'owner in the instance; by default that of the replaced file, else of the local one',
+      'owner in the instance; default: that of the replaced file, or else of the local one',
     )
     .option(
       '--gid <gid>',
@@ -29,27 +31,29 @@ export function addFileCommands(program: Command): void {
     .action(doesInCluster(async () => (await load()).pushFiles, longestMs));
   file
     .command('pull <files...>')
-    .description('copy files out of an instance; the last argument is where, and "-" is standard output')
-    .option('-r, --recursive', 'directories with all in them')
-    .option('-p, --create-dirs', 'make the directories that are missing')
+    .description(
+      'copy files out of an instance; the last argument is the destination, and "-" is standard output',
+    )
+    .option('-r, --recursive', 'include directories and their contents')
+    .option('-p, --create-dirs', 'create missing directories')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).pullFiles, longestMs));
   file
     .command('edit <file>')
-    .description('change a file of an instance in your editor')
+    .description('edit a file in an instance')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).editFile, longestMs));
   file
     .command('list <directory>')
     .alias('ls')
-    .description('say what is in a directory of an instance')
+    .description('list a directory in an instance')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).listFiles, longestMs));
   file
     .command('delete <files...>')
     .alias('rm')
-    .description('delete files of an instance')
-    .option('-r, --recursive', 'directories with all in them')
+    .description('delete files in an instance')
+    .option('-r, --recursive', 'include directories and their contents')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).deleteFiles, longestMs));
 }

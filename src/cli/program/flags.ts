@@ -77,7 +77,7 @@ function readGiven(given: readonly unknown[]): readonly unknown[] {
 }
 
 export function outputOption(byDefault: OutputForm = 'table'): Option {
-  return new Option('-o, --output <form>', 'form of the answer').choices(outputForms).default(byDefault);
+  return new Option('-o, --output <form>', 'output format').choices(outputForms).default(byDefault);
 }
 
 /** The same in LXD's words. */
@@ -86,22 +86,19 @@ export function formatOption(): Option {
 }
 
 export function namespaceOption(): Option {
-  return new Option('-n, --namespace <namespace>', 'where; by default the kubeconfig\'s, else "default"');
+  return new Option('-n, --namespace <namespace>', 'the namespace; default: the kubeconfig\'s, or "default"');
 }
 
 export function targetProjectOption(): Option {
-  return new Option('--target-project <namespace>', 'the namespace that it goes to');
+  return new Option('--target-project <namespace>', 'the target namespace');
 }
 
 export function noWaitOption(): Option {
-  return new Option('--no-wait', 'return as soon as the cluster has accepted it');
+  return new Option('--no-wait', 'return as soon as the cluster has accepted the request');
 }
 
 export function noSizeOption(): Option {
-  return new Option(
-    '--no-size',
-    'without the size of the original, for a dir pool that has no project quotas',
-  );
+  return new Option('--no-size', "drop the original's size, for a dir pool without project quotas");
 }
 
 /** One that may be given more than once. */

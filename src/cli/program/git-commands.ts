@@ -14,31 +14,32 @@ const syncMs = 600_000;
 
 /** `muster git …`: repositories that the cluster keeps applied. */
 export function addGitCommands(program: Command): void {
-  const git = program.command('git').description('Git repositories that the cluster keeps applied');
+  const git = program
+    .command('git')
+    .description('manage Git repositories that the cluster applies continuously');
   const add = (usage: string, description: string): Command =>
     git.command(usage).description(description).addOption(namespaceOption());
-  add('add <name> <url>', 'keep a repository applied, and wait for its first commit')
-    .requiredOption('--service-account <name>', 'with whose rights it is applied')
-    .option('--branch <name>', "the branch to follow; by default the server's")
+  add('add <name> <url>', 'add a repository, and wait until its first commit is applied')
+    .requiredOption('--service-account <name>', 'the ServiceAccount whose permissions are used to apply it')
+    .option('--branch <name>', "the branch to follow; default: the server's default branch")
     .option('--tag <name>', 'the tag to follow')
-    .option('--commit <id>', 'the commit to stay at')
-    .option('--path <folder>', 'the folder within the repository')
+    .option('--commit <id>', 'the commit to pin')
+    .option('--path <folder>', 'the directory in the repository')
     .option(
       '--secret <name>',
       'a Secret with username, password and ca.crt, or ssh-privatekey and known_hosts',
     )
-    .option('--webhook-secret <name>', 'a Secret with the token of webhooks')
-    .addOption(listOption('--signed-by <file>', 'a public key of SSH or GnuPG'))
-    .option('--interval <seconds>', 'how often the server is asked; by default 60')
+    .option('--webhook-secret <name>', 'a Secret with the webhook token')
+    .addOption(listOption('--signed-by <file>', 'an SSH or GnuPG public key'))
+    .option('--interval <seconds>', 'polling interval in seconds; default 60')
     .addOption(
-      new Option('--prune <what>', 'what is deleted when it leaves; by default KeepData').choices([
-        'KeepData',
-        'All',
-        'Nothing',
-      ]),
+      new Option(
+        '--prune <what>',
+        'what to delete when it is removed from the repository; default KeepData',
+      ).choices(['KeepData', 'All', 'Nothing']),
     )
     .addOption(
-      new Option('--drift <what>', 'what is done about changes by others; by default Heal').choices([
+      new Option('--drift <what>', 'how to handle changes made outside Git; default Heal').choices([
         'Heal',
         'Report',
       ]),
@@ -47,24 +48,24 @@ export function addGitCommands(program: Command): void {
     .action(doesInCluster(async () => (await load()).addRepository, syncMs));
   add('list', 'list the repositories')
     .alias('ls')
-    .option('-A, --all-namespaces', 'of every namespace')
+    .option('-A, --all-namespaces', 'in all namespaces')
     .addOption(outputOption())
     .addOption(formatOption())
     .action(doesInCluster(async () => (await load()).listRepositories));
-  add('status <name>', 'show the commit, what is refused, what has drifted and what is left over')
+  add('status <name>', 'show the commit, and refused, drifted and leftover objects')
     .alias('diff')
-    .addHelpText('after', '\nExit code: 0 the cluster is what the newest commit says, 1 it is not.')
+    .addHelpText('after', '\nExit code: 0 the cluster matches the newest commit, 1 it does not.')
     .action(doesInCluster(async () => (await load()).showRepository));
   add('sync <name>', 'fetch now, and wait until the newest commit is applied or refused')
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).syncRepository, syncMs));
-  add('suspend <name>', 'fetch, apply and put back nothing, until it is resumed').action(
+  add('suspend <name>', 'stop fetching, applying and reverting until the repository is resumed').action(
     doesInCluster(async () => (await load()).suspendRepository),
   );
-  add('resume <name>', 'go on after "suspend"').action(
+  add('resume <name>', 'resume a suspended repository').action(
     doesInCluster(async () => (await load()).resumeRepository),
   );
-  add('remove <name>', 'stop keeping it applied; its objects stay')
+  add('remove <name>', 'remove a repository, and keep its objects')
     .alias('rm')
     .action(doesInCluster(async () => (await load()).removeRepository));
 }

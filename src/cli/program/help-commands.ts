@@ -9,9 +9,9 @@ const headings = [
   ['Instances:', 'list launch compose info top start stop freeze unfreeze restart delete config device'],
   ['Their disks:', 'snapshot restore publish export import copy move rename rebuild'],
   ['Inside them:', 'exec shell log console file'],
-  ['What they use:', 'project storage volume network image remote profile'],
+  ['Resources:', 'project storage volume network image remote profile'],
   ['Access:', 'auth audit ui kubeconfig'],
-  ['When something is wrong:', 'doctor explain stray support-bundle'],
+  ['Troubleshooting:', 'doctor explain stray support-bundle'],
 ] as const;
 
 /**
@@ -49,7 +49,7 @@ function addToGroups(group: Command): void {
   group
     .helpCommand(false)
     .command('help [command...]')
-    .description('say what a command does')
+    .description('show help for a command')
     .action((words: readonly string[]) => {
       const found = words.reduce(
         (command, word) => findSubcommand(command, word) ?? refuseWord(command, word),
@@ -61,11 +61,10 @@ function addToGroups(group: Command): void {
 
 function refuseWord(command: Command, word: string): never {
   const path = pathOf(command);
-  if (command.commands.length === 0)
-    return command.error(`error: "${path}" has no command "${word}" below it`);
+  if (command.commands.length === 0) return command.error(`error: "${path}" has no subcommand "${word}"`);
   const nearest = findNearestWay(`${path} ${word}`.replace(/^muster /, ''));
   if (nearest !== undefined)
-    return command.error(`error: there is no "${path} ${word}" yet; nearest to it: ${nearest}`);
+    return command.error(`error: "${path} ${word}" is not supported yet; the closest is: ${nearest}`);
   const known = command.createHelp().visibleCommands(command);
   const names = known.map((one) => one.name());
   return command.error(`error: unknown command "${path} ${word}"; ${nameKnown(word, names)}`);

@@ -10,22 +10,20 @@ import {
 } from './flags.ts';
 
 const help = `
-An image is called by its name or the beginning of its fingerprint; images:debian/13 is one of the remote "images".`;
+Refer to an image by its name or a prefix of its fingerprint; images:debian/13 is an image of the remote "images".`;
 
 const load = () => import('../commands/image/images.ts');
 
-const forceHelp = 'also one in use: it goes after its last instance, and no new one can have it meanwhile';
+const forceHelp =
+  'also if it is in use: it is deleted after its last instance, and new instances cannot use it';
 
 /** `lxc image`, and of `lxc remote` what is about images. */
 export function addImageCommands(program: Command): void {
-  const image = program
-    .command('image')
-    .description('what instances are made from')
-    .addHelpText('after', help);
+  const image = program.command('image').description('manage images').addHelpText('after', help);
   image
     .command('list [words...]')
     .alias('ls')
-    .description('list images, also those of a remote: muster image list images: debian arch=amd64')
+    .description('list images, or those of a remote: muster image list images: debian arch=amd64')
     .addOption(namespaceOption())
     .addOption(outputOption())
     .addOption(formatOption())
@@ -33,14 +31,14 @@ export function addImageCommands(program: Command): void {
   image
     .command('show <image>')
     .alias('info')
-    .description('say everything about an image')
+    .description('show the details of an image')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).showImage));
   image
     .command('import <file> [rootfs]')
-    .description('bring an image from here or a url: one tarball, or the metadata and the root file system')
-    .addOption(new Option('--alias <name>', 'what it is called; else after the file'))
-    .option('--vm', 'it is for virtual machines; a plain qcow2 or raw disk will do')
+    .description('import an image from files or a URL: one tarball, or the metadata and the root file system')
+    .addOption(new Option('--alias <name>', 'name of the image; default: derived from the file name'))
+    .option('--vm', 'import a VM image; a plain qcow2 or raw disk is enough')
     .addOption(namespaceOption())
     .action(
       doesInCluster(
@@ -50,14 +48,14 @@ export function addImageCommands(program: Command): void {
     );
   image
     .command('copy <image> [name]')
-    .description('fetch an image of a remote, or give one another name')
-    .option('--vm', 'the one for virtual machines')
-    .option('--auto-update', 'keep it at the newest version that the remote has')
+    .description('copy an image from a remote, or under another name')
+    .option('--vm', 'use the VM image')
+    .option('--auto-update', "keep it updated to the remote's newest version")
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).copyOneImage, longestMs));
   image
     .command('refresh <image>')
-    .description('fetch the newest version that its remote has')
+    .description("update an image to its remote's newest version")
     .addOption(namespaceOption())
     .action(
       doesInCluster(async () => (await import('../commands/image/image-refresh.ts')).refreshImage, longestMs),
@@ -65,14 +63,14 @@ export function addImageCommands(program: Command): void {
   image
     .command('build <system> [file]')
     .description("build an image with systemd from Debian's packages: muster image build debian/13")
-    .addOption(listOption('--package <name>', 'one more package to install'))
-    .option('--vm', 'for virtual machines: a qcow2 disk with kernel, signed boot loader and cloud-init')
-    .option('--mirror <url>', 'where the packages come from')
+    .addOption(listOption('--package <name>', 'an additional package to install'))
+    .option('--vm', 'build a VM image: a qcow2 disk with kernel, signed boot loader and cloud-init')
+    .option('--mirror <url>', 'the Debian mirror')
     .action(does(async () => (await import('../commands/image/image-build.ts')).buildImage));
   image
     .command('delete <images...>')
     .alias('rm')
-    .description('delete images that no instance is made from')
+    .description('delete unused images')
     .option('-f, --force', forceHelp)
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).deleteImages));
@@ -84,7 +82,7 @@ export function addImageCommands(program: Command): void {
 function addExportCommand(image: Command): void {
   image
     .command('export <image> [file]')
-    .description('write an image into FILE for "muster image import"; separate metadata go into FILE.meta')
+    .description('export an image to FILE for "muster image import"; separate metadata goes to FILE.meta')
     .addOption(namespaceOption())
     .action(
       doesInCluster(async () => (await import('../commands/image/image-export.ts')).exportImage, longestMs),
@@ -92,16 +90,16 @@ function addExportCommand(image: Command): void {
 }
 
 function addAliasCommands(image: Command): void {
-  const alias = image.command('alias').description('further names of images');
+  const alias = image.command('alias').description('manage image aliases');
   alias
     .command('create <name> <image>')
     .addOption(namespaceOption())
-    .description('give an image one more name')
+    .description('add an alias to an image')
     .action(doesInCluster(async () => (await load()).createAlias, longestMs));
   alias
     .command('delete <image>')
     .alias('rm')
-    .description('take a name away from an image that has another one')
+    .description('remove an alias from an image that has another name')
     .option('-f, --force', forceHelp)
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).deleteAlias));
@@ -109,7 +107,7 @@ function addAliasCommands(image: Command): void {
 
 function addRemoteCommands(program: Command): void {
   const loadRemotes = () => import('../commands/image/remotes.ts');
-  const remote = program.command('remote').description('servers that images are fetched from');
+  const remote = program.command('remote').description('manage image servers');
   remote
     .command('list')
     .alias('ls')
@@ -119,12 +117,12 @@ function addRemoteCommands(program: Command): void {
     .action(doesInCluster(async () => (await loadRemotes()).listRemotes));
   remote
     .command('add <name> <url>')
-    .description('add a simplestreams server or a registry, for everybody')
+    .description('add a simplestreams server or a registry, for all namespaces')
     .addOption(new Option('--protocol <protocol>', 'oci for a registry').choices(['simplestreams', 'oci']))
     .action(doesInCluster(async () => (await loadRemotes()).addRemote));
   remote
     .command('remove <remote>')
     .alias('rm')
-    .description('forget one; what was fetched from it stays')
+    .description('remove a remote, and keep its images')
     .action(doesInCluster(async () => (await loadRemotes()).removeRemote));
 }

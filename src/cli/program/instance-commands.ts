@@ -13,11 +13,11 @@ import {
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
 
 const filtersHelp = `
-A word KEY=VALUE is a filter, and all of them have to hold: status, type, location, image, profile, ipv4 and ipv6 (an address or
-a subnet), or a setting such as user.team, also from a profile. Of values separated by commas, one is enough.`;
+KEY=VALUE is a filter, and all filters must match: status, type, location, image, profile, ipv4 and ipv6 (an address or
+a subnet), or a setting such as user.team, also from a profile. Any one of several comma-separated values matches.`;
 
 const launchHelp = `
-What follows -- is handed to the entry point of an application, in place of the command of its image.`;
+Arguments after -- go to the entry point of an application container, in place of the image's command.`;
 
 /** The everyday commands of `lxc`, on the objects that kubectl shows as well. */
 export function addInstanceCommands(program: Command): void {
@@ -25,20 +25,22 @@ export function addInstanceCommands(program: Command): void {
   addLaunchCommand(program);
   program
     .command('compose <file>')
-    .description('print a Compose file as YAML for "kubectl apply", and name what has no counterpart')
-    .option('-s, --storage <pool>', 'where its volumes are', 'local')
+    .description('convert a Compose file to YAML for "kubectl apply", and list what is not supported')
+    .option('-s, --storage <pool>', 'the pool for its volumes', 'local')
     .action(does(async () => (await import('../commands/compose.ts')).printCompose));
   program
     .command('info <instance>')
-    .description('say how an instance is, and what it waits for')
+    .description("show an instance's state, and what it is waiting for")
     .addOption(outputOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await import('../commands/instance/instance-info.ts')).printInstance));
   program
     .command('top [instance]')
-    .description('list what running instances use, the busiest first; of one instance, its last hour')
+    .description(
+      'list the resource usage of running instances, busiest first; for one instance, its last hour',
+    )
     .addOption(namespaceOption())
-    .option('-A, --all-namespaces', 'those of all namespaces')
+    .option('-A, --all-namespaces', 'include all namespaces')
     .addOption(outputOption())
     .addOption(formatOption())
     .action(doesInCluster(async () => (await import('../commands/instance/top.ts')).printUsage));
@@ -50,12 +52,12 @@ function addListCommand(program: Command): void {
   program
     .command('list [instances...]')
     .alias('ls')
-    .description('list the instances; with words, those whose names begin with one of them')
+    .description('list instances, optionally filtered by name prefix')
     .addOption(namespaceOption())
-    .option('-A, --all-namespaces', 'those of all namespaces')
-    .option('-l, --selector <labels>', 'those with such labels, as kubectl takes them')
+    .option('-A, --all-namespaces', 'include all namespaces')
+    .option('-l, --selector <labels>', 'label selector, as in kubectl')
     .addHelpText('after', filtersHelp)
-    .option('-c, --columns <letters>', `which columns: ${columnsHelp}`)
+    .option('-c, --columns <letters>', `columns to show: ${columnsHelp}`)
     .addOption(outputOption())
     .addOption(formatOption())
     .action(doesInCluster(async () => (await import('../commands/instance/list.ts')).listInstances));
@@ -65,27 +67,33 @@ function addLaunchCommand(program: Command): void {
   program
     .command('launch <image> [name] [command...]')
     .description(
-      'make an instance and wait until it runs; REMOTE:ALIAS is an image of a remote, such as images:debian/13 or docker:nginx',
+      'create an instance and wait until it runs; REMOTE:ALIAS is a remote image, such as images:debian/13 or docker:nginx',
     )
     .addOption(listOption('-c, --config <key=value>', 'a setting, such as limits.memory=512MiB'))
     .addOption(
-      listOption('-d, --device <device>', 'a device, or changes of one of a profile: root,pool=fast'),
+      listOption('-d, --device <device>', "a device, or an override of a profile's device: root,pool=fast"),
     )
     .addOption(
       listOption('-p, --profile <profile>', 'a profile, instead of "default"; PORT:PORT is --publish'),
     )
-    .addOption(listOption('-e, --env <name=value>', 'a variable of its environment'))
-    .addOption(listOption('--publish <ports>', 'a port of its member that leads to one of its own: 8080:80'))
-    .addOption(listOption('-v, --volume <mount>', 'a volume, which is made if it is missing: data:/data'))
-    .option('--rebuild-on-image-update', 'make its root disk anew whenever its image is updated')
-    .option('--no-profiles', 'no profile at all')
-    .option('-s, --storage <pool>', 'where its root disk is')
-    .option('--network <network>', 'where its eth0 is')
-    .option('--target <member>', 'where it goes; @GROUP is one of a group of members')
-    .option('--placement-group <name>', 'the PlacementGroup that keeps it apart from others, or with them')
-    .option('--no-start', 'only make it, as "lxc init" does')
-    .option('--vm', 'a virtual machine')
-    .option('--empty', 'a virtual machine without an image, to be installed from an ISO: give only its name')
+    .addOption(listOption('-e, --env <name=value>', 'an environment variable'))
+    .addOption(listOption('--publish <ports>', 'publish a port on the member: 8080:80'))
+    .addOption(listOption('-v, --volume <mount>', 'attach a volume, and create it if needed: data:/data'))
+    .option('--rebuild-on-image-update', 'rebuild its root disk whenever its image is updated')
+    .option('--no-profiles', 'use no profiles')
+    .option('-s, --storage <pool>', 'the pool for its root disk')
+    .option('--network <network>', 'the network for its eth0')
+    .option('--target <member>', 'the target member, or @GROUP for any member of a cluster group')
+    .option(
+      '--placement-group <name>',
+      'the PlacementGroup that spreads it apart from others, or keeps it with them',
+    )
+    .option('--no-start', 'create it without starting it, like "lxc init"')
+    .option('--vm', 'create a virtual machine')
+    .option(
+      '--empty',
+      'create a virtual machine without an image, to install from an ISO: give only its name',
+    )
     .addOption(namespaceOption())
     .addOption(noWaitOption())
     .addHelpText('after', launchHelp)
@@ -107,17 +115,22 @@ function addStateCommands(program: Command): void {
   program
     .command('start [instances...]')
     .description('start instances, and wait until they run')
-    .option('--all', 'all of the namespace that are stopped or frozen')
-    .option('-f, --force', 'boot a virtual machine from its disk if its saved memory no longer fits')
+    .option('--all', 'all stopped or frozen instances in the namespace')
+    .option(
+      '-f, --force',
+      'boot a virtual machine from its disk if its saved memory state is no longer usable',
+    )
     .addOption(namespaceOption())
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).startInstances, longestMs));
   program
     .command('stop [instances...]')
     .description('shut instances down, and wait until they have stopped')
-    .option('--all', 'all of the namespace that run')
+    .option('--all', 'all running instances in the namespace')
     .addOption(
-      new Option('--stateful', 'keep the memory of virtual machines for their next start').conflicts('force'),
+      new Option('--stateful', 'save the memory state of virtual machines for their next start').conflicts(
+        'force',
+      ),
     )
     .addOption(namespaceOption())
     .option('-f, --force', 'kill them instead of waiting for their shutdown')
@@ -126,21 +139,21 @@ function addStateCommands(program: Command): void {
   program
     .command('freeze <instances...>')
     .alias('pause')
-    .description('have instances pause where they are; what they hold in memory stays')
+    .description('pause instances, keeping their memory')
     .addOption(namespaceOption())
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).freezeInstances, instanceCommandMs));
   program
     .command('unfreeze <instances...>')
     .alias('resume')
-    .description('have instances go on that were frozen')
+    .description('resume frozen instances')
     .addOption(namespaceOption())
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).unfreezeInstances, instanceCommandMs));
   program
     .command('restart [instances...]')
-    .description('stop instances and start them again')
-    .option('--all', 'all of the namespace that run')
+    .description('restart instances')
+    .option('--all', 'all running instances in the namespace')
     .addOption(namespaceOption())
     .option('-f, --force', 'kill them instead of waiting for their shutdown')
     .addOption(noWaitOption())
@@ -152,7 +165,7 @@ function addDeleteCommand(program: Command): void {
     .command('delete <instances...>')
     .alias('rm')
     .description('delete instances with their disks, or snapshots: INSTANCE/SNAPSHOT')
-    .option('-f, --force', 'also those that run')
+    .option('-f, --force', 'also delete running instances')
     .addOption(namespaceOption())
     .addOption(noWaitOption())
     .action(

@@ -6,19 +6,19 @@ const longestSessionSeconds = 3_600;
 export function addJoinCommand(program: Command): void {
   program
     .command('join')
-    .description('make this host a member of a cluster')
-    .option('--discover', 'find a host of this network on which "muster init --discover" waits')
-    .option('--token <token>', 'what "muster cluster add NAME" has printed on a member')
-    .option('--name <name>', 'with --discover: name of this member; the host name by default')
+    .description('join this host to a cluster')
+    .option('--discover', 'find a host on this network that runs "muster init --discover"')
+    .option('--token <token>', 'the token from "muster cluster add NAME" on a member')
+    .option('--name <name>', 'with --discover: name of this member; default: the host name')
     .option(
       '--address <host:port>',
-      'where the other members reach this one; by default that of the default route',
+      'address at which the other members reach this one; default: that of the default route',
     )
-    .option('--initiator-address <address>', 'ask this host, where multicast does not reach it')
+    .option('--initiator-address <address>', 'contact this host directly, if multicast does not reach it')
     .option('--lookup-timeout <seconds>', 'how long to look for the other host', readSeconds, 60)
     .option(
       '--session-timeout <seconds>',
-      'how long to wait to be let in',
+      'how long to wait to be accepted',
       readSeconds,
       longestSessionSeconds,
     )
@@ -27,7 +27,7 @@ export function addJoinCommand(program: Command): void {
 }
 
 export function dataDirOption(): Option {
-  return new Option('--data-dir <dir>', 'where the member keeps everything').default('/var/lib/muster');
+  return new Option('--data-dir <dir>', "the member's data directory").default('/var/lib/muster');
 }
 
 /** A session is open for an hour at most, as in MicroCloud. */
@@ -40,14 +40,14 @@ export function readSeconds(text: string): number {
 export function addInitCommand(program: Command): void {
   program
     .command('init')
-    .description('make this host the first member of a cluster, or a further one; asks what it has to know')
+    .description('create a cluster on this host or join one, interactively')
     .option(
       '--preseed <file>',
-      'answers in the YAML of "lxd init --preseed", instead of questions; "-" is standard input',
+      'answers in the format of "lxd init --preseed", instead of questions; "-" is standard input',
     )
-    .option('--discover', 'then let hosts of the same network join that run "muster join --discover"')
-    .option('--expect <hosts>', 'with --discover: end when so many have joined', readCount)
-    .option('-y, --yes', 'with --discover: let everybody in who knows the passphrase, without asking')
+    .option('--discover', 'then accept hosts on the same network that run "muster join --discover"')
+    .option('--expect <hosts>', 'with --discover: stop after this many hosts have joined', readCount)
+    .option('-y, --yes', 'with --discover: accept every host that knows the passphrase, without asking')
     .option('--session-timeout <seconds>', 'with --discover: how long hosts may join', readSeconds, 3_600)
     .addOption(dataDirOption())
     .action(does(async () => (await import('../commands/init.ts')).initHost));
@@ -56,5 +56,5 @@ export function addInitCommand(program: Command): void {
 function readCount(text: string): number {
   const count = Number(text);
   if (Number.isInteger(count) && count > 0) return count;
-  throw new InvalidArgumentError('write how many hosts');
+  throw new InvalidArgumentError('write a number of hosts');
 }

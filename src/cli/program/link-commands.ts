@@ -17,9 +17,10 @@ const ownCommands = new Set([
 export function addClusterOption(program: Command): void {
   program
     .addOption(
-      new Option('--cluster <link>', "ask the other cluster of this link, with the link's rights there").env(
-        linkVariable,
-      ),
+      new Option(
+        '--cluster <link>',
+        "send the command to a linked cluster, with the link's permissions there",
+      ).env(linkVariable),
     )
     .hook('preAction', (_program, command) => {
       const { cluster = '' } = program.opts<{ readonly cluster?: string }>();
@@ -28,7 +29,7 @@ export function addClusterOption(program: Command): void {
         .join(' ');
       if (cluster !== '' && ownCommands.has(name)) {
         throw new UsageError(
-          `"muster ${name}" does not go through a link; use a kubeconfig of cluster ${cluster} itself`,
+          `"muster ${name}" does not work through a link; use a kubeconfig of cluster ${cluster}`,
         );
       }
       process.env[linkVariable] = cluster;
@@ -38,7 +39,7 @@ export function addClusterOption(program: Command): void {
 /** `muster cluster link …`. */
 export function addLinkCommands(cluster: Command): void {
   const load = () => import('../links/link-words.ts');
-  const link = cluster.command('link').description('trust between this cluster and others');
+  const link = cluster.command('link').description('manage links to other clusters');
   addCreateCommand(link);
   link
     .command('list')
@@ -49,52 +50,50 @@ export function addLinkCommands(cluster: Command): void {
     .action(doesInCluster(async () => (await load()).listLinks));
   link
     .command('show <link>')
-    .description('show everything about a link')
+    .description('show the details of a link')
     .addOption(outputOption('yaml'))
     .action(doesInCluster(async () => (await load()).showLink));
   link
     .command('info <link>')
-    .description('show what each member of the other cluster answered last')
+    .description('show the last response of each member of the other cluster')
     .action(doesInCluster(async () => (await load()).printLinkInfo));
   link
     .command('edit <link>')
-    .description('change its groups, addresses and notes in an editor, or from standard input')
+    .description("edit a link's groups, addresses and description, in an editor or from standard input")
     .action(doesInCluster(async () => (await import('../commands/edit-settings.ts')).editLink, longestMs));
   link
     .command('get <link> <key>')
-    .description('print a key of your own, user.*')
+    .description('print a user.* key')
     .action(doesInCluster(async () => (await load()).getLinkKey));
   link
     .command('set <link> <key=value...>')
-    .description('set keys of your own, user.*')
+    .description('set user.* keys')
     .action(doesInCluster(async () => (await load()).setLinkKeys));
   link
     .command('unset <link> <key>')
-    .description('remove a key of your own')
+    .description('unset a user.* key')
     .action(doesInCluster(async () => (await load()).unsetLinkKey));
   link
     .command('delete <link>')
     .alias('rm')
-    .description('revoke a link, at once and on this side')
+    .description('immediately revoke a link on this side')
     .action(doesInCluster(async () => (await load()).deleteLink));
 }
 
 function addCreateCommand(link: Command): void {
   link
     .command('create <name> [key=value...]')
-    .description('print a token for the other cluster, or take the one that it has printed')
-    .option('--token <token>', 'what the other cluster has printed; "-" reads it from standard input')
-    .addOption(listOption('--auth-group <group>', 'in which the other cluster is here'))
-    .option('-d, --description <text>', 'a note for people')
+    .description('create a link: print a token for the other cluster, or use its token')
+    .option('--token <token>', 'the token from the other cluster; "-" reads it from standard input')
+    .addOption(listOption('--auth-group <group>', 'the local group that the other cluster joins'))
+    .option('-d, --description <text>', 'a description')
+    .addOption(new Option('--expires <duration>', 'lifetime of the token; default 15d').conflicts('token'))
     .addOption(
-      new Option('--expires <duration>', 'how long the token is good: 15d unless said').conflicts('token'),
+      new Option('--inbound', 'the other cluster may log in here, but not the reverse').conflicts('token'),
     )
+    .addOption(new Option('--unidirectional', 'use the token of an inbound link').conflicts('inbound'))
     .addOption(
-      new Option('--inbound', 'the other cluster may log in here, and not this one there').conflicts('token'),
-    )
-    .addOption(new Option('--unidirectional', 'take the token of an inbound link').conflicts('inbound'))
-    .addOption(
-      new Option('--public', 'use what the other cluster offers to everybody').conflicts([
+      new Option('--public', "use only the other cluster's public resources").conflicts([
         'token',
         'inbound',
         'unidirectional',
@@ -103,13 +102,13 @@ function addCreateCommand(link: Command): void {
     .addOption(
       listOption(
         '--remote-address <address>',
-        'host:port; for --public, or in place of those that the other cluster tells',
+        'host:port; for --public, or instead of the addresses that the other cluster advertises',
       ),
     )
     .option(
       '--fingerprint <sha256>',
-      "with --public: of the other cluster's authority, instead of being asked",
+      "with --public: fingerprint of the other cluster's CA, instead of a prompt",
     )
-    .option('-q, --quiet', 'print the token and nothing else')
+    .option('-q, --quiet', 'print only the token')
     .action(doesInCluster(async () => (await import('../links/create-link.ts')).createLink, longestMs));
 }

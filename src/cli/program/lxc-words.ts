@@ -29,7 +29,7 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
   ['ps', '"muster list"'],
   ['pull', '"muster image copy docker:NAME"'],
   ['query', '"kubectl get --raw PATH"'],
-  ['replicator rename', 'a new replicator, which goes on from the copies that are there'],
+  ['replicator rename', 'a new replicator, which continues from the existing copies'],
   ['run', '"muster launch"'],
   ['status', '"muster list", "muster cluster list", "muster doctor"'],
   ['storage edit', '"kubectl edit storagepool NAME"'],
@@ -46,7 +46,7 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
 /** Commands whose words differ from those of `lxc`, `incus` or `docker`, and what to tell those who get them wrong. */
 const usageHints: ReadonlyMap<string, string> = new Map([
   ['exec', 'Write -- before a command that has flags of its own: muster exec web -- ls -l'],
-  ['init', 'This makes a host a member. What "lxc init" does is "muster launch --no-start".'],
+  ['init', 'This command makes a host a member. For what "lxc init" does, use "muster launch --no-start".'],
   [
     'snapshot',
     '"muster info INSTANCE" lists them, "muster restore" goes back to one, "muster delete INSTANCE/NAME" deletes it.',

@@ -5,25 +5,25 @@ import { doesInCluster, longestMs, noWaitOption } from './flags.ts';
 export function addMaintenanceCommands(cluster: Command): void {
   const load = () => import('../commands/cluster/cluster-maintenance.ts');
   addSharedFlags(cluster.command('evacuate <member>'))
-    .description('take a member out of service: its instances move away or stop')
+    .description('evacuate a member: move its instances away or stop them')
     .option(
       '--action <mode>',
       'for all instances: auto, migrate, refresh-migrate, live-migrate, stop, stateful-stop or force-stop',
     )
-    .option('--force', 'although the database has no majority without it')
+    .option('--force', 'even if the database has no quorum without it')
     .action(doesInCluster(async () => (await load()).evacuateMember, longestMs));
   addSharedFlags(cluster.command('restore <member>'))
-    .description('put a member back into service, and bring its instances home')
-    .addOption(new Option('--action <mode>', 'leave those that moved where they are').choices(['skip']))
+    .description('put a member back into service, and move its instances back')
+    .addOption(new Option('--action <mode>', 'do not move instances back').choices(['skip']))
     .action(doesInCluster(async () => (await load()).restoreMember, longestMs));
   cluster
     .command('upgrade')
     .description(
-      'update the packages of all hosts, one after the other: evacuate, update, reboot if needed, restore',
+      'update the packages of all hosts, one at a time: evacuate, update, reboot if needed, restore',
     )
     .option('--dry-run', 'only show the plan')
-    .addOption(new Option('--cancel', 'end an upgrade where it is').conflicts('dryRun'))
-    .option('-y, --yes', 'do not ask')
+    .addOption(new Option('--cancel', 'cancel an upgrade').conflicts('dryRun'))
+    .option('-y, --yes', 'do not ask for confirmation')
     .addOption(noWaitOption())
     .action(
       doesInCluster(
@@ -40,7 +40,7 @@ export function addMaintenanceCommands(cluster: Command): void {
 function addSharedFlags(command: Command): Command {
   return command
     .option('--dry-run', 'only show what would happen to each instance')
-    .option('--ignore-budgets', 'do not wait for disruption budgets')
-    .option('-y, --yes', 'do not ask')
+    .option('--ignore-budgets', 'ignore disruption budgets')
+    .option('-y, --yes', 'do not ask for confirmation')
     .addOption(noWaitOption());
 }

@@ -2,12 +2,12 @@ import type { Command } from 'commander';
 import { does, doesInCluster } from './flags.ts';
 
 const settingsHelp = `
-Of a member: scheduler.instance, description, failure_domain, cluster.https_address, core.https_address, user.*
-Of the cluster, in place of a member: cluster.max_voters, cluster.max_standby, cluster.offline_threshold,
+Member keys: scheduler.instance, description, failure_domain, cluster.https_address, core.https_address, user.*
+Cluster keys (omit the member): cluster.max_voters, cluster.max_standby, cluster.offline_threshold,
   cluster.healing_threshold, cluster.images_minimal_replica, cluster.join_token_expiry,
   images.auto_update_interval, images.remote_cache_expiry, acme.*,
   core.proxy_http, core.proxy_https, core.proxy_ignore_hosts
-"core.trust_password" in place of a member is the trust password of the cluster; it is read from standard input.`;
+"core.trust_password" sets the cluster's trust password, which is read from standard input.`;
 
 const load = () => import('../commands/settings.ts');
 
@@ -20,7 +20,7 @@ export function addMemberSettingCommands(cluster: Command): void {
   cluster
     .command('get <member> [key]')
     .description(
-      'print the settings of a member, or one, or one of the cluster: muster cluster get cluster.max_voters',
+      "print a member's settings, or one setting of a member or the cluster: muster cluster get cluster.max_voters",
     )
     .addHelpText('after', settingsHelp)
     .action(doesInCluster(async () => (await load()).printSetting));
@@ -31,7 +31,7 @@ export function addMemberSettingCommands(cluster: Command): void {
     .action(does(async () => (await load()).changeSettings));
   cluster
     .command('unset <member> [key]')
-    .description('give a setting its default again')
+    .description('reset a setting to its default')
     .addHelpText('after', settingsHelp)
     .action(does(async () => (await load()).unsetSetting));
   addRoleCommands(cluster);
@@ -40,19 +40,19 @@ export function addMemberSettingCommands(cluster: Command): void {
 
 function addRoleCommands(cluster: Command): void {
   const load = () => import('../commands/cluster/member-roles.ts');
-  const role = cluster.command('role').description('the roles that people give');
+  const role = cluster.command('role').description('manage manually assigned member roles');
   role
     .command('add <member> <roles>')
-    .description('give roles, separated by commas: control-plane, ovn-chassis, event-hub')
+    .description('add roles, separated by commas: control-plane, ovn-chassis, event-hub')
     .action(doesInCluster(async () => (await load()).addRoles));
   role
     .command('remove <member> <roles>')
-    .description('take roles away, separated by commas')
+    .description('remove roles, separated by commas')
     .action(doesInCluster(async () => (await load()).removeRoles));
 }
 
 function addFailureDomainCommands(cluster: Command): void {
-  const domain = cluster.command('failure-domain').description('what a member shares its fate with');
+  const domain = cluster.command('failure-domain').description("manage a member's failure domain");
   domain
     .command('get <member>')
     .description('print it')
@@ -63,6 +63,6 @@ function addFailureDomainCommands(cluster: Command): void {
     .action(does(async () => (await load()).setFailureDomain));
   domain
     .command('unset <member>')
-    .description('make it "default" again')
+    .description('reset it to "default"')
     .action(does(async () => (await load()).unsetFailureDomain));
 }

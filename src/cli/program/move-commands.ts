@@ -14,20 +14,18 @@ export function addMoveCommands(program: Command): void {
   program
     .command('copy <source> <name>')
     .alias('cp')
-    .description(
-      'make an instance with the disk of another one, or of its snapshot: INSTANCE/SNAPSHOT; LINK:NAME is in a linked cluster',
-    )
-    .option('--target <member>', 'where it goes, or @GROUP; by default to the same member')
+    .description('copy an instance, or its snapshot: INSTANCE/SNAPSHOT; LINK:NAME is in a linked cluster')
+    .option('--target <member>', 'the target member or @GROUP; default: the same member')
     .option(
       '-s, --storage <pool>',
       'storage pool for the root disk; between clusters or namespaces, also for its volumes',
     )
-    .option('--refresh', 'between clusters: bring a stopped copy that is there up to date')
-    .option('--instance-only', 'between clusters or namespaces: without its snapshots')
+    .option('--refresh', 'between clusters: update an existing stopped copy')
+    .option('--instance-only', 'between clusters or namespaces: omit its snapshots')
     .addOption(targetProjectOption())
     .addOption(listOption('-c, --config <key=value>', 'a setting to change'))
     .addOption(listOption('-d, --device <name,key=value>', 'a device to change'))
-    .addOption(listOption('-p, --profile <profile>', 'a profile, instead of those of the original'))
+    .addOption(listOption('-p, --profile <profile>', "a profile, instead of the original's profiles"))
     .option('--network <network>', 'the network of all its NICs')
     .addOption(noWaitOption())
     .addOption(namespaceOption())
@@ -38,14 +36,14 @@ export function addMoveCommands(program: Command): void {
     .description(
       'move an instance with its snapshots and volumes to another member, pool, namespace or cluster (LINK:NAME); it is restarted once, unless it moves live',
     )
-    .option('--target <member>', 'where it goes, or @GROUP')
+    .option('--target <member>', 'the target member or @GROUP')
     .option(
       '-s, --storage <pool>',
       'storage pool for the root disk; between clusters or namespaces, also for its volumes',
     )
-    .option('--instance-only', 'between clusters or namespaces: without its snapshots')
-    .option('--live', 'between clusters: a virtual machine keeps running')
-    .option('--cancel', 'let it stay where it is')
+    .option('--instance-only', 'between clusters or namespaces: omit its snapshots')
+    .option('--live', 'between clusters: move a virtual machine live')
+    .option('--cancel', 'cancel the move')
     .addOption(targetProjectOption())
     .addOption(noWaitOption())
     .addOption(namespaceOption())
@@ -57,7 +55,7 @@ export function addMoveCommands(program: Command): void {
     );
   program
     .command('rename <instance> <name>')
-    .description('give an instance another name; one that runs is restarted')
+    .description('rename an instance; a running one is restarted')
     .addOption(noWaitOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).renameInstance, longestMs));
@@ -65,9 +63,9 @@ export function addMoveCommands(program: Command): void {
     .command('rebuild <image> [instance]')
     .usage('[options] [image] <instance>')
     .description(
-      'make the root disk of an instance anew, from its image or another; snapshots and volumes stay',
+      "recreate an instance's root disk from its image or another one; snapshots and volumes are kept",
     )
-    .option('-f, --force', 'also of one that runs')
+    .option('-f, --force', 'also if the instance is running')
     .addOption(noWaitOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).rebuildInstance, longestMs));

@@ -14,7 +14,7 @@ export function addNetworkCommands(program: Command): void {
   const loadState = () => import('../commands/network/network-state.ts');
   const network = program
     .command('network')
-    .description('networks for instances, and what may pass on them')
+    .description('manage networks and network policies')
     .addHelpText('after', examples);
   network
     .command('list')
@@ -29,46 +29,46 @@ export function addNetworkCommands(program: Command): void {
     .action(doesInCluster(async () => (await load()).showNetwork));
   network
     .command('info <network>')
-    .description('show what each member has of a network, and what has passed')
+    .description("show a network's state and traffic counters on each member")
     .action(doesInCluster(async () => (await loadState()).printNetwork));
   network
     .command('list-leases <network>')
-    .description('list who has which address')
+    .description('list the assigned addresses')
     .action(doesInCluster(async () => (await loadState()).listLeases));
   network
     .command('create <name> [settings...]')
-    .description('make a network on every member; with bridge.mode=vxlan it is one over all of them')
-    .option('-t, --type <type>', 'such as bridge, ovn or macvlan', 'bridge')
-    .option('--target <member>', 'whose settings are meant, of those that differ by member')
+    .description('create a network on every member; with bridge.mode=vxlan it spans them')
+    .option('-t, --type <type>', 'network type, such as bridge, ovn or macvlan', 'bridge')
+    .option('--target <member>', 'the member, for member-specific settings')
     .action(doesInCluster(async () => (await load()).createNetwork, instanceCommandMs));
   network
     .command('get <network> <key>')
-    .description('print a setting; nothing where it has its default')
-    .option('--target <member>', 'whose setting is meant')
+    .description('print a setting, or nothing if it has its default')
+    .option('--target <member>', 'the member, for a member-specific setting')
     .action(doesInCluster(async () => (await load()).printSetting));
   network
     .command('set <network> <settings...>')
-    .description('change a network, also while it is used: KEY=VALUE')
-    .option('--target <member>', 'whose settings are meant, of those that differ by member')
+    .description('change a network, even while it is in use: KEY=VALUE')
+    .option('--target <member>', 'the member, for member-specific settings')
     .action(doesInCluster(async () => (await load()).setNetwork, instanceCommandMs));
   network
     .command('unset <network> <key>')
-    .description('give a setting its default again')
-    .option('--target <member>', 'whose setting is meant')
+    .description('reset a setting to its default')
+    .option('--target <member>', 'the member, for a member-specific setting')
     .action(doesInCluster(async () => (await load()).unsetNetwork, instanceCommandMs));
   network
     .command('attach <network> <instance> [device]')
-    .description('give an instance a further card, also while it runs')
+    .description('add a NIC to an instance, even while it runs')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).attachNetwork));
   network
     .command('detach <network> <instance> [device]')
-    .description('take a card away from an instance')
+    .description('remove a NIC from an instance')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).detachNetwork));
   network
     .command('delete <network>')
-    .description('delete a network that nothing uses')
+    .description('delete an unused network')
     .action(doesInCluster(async () => (await load()).deleteNetwork));
   addPolicyCommands(network);
 }

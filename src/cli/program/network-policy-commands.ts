@@ -11,35 +11,35 @@ subnets, $SET, LABEL=VALUE, * for the namespace and @internal for the network.
 
 /** `lxc network acl`, `lxc network forward` and their like. */
 export function addPolicyCommands(network: Command): void {
-  addAclCommands(addKind(network, 'acl', 'who may connect to instances, and to whom they may'));
-  const set = addKind(network, 'address-set', 'lists of addresses for the rules of ACLs');
-  addVerb(set, 'create <name> [addresses...]', 'make a set').action(
+  addAclCommands(addKind(network, 'acl', 'manage network ACLs'));
+  const set = addKind(network, 'address-set', 'manage address sets for ACL rules');
+  addVerb(set, 'create <name> [addresses...]', 'create an address set').action(
     doesInCluster(async () => (await load()).createAddressSet),
   );
   addVerb(set, 'add <name> <addresses...>', 'add addresses or subnets').action(
     doesInCluster(async () => (await load()).addAddresses),
   );
-  addVerb(set, 'remove <name> <addresses...>', 'take entries out').action(
+  addVerb(set, 'remove <name> <addresses...>', 'remove entries').action(
     doesInCluster(async () => (await load()).removeAddresses),
   );
   const forward = addKind(
     network,
     'forward',
-    'addresses that lead to one instance, or are spread over several',
+    'manage addresses that forward to one instance, or balance over several',
   );
   addVerb(
     forward,
     'create <name> <network> <listen-address> <targets...>',
-    'make one; a target is an instance, an address or LABEL=VALUE',
+    'create a forward; a target is an instance, an address or LABEL=VALUE',
   )
-    .addOption(listOption('-p, --port <port>', 'only this, as 443, 443:8443, 8000-8010 or 53/udp'))
+    .addOption(listOption('-p, --port <port>', 'forward only this port: 443, 443:8443, 8000-8010 or 53/udp'))
     .action(doesInCluster(async () => (await load()).createForward));
   addVerb(
     network,
     'trace <from> <to> [port]',
-    'say which way a packet would go between instances or addresses, and what would stop it',
+    'trace a packet between instances or addresses, and show what would block it',
   )
-    .option('-6, --ipv6', 'between the IPv6 addresses of instances')
+    .option('-6, --ipv6', "use the instances' IPv6 addresses")
     .addHelpText(
       'after',
       '\n  muster network trace web db 5432\n  muster network trace shop/web 192.0.2.53 53/udp',
@@ -48,20 +48,20 @@ export function addPolicyCommands(network: Command): void {
 }
 
 function addAclCommands(acl: Command): void {
-  addVerb(acl, 'create <name>', 'make an ACL')
+  addVerb(acl, 'create <name>', 'create an ACL')
     .option(
       '-l, --selector <labels>',
-      'the instances that it guards: LABEL=VALUE, or * for all of the namespace',
+      'the instances that it applies to: LABEL=VALUE, or * for the whole namespace',
     )
     .option(
       '--ingress <action>',
-      'for connections to them that no rule matches; with a rule, by default reject',
+      'action for ingress that matches no rule; default reject, if there are rules',
     )
-    .option('--egress <action>', 'the same for connections from them')
+    .option('--egress <action>', 'action for egress that matches no rule; default reject, if there are rules')
     .action(doesInCluster(async () => (await load()).createAcl));
-  const rule = acl.command('rule').description('change the rules of an ACL; the first that matches decides');
+  const rule = acl.command('rule').description('change the rules of an ACL; the first match wins');
   addVerb(rule, 'add <acl> <direction> <settings...>', 'add a rule for ingress or egress: KEY=VALUE')
-    .option('--position <number>', 'where, counted from 1; by default last')
+    .option('--position <number>', 'position, counted from 1; default: last')
     .addHelpText('after', ruleHelp)
     .action(doesInCluster(async () => (await load()).addRule));
   addVerb(rule, 'remove <acl> <direction> <position>', 'remove a rule, counted from 1').action(
@@ -73,7 +73,7 @@ function addKind(network: Command, word: 'acl' | 'address-set' | 'forward', desc
   const kind = network.command(word).description(description);
   const does = (verb: 'delete' | 'list' | 'show') =>
     doesInCluster(async () => (await load()).kinds[word][verb]);
-  addVerb(kind, 'list', 'list those of the namespace')
+  addVerb(kind, 'list', 'list them in the namespace')
     .alias('ls')
     .addOption(outputOption())
     .addOption(formatOption())

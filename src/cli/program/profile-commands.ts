@@ -13,7 +13,9 @@ const load = () => import('../commands/profile/profiles.ts');
 
 /** `lxc profile …`. */
 export function addProfileCommands(program: Command): void {
-  const profile = program.command('profile').description('settings and devices that instances share');
+  const profile = program
+    .command('profile')
+    .description('manage profiles: settings and devices that instances share');
   const add = (usage: string, description: string): Command =>
     profile.command(usage).description(description).addOption(namespaceOption());
   add('list', 'list the profiles')
@@ -21,22 +23,23 @@ export function addProfileCommands(program: Command): void {
     .addOption(outputOption())
     .addOption(formatOption())
     .action(doesInCluster(async () => (await load()).listProfiles));
-  add('show <profile>', 'print what a profile says').action(
+  add('show <profile>', 'print a profile').action(
     doesWithConfigured('profile', async () => (await load()).showProfile),
   );
-  add('create <name> [settings...]', 'make one: muster profile create small limits.memory=256MiB').action(
-    doesInCluster(async () => (await load()).createProfile),
-  );
-  add('copy <profile> <name>', 'make one like another').action(
+  add(
+    'create <name> [settings...]',
+    'create a profile: muster profile create small limits.memory=256MiB',
+  ).action(doesInCluster(async () => (await load()).createProfile));
+  add('copy <profile> <name>', 'copy a profile').action(
     doesInCluster(async () => (await load()).copyProfile),
   );
-  add('rename <profile> <name>', 'give one another name, also in the instances that use it').action(
+  add('rename <profile> <name>', 'rename a profile, and update the instances that use it').action(
     doesInCluster(async () => (await import('../commands/profile/profile-rename.ts')).renameProfile),
   );
-  add('delete <profile>', 'delete one that no instance uses')
+  add('delete <profile>', 'delete an unused profile')
     .alias('rm')
     .action(doesInCluster(async () => (await load()).deleteProfile));
-  add('edit <profile>', 'edit its spec, or take one from standard input').action(
+  add('edit <profile>', "edit an instance's spec, or read it from standard input").action(
     doesInCluster(async () => (await import('../commands/edit-settings.ts')).editProfile, longestMs),
   );
   add('get <profile> <key>', 'print a setting').action(
@@ -45,13 +48,14 @@ export function addProfileCommands(program: Command): void {
   add('set <profile> <settings...>', 'change settings, for all instances that use it').action(
     doesWithConfigured('profile', async () => (await load()).setProfileKeys),
   );
-  add('unset <profile> <key>', 'take a setting away').action(
+  add('unset <profile> <key>', 'unset a setting').action(
     doesWithConfigured('profile', async () => (await load()).unsetProfileKey),
   );
-  add('add <instance> <profile>', 'give an instance one more profile, which wins over its others').action(
-    doesInCluster(async () => (await load()).addProfile),
-  );
-  add('remove <instance> <profile>', 'take a profile from an instance').action(
+  add(
+    'add <instance> <profile>',
+    "add a profile to an instance; it overrides the instance's other profiles",
+  ).action(doesInCluster(async () => (await load()).addProfile));
+  add('remove <instance> <profile>', 'remove a profile from an instance').action(
     doesInCluster(async () => (await load()).removeProfile),
   );
   add('assign <instance> <profiles>', 'set all profiles of an instance, in order: default,small').action(

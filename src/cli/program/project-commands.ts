@@ -6,7 +6,7 @@ import { addReplicaModeCommands } from './replication-commands.ts';
 /** `lxc project …`. A project is a namespace. */
 export function addProjectCommands(program: Command): void {
   const load = () => import('../commands/projects.ts');
-  const project = program.command('project').description('namespaces, which LXD calls projects');
+  const project = program.command('project').description('manage namespaces, which LXD calls projects');
   project
     .command('list')
     .alias('ls')
@@ -16,13 +16,13 @@ export function addProjectCommands(program: Command): void {
     .action(doesInCluster(async () => (await load()).listProjects));
   project
     .command('create <name>')
-    .description('make a namespace, with a profile "default" of its own')
+    .description('create a namespace with its own profile "default"')
     .action(doesInCluster(async () => (await load()).createProject));
   project
     .command('delete <namespace>')
     .alias('rm')
-    .description('delete a namespace that has no instances and volumes, with all else that is in it')
-    .option('-f, --force', 'also its instances and volumes, with their data')
+    .description('delete a namespace that has no instances or volumes, with everything else in it')
+    .option('-f, --force', 'also delete its instances and volumes, with their data')
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).deleteProject, instanceCommandMs));
   addReplicaModeCommands(project);

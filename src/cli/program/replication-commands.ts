@@ -11,26 +11,27 @@ import {
 /** `lxc replicator …`. */
 export function addReplicatorCommands(program: Command): void {
   const load = () => import('../replication/replicators.ts');
-  const replicator = program
-    .command('replicator')
-    .description('keep copies of a namespace in a linked cluster');
+  const replicator = program.command('replicator').description('replicate a namespace to a linked cluster');
   const add = (usage: string, description: string): Command =>
     replicator.command(usage).description(description).addOption(namespaceOption());
-  add('create <name> <key=value...>', 'make one: cluster=LINK, and schedule, pool, maxLagSeconds, user.*')
-    .option('-d, --description <text>', 'a note for people')
+  add(
+    'create <name> <key=value...>',
+    'create a replicator: cluster=LINK, and optionally schedule, pool, maxLagSeconds, user.*',
+  )
+    .option('-d, --description <text>', 'a description')
     .action(doesInCluster(async () => (await load()).createReplicator));
   add('list', 'list the replicators and their lag')
     .alias('ls')
     .addOption(outputOption())
     .addOption(formatOption())
     .action(doesInCluster(async () => (await load()).listReplicators));
-  add('show <replicator>', 'show everything about one')
+  add('show <replicator>', 'show the details of a replicator')
     .addOption(outputOption('yaml'))
     .action(doesInCluster(async () => (await load()).showReplicator));
-  add('info <replicator>', 'show its last run, and how old each copy is').action(
+  add('info <replicator>', 'show its last run, and the age of each copy').action(
     doesInCluster(async () => (await load()).printReplicatorInfo),
   );
-  add('edit <replicator>', 'change it in an editor, or from standard input').action(
+  add('edit <replicator>', 'edit it in an editor, or from standard input').action(
     doesInCluster(async () => (await import('../commands/edit-settings.ts')).editReplicator, longestMs),
   );
   add('get <replicator> <key>', 'print a key').action(
@@ -39,14 +40,14 @@ export function addReplicatorCommands(program: Command): void {
   add('set <replicator> <key=value...>', 'set keys').action(
     doesInCluster(async () => (await load()).setReplicatorKeys),
   );
-  add('unset <replicator> <key>', 'remove a key').action(
+  add('unset <replicator> <key>', 'unset a key').action(
     doesInCluster(async () => (await load()).unsetReplicatorKey),
   );
-  add('delete <replicator>', 'delete it; the copies stay')
+  add('delete <replicator>', 'delete a replicator, and keep the copies')
     .alias('rm')
     .action(doesInCluster(async () => (await load()).deleteReplicator));
-  add('run <replicator>', 'copy everything now')
-    .option('--restore', 'the other way, into this namespace, which has to be a standby')
+  add('run <replicator>', 'replicate everything now')
+    .option('--restore', 'copy in reverse, into this namespace, which must be a standby')
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).runReplicator, longestMs));
 }
@@ -56,20 +57,20 @@ export function addReplicaModeCommands(project: Command): void {
   const load = () => import('../replication/replica-modes.ts');
   project
     .command('promote-replica <namespace>')
-    .description('make it the leader: its instances start')
-    .option('--force', 'without asking the other cluster')
-    .option('--heir <link>', 'the cluster that may switch this one off and take over; also for a leader')
-    .option('--no-heir', 'a leader has none from now on')
+    .description('promote a namespace to leader, which starts its instances')
+    .option('--force', 'do not check with the other cluster')
+    .option('--heir <link>', 'the cluster that may fence this one and take over; can also be set on a leader')
+    .option('--no-heir', "remove the leader's failover target (heir)")
     .action(doesInCluster(async () => (await load()).promoteReplica));
   project
     .command('demote-replica <namespace>')
-    .description('make it a standby: its instances are shut down, and it takes replicas')
-    .option('--from <link>', 'the cluster that it takes them from; it is remembered')
-    .option('--force', 'also without one')
+    .description('demote a namespace to standby, which stops its instances and accepts replicas')
+    .option('--from <link>', 'the cluster to accept replicas from; it is remembered')
+    .option('--force', 'even without a source cluster')
     .action(doesInCluster(async () => (await load()).demoteReplica));
   project
     .command('clear-replica <namespace>')
-    .description('make it an ordinary namespace again')
-    .option('--force', 'also if replicas start then')
+    .description('turn a leader or standby back into an ordinary namespace')
+    .option('--force', 'even if that starts replicas')
     .action(doesInCluster(async () => (await load()).clearReplica));
 }

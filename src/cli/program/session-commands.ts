@@ -5,40 +5,44 @@ import { does, doesInCluster, listOption, longestMs, namespaceOption } from './f
 export function addSessionCommands(program: Command): void {
   const load = () => import('../commands/instance/exec.ts');
   addExecFlags(program.command('exec <instance> <command...>'))
-    .description('run a command in an instance, with your input and terminal')
+    .description('run a command in an instance')
     .addHelpText('after', '\nWrite -- before a command that has flags of its own: muster exec web -- ls -l')
     .action(does(async () => (await load()).runInInstance));
   addExecFlags(program.command('shell <instance>'))
-    .description('open the login shell of root, or of --user, in an instance')
+    .description('open a login shell in an instance, as root or --user')
     .action(does(async () => (await load()).openShell));
   program
     .command('log <instance>')
     .alias('logs')
-    .description('print what the console of an instance has shown')
-    .option('-f, --follow', 'and what it shows from now on')
-    .option('--lines <count>', 'at most so many of the last lines')
+    .description("print an instance's console log")
+    .option('-f, --follow', 'follow new output')
+    .option('--lines <count>', 'print at most this many of the last lines')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await import('../commands/instance/log.ts')).printLog, longestMs));
   program
     .command('console <instance>')
-    .description('attach to the console of an instance; Ctrl-A q leaves it')
-    .option('--vga', 'serve the screen of a virtual machine to a VNC viewer on this host')
+    .description("attach to an instance's console; Ctrl-A q detaches")
+    .option('--vga', "serve a virtual machine's screen to a VNC viewer on this host")
     .addOption(namespaceOption())
     .action(does(async () => (await load()).openConsole));
 }
 
 function addExecFlags(command: Command): Command {
   return command
-    .option('-t, --force-interactive', 'with a terminal, also where this is none')
-    .option('-T, --force-noninteractive', 'without a terminal')
+    .option('-t, --force-interactive', 'allocate a terminal, even if stdin is not one')
+    .option('-T, --force-noninteractive', 'do not allocate a terminal')
     .addOption(
-      new Option('--mode <mode>', 'the same in one word').choices(['auto', 'interactive', 'non-interactive']),
+      new Option('--mode <mode>', 'terminal mode, as in LXD').choices([
+        'auto',
+        'interactive',
+        'non-interactive',
+      ]),
     )
-    .option('-i', 'changes nothing, as it gets your input anyway; for those who type -it')
-    .option('--no-stdin', 'give it no input')
-    .option('--user <uid>', 'as the user of this number')
-    .option('--group <gid>', 'as the group of this number')
-    .option('--cwd <directory>', "where it starts; else the user's home")
-    .addOption(listOption('--env <name=value>', 'a variable of its environment'))
+    .option('-i', 'no effect, since stdin is always attached; accepted so that -it works')
+    .option('--no-stdin', 'do not attach stdin')
+    .option('--user <uid>', 'run as this user ID')
+    .option('--group <gid>', 'run as this group ID')
+    .option('--cwd <directory>', "working directory; default: the user's home")
+    .addOption(listOption('--env <name=value>', 'an environment variable'))
     .addOption(namespaceOption());
 }

@@ -7,29 +7,29 @@ export function addSnapshotCommands(program: Command): void {
   const load = () => import('../commands/instance/instance-snapshots.ts');
   program
     .command('snapshot <instance> [name]')
-    .description('keep the disk of an instance as it is now, also while it runs')
-    .option('--expiry <duration>', 'how long it is kept, such as 7d; without it, for ever')
-    .option('--stateful', 'with the memory of a running virtual machine')
+    .description('create a snapshot of an instance, even while it runs')
+    .option('--expiry <duration>', 'how long to keep it, such as 7d; default: forever')
+    .option('--stateful', 'include the memory state of a running virtual machine')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).takeSnapshot, instanceCommandMs));
   program
     .command('restore <instance> <snapshot>')
-    .description('give an instance the disk of a snapshot again; what was written since is lost')
+    .description('restore an instance from a snapshot; later changes are lost')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).restoreSnapshot, instanceCommandMs));
   program
     .command('publish <instance>')
     .description(
-      'make an image of an instance as it is now, also while it runs, or of a snapshot: INSTANCE/SNAPSHOT',
+      'create an image from an instance, even while it runs, or from a snapshot: INSTANCE/SNAPSHOT',
     )
-    .option('--alias <name>', 'what the image is called; else as the instance')
+    .option('--alias <name>', "name of the image; default: the instance's name")
     .option('--reuse', 'replace the content of an image that has this name')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).publishInstance, longestMs));
   program
     .command('export <instance> [file]')
-    .description('write an instance with its snapshots into one file, also while it runs')
-    .option('--instance-only', 'without its snapshots')
+    .description('export an instance with its snapshots to a file, even while it runs')
+    .option('--instance-only', 'omit its snapshots')
     .addOption(namespaceOption())
     .action(
       doesInCluster(
@@ -40,16 +40,16 @@ export function addSnapshotCommands(program: Command): void {
   program
     .command('import <file> [name]')
     .description(
-      'make an instance from an export of Muster, LXD or Incus, a dump of Proxmox, a root file system or a disk',
+      'import an instance from a Muster, LXD or Incus export, a Proxmox dump, a root file system or a disk',
     )
-    .option('--target <member>', 'where it goes, or @GROUP')
-    .option('-s, --storage <pool>', 'where its root disk is')
-    .option('--network <network>', 'where its cards are')
-    .addOption(listOption('-p, --profile <profile>', 'in the place of those that it had'))
-    .option('--no-profiles', 'what its profiles said becomes its own')
+    .option('--target <member>', 'the target member or @GROUP')
+    .option('-s, --storage <pool>', 'the pool for its root disk')
+    .option('--network <network>', 'the network for its NICs')
+    .addOption(listOption('-p, --profile <profile>', 'a profile, instead of its original profiles'))
+    .option('--no-profiles', 'copy the settings of its original profiles into the instance')
     .addOption(listOption('-c, --config <key=value>', 'a setting to change'))
     .addOption(listOption('-d, --device <name,key=value>', 'a device to change'))
-    .option('--dry-run', 'print the instance as YAML, and make nothing')
+    .option('--dry-run', 'print the instance as YAML, and create nothing')
     .addOption(noSizeOption())
     .addOption(namespaceOption())
     .action(

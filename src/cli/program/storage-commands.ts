@@ -23,7 +23,7 @@ export function addStorageCommands(program: Command): void {
   const load = () => import('../commands/storage/storage-pools.ts');
   const storage = program
     .command('storage')
-    .description('pools for the disks of instances, and volumes of their own')
+    .description('manage storage pools and volumes')
     .addHelpText('after', examples);
   storage
     .command('list')
@@ -34,28 +34,28 @@ export function addStorageCommands(program: Command): void {
     .action(doesInCluster(async () => (await load()).listPools));
   storage
     .command('info <pool>')
-    .description('show what each member has of a pool, and how full that is')
+    .description("show a pool's state and usage on each member")
     .action(doesInCluster(async () => (await load()).printPool));
   storage
     .command('create <pool> <driver> [settings...]')
-    .description('make a pool on every member, with the driver dir, btrfs, lvm, zfs, ceph or cephfs')
-    .option('--target <member>', 'whose source=... it is')
+    .description('create a pool on every member, with the driver dir, btrfs, lvm, zfs, ceph or cephfs')
+    .option('--target <member>', 'the member that source=... applies to')
     .action(doesInCluster(async () => (await load()).createPool, instanceCommandMs));
   storage
     .command('set <pool> <settings...>')
-    .description('change a pool; one in a file grows with size=100GiB')
+    .description('change a pool; size=100GiB grows a loop file')
     .action(doesInCluster(async () => (await load()).changePool));
   storage
     .command('delete <pool>')
-    .description('delete a pool that nothing uses')
+    .description('delete an unused pool')
     .action(doesInCluster(async () => (await load()).deletePool));
   storage
     .command('bucket [words...]', { hidden: true })
-    .description('not served')
+    .description('not supported')
     .allowUnknownOption()
     .action(() => {
       throw new UsageError(
-        'buckets (S3) are not served; run an object store in an instance, or use the gateway of your Ceph',
+        'S3 buckets are not supported; run an object store in an instance, or use your Ceph gateway',
       );
     });
   addVolumeCommands(storage);
@@ -64,7 +64,9 @@ export function addStorageCommands(program: Command): void {
 
 function addVolumeCommands(parent: Command): void {
   const load = () => import('../commands/storage/storage-volumes.ts');
-  const volume = parent.command('volume').description('disks that outlive the instances which use them');
+  const volume = parent
+    .command('volume')
+    .description('manage custom volumes, which outlive the instances that use them');
   volume
     .command('list [pool]')
     .alias('ls')
@@ -75,47 +77,50 @@ function addVolumeCommands(parent: Command): void {
     .action(doesInCluster(async () => (await load()).listVolumes));
   volume
     .command('info <pool> <volume>')
-    .description('say how a volume is, who uses it, and which snapshots it has')
+    .description("show a volume's state, users and snapshots")
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).printVolume));
   volume
     .command('create <pool> <volume> [settings...]')
-    .description('make a volume, such as with size=20GiB')
+    .description('create a volume, for example with size=20GiB')
     .addOption(
-      new Option('--type <type>', 'block is a disk for virtual machines').choices(['filesystem', 'block']),
+      new Option('--type <type>', 'content type; block is a disk for virtual machines').choices([
+        'filesystem',
+        'block',
+      ]),
     )
-    .option('--target <member>', 'where; by default with the first instance that uses it')
+    .option('--target <member>', 'the target member; default: that of the first instance that uses it')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).createVolume, instanceCommandMs));
   volume
     .command('set <pool> <volume> <settings...>')
-    .description('change a volume, also while it is used: size=30GiB, snapshots.schedule=@daily')
+    .description('change a volume, even while it is in use: size=30GiB, snapshots.schedule=@daily')
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).changeVolume, instanceCommandMs));
   volume
     .command('unset <pool> <volume> <key>')
-    .description('take a setting away, such as its size')
+    .description('unset a setting, such as its size')
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).unsetVolumeKey, instanceCommandMs));
   volume
     .command('delete <pool> <volume>')
-    .description('delete a volume that no instance names, or its snapshot: VOLUME/SNAPSHOT')
+    .description('delete an unused volume, or its snapshot: VOLUME/SNAPSHOT')
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).deleteVolume));
   volume
     .command('attach <pool> <volume> <instance> [place...]')
     .description(
-      'mount a volume in an instance, also while it runs: [DEVICE] PATH, or [DEVICE] for a block or iso volume',
+      'attach a volume to an instance, even while it runs: [DEVICE] PATH, or [DEVICE] for a block or iso volume',
     )
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).attachVolume));
   volume
     .command('detach <pool> <volume> <instance> [device]')
-    .description('take a volume away from an instance')
+    .description('detach a volume from an instance')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).detachVolume));
   addVolumeSnapshotCommands(volume);
@@ -126,14 +131,14 @@ function addVolumeSnapshotCommands(volume: Command): void {
   const load = () => import('../commands/storage/storage-volumes.ts');
   volume
     .command('snapshot <pool> <volume> [name]')
-    .description('keep a volume as it is now, also while it is used')
-    .option('--expiry <duration>', 'how long it is kept, such as 7d; without it, for ever')
+    .description('create a snapshot of a volume, even while it is in use')
+    .option('--expiry <duration>', 'how long to keep it, such as 7d; default: forever')
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).snapshotVolume, instanceCommandMs));
   volume
     .command('restore <pool> <volume> <snapshot>')
-    .description('give a volume the files of a snapshot again; the instances that use it have to be stopped')
+    .description('restore a volume from a snapshot; the instances that use it must be stopped')
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).restoreVolume, instanceCommandMs));
@@ -145,12 +150,12 @@ function addVolumeCopyCommands(volume: Command): void {
     .command('copy <source> <target>')
     .alias('cp')
     .description(
-      'copy POOL/VOLUME, or POOL/VOLUME/SNAPSHOT, to POOL/VOLUME; LINK: before one names a linked cluster',
+      'copy POOL/VOLUME, or POOL/VOLUME/SNAPSHOT, to POOL/VOLUME; the prefix LINK: names a linked cluster',
     )
-    .option('--refresh', 'between clusters: bring a copy that is there up to date')
-    .option('--volume-only', 'between clusters: without its snapshots')
+    .option('--refresh', 'between clusters: update an existing copy')
+    .option('--volume-only', 'between clusters: omit its snapshots')
     .addOption(whoseOption())
-    .option('--destination-target <member>', 'where the copy goes; by default to the same member')
+    .option('--destination-target <member>', 'the target member; default: the same member')
     .addOption(noSizeOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).copyVolume, longestMs));
@@ -158,9 +163,9 @@ function addVolumeCopyCommands(volume: Command): void {
     .command('move <source> <target>')
     .alias('mv')
     .description(
-      'move POOL/VOLUME, which no instance uses, with its snapshots to another member, name or namespace; LINK:POOL/VOLUME is in a linked cluster',
+      'move an unused POOL/VOLUME with its snapshots to another member, name or namespace; LINK:POOL/VOLUME is in a linked cluster',
     )
-    .option('--destination-target <member>', 'where it goes')
+    .option('--destination-target <member>', 'the target member')
     .addOption(whoseOption())
     .addOption(targetProjectOption())
     .addOption(namespaceOption())
@@ -169,19 +174,22 @@ function addVolumeCopyCommands(volume: Command): void {
     );
   volume
     .command('export <pool> <volume> [file]')
-    .description('write a volume with its snapshots into one file, also while it is used')
-    .option('--volume-only', 'without its snapshots')
+    .description('export a volume with its snapshots to a file, even while it is in use')
+    .option('--volume-only', 'omit its snapshots')
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).exportVolume, longestMs));
   volume
     .command('import <pool> <file> [name]')
-    .description('make a volume from an export of Muster, LXD or Incus, a tarball or an ISO image')
+    .description('import a volume from a Muster, LXD or Incus export, a tarball or an ISO image')
     .addOption(
-      new Option('--type <type>', 'by default iso for a name that ends with .iso').choices(['backup', 'iso']),
+      new Option('--type <type>', 'content type; default: iso for a name that ends with .iso').choices([
+        'backup',
+        'iso',
+      ]),
     )
-    .option('--target <member>', 'where; by default on any member')
-    .option('--dry-run', 'print the volume as YAML, and make nothing')
+    .option('--target <member>', 'the target member; default: any')
+    .option('--dry-run', 'print the volume as YAML, and create nothing')
     .addOption(noSizeOption())
     .addOption(namespaceOption())
     .action(
@@ -192,6 +200,6 @@ function addVolumeCopyCommands(volume: Command): void {
 function whoseOption(): Option {
   return new Option(
     '--target <member>',
-    'whose volume is meant, where several members have one of that name',
+    "the volume's member, if several members have a volume of that name",
   );
 }

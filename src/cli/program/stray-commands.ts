@@ -5,9 +5,7 @@ import { doesInCluster } from './flags.ts';
 export function addStrayCommands(program: Command): void {
   const stray = program
     .command('stray')
-    .description(
-      'instances and volumes that hosts have and the cluster does not know there, as after a recovery',
-    );
+    .description('manage strays: orphaned instances and volumes on hosts, for example after a recovery');
   const load = () => import('../commands/cluster/strays.ts');
   stray
     .command('list')
@@ -16,14 +14,14 @@ export function addStrayCommands(program: Command): void {
     .action(doesInCluster(async () => (await load()).listStrays));
   stray
     .command('adopt [strays...]')
-    .description('take them up again as they are: an ID of the list, or a name that is there once')
-    .option('--member <name>', 'only those of this member, where several have a copy')
-    .option('--all', 'all that the cluster has no instance of')
+    .description('adopt strays unchanged, by ID or by unique name')
+    .option('--member <name>', 'only strays on this member, if several have a copy')
+    .option('--all', 'all strays that have no instance in the cluster')
     .action(doesInCluster(async () => (await load()).adoptStrays));
   stray
     .command('discard <strays...>')
-    .description('remove them from their hosts, with their disks')
-    .option('--member <name>', 'only those of this member, where several have a copy')
-    .option('-y, --yes', 'do not ask')
+    .description('delete strays from their hosts, with their disks')
+    .option('--member <name>', 'only strays on this member, if several have a copy')
+    .option('-y, --yes', 'do not ask for confirmation')
     .action(doesInCluster(async () => (await load()).discardStrays));
 }

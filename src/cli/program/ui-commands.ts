@@ -4,12 +4,12 @@ import { does } from './flags.ts';
 export function addUiCommand(program: Command): void {
   program
     .command('ui')
-    .description('open the web page in a browser, signed in as you, through whichever member answers')
+    .description('open the web page in a browser, signed in as you, through any reachable member')
     .option('--no-open', 'only print the link')
-    .option('--port <port>', 'on the loopback; by default a free one')
-    .option('--ip', 'name 127.0.0.1 in the link, for a browser that knows no names below localhost')
+    .option('--port <port>', 'loopback port; default: a free one')
+    .option('--ip', 'use 127.0.0.1 in the link, for a browser that cannot resolve subdomains of localhost')
     .addOption(
-      new Option('--link', 'print a link to a member itself, for a browser on another host').conflicts([
+      new Option('--link', 'print a direct link to a member, for a browser on another host').conflicts([
         'port',
         'ip',
       ]),

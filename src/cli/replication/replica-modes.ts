@@ -52,13 +52,16 @@ export async function promoteReplica(
   if (typeof heir === 'string') await requireLink(connection, heir);
   // One that it had before may be the very cluster that is lost.
   const annotations = { [heirAnnotation]: typeof heir === 'string' ? heir : null };
-  const heirWords = typeof heir === 'string' ? `Its heir is cluster ${heir}.` : 'It has no heir.';
+  const heirWords =
+    typeof heir === 'string'
+      ? `Its failover target (heir) is cluster ${heir}.`
+      : 'It has no failover target (heir).';
   if (mode === 'leader' && heir !== undefined) {
     await setMode(connection, name, mode, annotations);
     console.error(`Namespace ${name} stays the leader. ${heirWords}`);
     return;
   }
-  if (mode === 'leader') throw new UsageError(`namespace "${name}" is in leader mode already`);
+  if (mode === 'leader') throw new UsageError(`namespace "${name}" is already in leader mode`);
   const targets = (await clusterApi.list(replicators, { namespace: name }, signal)).items.map(
     ({ spec }) => spec.cluster,
   );
@@ -78,8 +81,9 @@ async function takeStock({ clusterApi, signal }: ClusterConnection, namespace: s
   await dropUnfinishedFetches(clusterApi, namespace, signal);
   for (const { metadata, spec } of (await clusterApi.list(instances, { namespace }, signal)).items) {
     const at = metadata.annotations?.[replicatedAtAnnotation];
-    if (spec.hold !== undefined) console.error(`${metadata.name} has not arrived, and does not start`);
-    else if (at !== undefined) console.error(`${metadata.name} is as of ${at}`);
+    if (spec.hold !== undefined)
+      console.error(`${metadata.name} was not fully replicated, and will not start`);
+    else if (at !== undefined) console.error(`${metadata.name} has the data of ${at}`);
   }
 }
 
@@ -125,10 +129,10 @@ export async function demoteReplica(
 ): Promise<void> {
   const { mode, cluster } = await readState(connection, name);
   if (mode === 'standby' && (from ?? cluster) === cluster)
-    throw new UsageError(`namespace "${name}" is in standby mode already`);
+    throw new UsageError(`namespace "${name}" is already in standby mode`);
   if ((from ?? cluster) === undefined && force !== true)
     throw new UsageError(
-      `namespace "${name}" names no cluster to take replicas from: pass --from LINK, or --force`,
+      `namespace "${name}" has no source cluster for replicas: pass --from LINK, or --force`,
     );
   if (from !== undefined) await requireLink(connection, from);
   await setMode(connection, name, 'standby', { [replicaClusterAnnotation]: from });
@@ -150,9 +154,9 @@ export async function clearReplica(
     const starting = items.find(({ spec }) => wantsRunning(spec));
     if (starting !== undefined)
       throw new UsageError(
-        `${starting.metadata.name} would start here, also if its original runs; stop or delete the replicas first, or pass --force`,
+        `${starting.metadata.name} would start here, even if its original is running; stop or delete the replicas first, or pass --force`,
       );
   }
   await setMode(connection, name, null);
-  console.error(`Namespace ${name} is neither leader nor standby; its instances run as their specs say.`);
+  console.error(`Namespace ${name} is neither leader nor standby; its instances follow their specs.`);
 }

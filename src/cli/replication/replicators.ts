@@ -97,7 +97,7 @@ function toSpec(values: Iterable<readonly [string, string | null]>): Record<stri
 function requireField(key: string): (typeof fields)[number] {
   const field = fields.find((one) => one === key);
   if (field !== undefined) return field;
-  throw new UsageError(`a replicator has no key "${key}"; there are ${fields.join(', ')} and user.*`);
+  throw new UsageError(`a replicator has no key "${key}"; valid keys: ${fields.join(', ')} and user.*`);
 }
 
 /** A manifest may name a link that comes later; a person has more likely mistyped it. */
@@ -106,7 +106,7 @@ export async function requireLink({ clusterApi, signal }: ClusterConnection, nam
     const link = await clusterApi.get(clusterLinks, { name }, signal);
     if (link === undefined) throw new UsageError(`cluster link "${name}" does not exist`);
     if (linkTypeOf(link) === 'public')
-      throw new UsageError(`cluster link "${name}" is public, and carries no replicas`);
+      throw new UsageError(`cluster link "${name}" is public, and cannot carry replicas`);
   } catch (error) {
     // To use a link, nobody has to be able to read it.
     if (!isApiError(error, 'Forbidden')) throw error;
@@ -167,7 +167,7 @@ export async function unsetReplicatorKey(
 export async function deleteReplicator(connection: ClusterConnection, name: string): Promise<void> {
   const { metadata } = await getReplicator(connection, name);
   await connection.clusterApi.delete(replicators, metadata, {}, connection.signal);
-  console.error(`Replicator ${name} deleted. What it has copied stays.`);
+  console.error(`Replicator ${name} deleted. Its copies are kept.`);
 }
 
 export async function runReplicator(

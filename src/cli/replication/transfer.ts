@@ -32,7 +32,7 @@ function parseWords(source: string, target: string) {
   const [from, to] = [source, target].map((word) => (word.includes(':') ? word.split(':')[0] : undefined));
   if ((from === undefined) === (to === undefined) || (from ?? to) === '')
     throw new UsageError(
-      'one of the two is in this cluster, and the other has its link before it: LINK:NAME',
+      'either the source or the target must be in this cluster, and the other written as LINK:NAME',
     );
   const [original = '', copy = ''] = [source, target].map((word) => word.slice(word.indexOf(':') + 1));
   return { from, to, original, copy };
@@ -47,7 +47,7 @@ export async function transferInstance(
   const { from, to, original, copy } = parseWords(source, target);
   if (original.includes('/'))
     throw new UsageError(
-      'a snapshot is not copied to another cluster by itself; copy it to an instance first',
+      'a snapshot cannot be copied to another cluster directly; copy it to an instance first',
     );
   if (mode === 'Move' && to !== undefined) warnOfGit(await getInstance(connection, original), 'gone');
   const spec = { of: { kind: 'Instance', name: original }, from, to, mode, name: copy || undefined } as const;
@@ -68,7 +68,7 @@ export function transferVolume(
   const { from, to, original, copy } = parseWords(source, target);
   const [[, name = '', ...snapshot], [pool = '', newName]] = [original.split('/'), copy.split('/')];
   if (name === '' || pool === '' || snapshot.length > 0)
-    throw new UsageError('between clusters write POOL/VOLUME twice, and LINK: before one of them');
+    throw new UsageError('between clusters, write POOL/VOLUME for both, with LINK: before one of them');
   const spec = { of: { kind: 'StorageVolume', name }, from, to, mode, name: newName, pool } as const;
   return carryOut(connection, { ...spec, member: flags.destinationTarget }, flags);
 }
@@ -84,7 +84,7 @@ export async function transferToNamespace(
   if (namesLink(source, name)) throw new UsageError('--target-project cannot be used with a linked cluster');
   if (source.includes('/'))
     throw new UsageError(
-      'a snapshot is not copied to another namespace by itself; copy it to an instance first',
+      'a snapshot cannot be copied to another namespace directly; copy it to an instance first',
     );
   if (flags.refresh === true || flags.live === true)
     throw new UsageError('--refresh and --live are supported only between clusters');
@@ -114,7 +114,7 @@ export async function carryOut(
   const { clusterApi, namespace, signal } = connection;
   if (given.member?.startsWith('@') === true)
     throw new UsageError(
-      'a cluster group cannot be named in another cluster or namespace; name a member, or none',
+      'a cluster group cannot be the target in another cluster or namespace; name a member, or none',
     );
   if (given.targetNamespace === undefined) await requireLink(connection, given.to ?? given.from ?? '');
   const spec: TransferSpec = {
@@ -125,7 +125,7 @@ export async function carryOut(
   const { apiVersion, kind } = transfers;
   const metadata = { namespace, name: `${spec.of.name}-${randomBytes(3).toString('hex')}` };
   const created = await clusterApi.create(transfers, { apiVersion, kind, metadata, spec }, signal);
-  console.error(`"kubectl delete transfer -n ${namespace} ${metadata.name}" calls it off`);
+  console.error(`"kubectl delete transfer -n ${namespace} ${metadata.name}" cancels it`);
   if (flags.wait === false) return;
   await seeThrough(connection, created);
 }

@@ -45,7 +45,7 @@ export class Forwarder {
   /** Never rejects. `head` is there for a WebSocket. */
   async handle(request: IncomingMessage, response: ServerResponse, head?: Buffer): Promise<void> {
     const gone = new AbortController();
-    response.once('close', () => gone.abort(new Error('the browser has gone away')));
+    response.once('close', () => gone.abort(new Error('the browser disconnected')));
     try {
       const url = await this.#admit(request);
       const asked = { request, response, head, path: url.pathname + url.search, signal: gone.signal };
@@ -62,13 +62,13 @@ export class Forwarder {
     const verdict = this.#verdicts.get(socket) ?? this.#deps.isOwnUser(socket);
     this.#verdicts.set(socket, verdict);
     if (!(await verdict))
-      throw apiError('Forbidden', 'this port is for the user of this host who has run "muster ui"');
+      throw apiError('Forbidden', 'this port is reserved for the local user who ran "muster ui"');
     // Under any other name, a page whose own name was pointed at this host would count as ours.
     if (headers.host !== this.#host || !target.startsWith('/'))
-      throw apiError('Forbidden', 'open the link that "muster ui" has printed');
+      throw apiError('Forbidden', 'open the link that "muster ui" printed');
     const url = new URL(`http://${this.#host}${target}`);
     if (isCrossSite(headers, url.origin) && !isPage(request, url.pathname))
-      throw apiError('Forbidden', 'a page of another site has sent this request');
+      throw apiError('Forbidden', 'cross-site request refused');
     return url;
   }
 
@@ -83,7 +83,7 @@ export class Forwarder {
     if (isPage(request, path)) return passRequest(asked, ways);
     if (!this.#login.isOf(request)) throw apiError('Unauthorized', 'Unauthorized');
     if (path === webPaths.codes)
-      throw apiError('Forbidden', 'a link would outlive this command: "muster ui --link" makes one');
+      throw apiError('Forbidden', 'a link would outlive this command: create one with "muster ui --link"');
     return passRequest({ ...asked, signal: AbortSignal.any([asked.signal, this.#login.signal]) }, ways);
   }
 
@@ -102,7 +102,7 @@ export class Forwarder {
     if (code !== undefined && !isIn)
       throw apiError(
         'Unauthorized',
-        'here only the link that "muster ui" has printed signs in, and only once: run it again',
+        'only the link that "muster ui" printed can sign in here, and only once: run it again',
       );
     return { ...state, hasOidc: false, isForwarded: true, user: isIn ? user : undefined };
   }
@@ -117,7 +117,7 @@ export function askState(ways: MemberWays): Promise<SessionState> {
       const answer = await connection.send({ method: 'GET', path: webPaths.session, headers: {} }, signal);
       const text = await readText(answer, mostBodyBytes);
       if (answer.statusCode !== 200)
-        throw new Error(`${webPaths.session} is answered with ${answer.statusCode ?? 0}`);
+        throw new Error(`${webPaths.session} returned ${answer.statusCode ?? 0}`);
       return JSON.parse(text) as SessionState; // a member has said it
     },
   );

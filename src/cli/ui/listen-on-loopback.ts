@@ -47,7 +47,7 @@ async function listen(host: string, port: number): Promise<Server | undefined> {
   } catch (error) {
     const code = systemCodeOf(error) ?? '';
     if (['EADDRNOTAVAIL', 'EAFNOSUPPORT'].includes(code)) return undefined;
-    throw new UsageError(`cannot listen at port ${port} of ${host}; take another with --port`, {
+    throw new UsageError(`cannot listen on port ${port} of ${host}; choose another with --port`, {
       cause: error,
     });
   }

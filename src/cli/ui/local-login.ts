@@ -35,7 +35,7 @@ export class LocalLogin {
   }
 
   end(): void {
-    this.#over.abort(new Error('the person has signed out'));
+    this.#over.abort(new Error('the user signed out'));
   }
 }
 

@@ -76,7 +76,7 @@ export class MemberWays {
   }
 
   async #judge({ connection }: Way): Promise<number> {
-    using deadline = createDeadline(this.#clock, patienceMs, 'asking a member how it is', this.#signal);
+    using deadline = createDeadline(this.#clock, patienceMs, "checking a member's readiness", this.#signal);
     try {
       const answer = await connection.send({ method: 'GET', path: '/readyz', headers: {} }, deadline.signal);
       await answer.toArray();
@@ -113,6 +113,6 @@ function openWay(endpoint: ApiEndpoint): Way {
 }
 
 function leave({ connection, left }: Way): void {
-  left.abort(new Error('the member does not answer any more'));
+  left.abort(new Error('the member stopped responding'));
   connection.close();
 }

@@ -40,7 +40,7 @@ export async function withMember<T>(
   const attempt = (way: Way): Promise<T> =>
     ask(way).catch((error: unknown) => {
       throw unreachable(
-        `"muster ui" gets no answer from ${way.endpoint.server}, and looks for another member`,
+        `"muster ui" gets no response from ${way.endpoint.server}, and is looking for another member`,
         error,
       );
     });

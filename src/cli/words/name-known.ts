@@ -1,7 +1,7 @@
 /** Says what there is in place of a word that is none of it, and which one was probably meant. */
 export function nameKnown(word: string, known: readonly string[]): string {
   const meant = findMeant(word, known);
-  return `${meant === undefined ? 'there are' : `did you mean ${meant}? There are`} ${known.join(', ')}`;
+  return `${meant === undefined ? 'valid keys:' : `did you mean ${meant}? Valid keys:`} ${known.join(', ')}`;
 }
 
 function findMeant(word: string, known: readonly string[]): string | undefined {

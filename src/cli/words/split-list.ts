@@ -4,8 +4,8 @@ import { UsageError } from '../usage-error.ts';
 export function splitList(text: string): readonly string[] {
   const parts = text.split(',').map((part) => part.trim());
   if (parts.includes(''))
-    throw new UsageError(`"${text}" has an empty part: separate names by one comma each`);
+    throw new UsageError(`"${text}" has an empty item: separate names with single commas`);
   const twice = parts.find((part, index) => parts.indexOf(part) !== index);
-  if (twice !== undefined) throw new UsageError(`"${twice}" is named twice`);
+  if (twice !== undefined) throw new UsageError(`"${twice}" is listed twice`);
   return parts;
 }

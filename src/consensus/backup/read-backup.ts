@@ -15,14 +15,14 @@ export function readBackup(archive: Buffer): ReadBackup {
   const manifest = parseManifest(files.get(manifestName));
   for (const { name, sha256 } of manifest.files) {
     const content = files.get(name);
-    if (content === undefined) throw new Error(`it is not whole: ${name} is missing`);
+    if (content === undefined) throw new Error(`it is incomplete: ${name} is missing`);
     if (describeFile(name, content).sha256 !== sha256) {
-      throw new Error(`it was changed or damaged: ${name} does not have the checksum of the manifest`);
+      throw new Error(`it was changed or damaged: the checksum of ${name} does not match the manifest`);
     }
   }
   const entries = parseStore(files.get(storeName) ?? Buffer.alloc(0));
   if (entries.length !== manifest.entryCount) {
-    throw new Error(`it has ${entries.length} entries, and its manifest says ${manifest.entryCount}`);
+    throw new Error(`it has ${entries.length} entries, but its manifest lists ${manifest.entryCount}`);
   }
   const named = manifest.files.filter(({ name }) => name !== storeName);
   return {
@@ -37,7 +37,7 @@ function parseManifest(content: Buffer | undefined): BackupManifest {
   if (manifest?.format === backupFormat) return manifest;
   const said =
     typeof manifest?.format === 'string' ? `its format is ${String(manifest.format)}` : 'it has no manifest';
-  throw new Error(`it is no backup that this release can read: ${said}, and ${backupFormat} is wanted`);
+  throw new Error(`this release cannot read it: ${said}, and ${backupFormat} is expected`);
 }
 
 function parseJson(text: string): BackupManifest | undefined {

@@ -127,7 +127,7 @@ class EngineSupervisor implements Engine {
     let complaint: string | undefined;
     createInterface({ input: child.stderr }).on('line', (line) => {
       complaint = line.replace(/^muster-dqlite: /, '');
-      logger.warn({ helper: line }, 'the database helper complains');
+      logger.warn({ helper: line }, 'the database helper logged a warning');
     });
     await new Promise<void>((resolve, reject) => {
       const cancel = clock.after(readyTimeoutMs, () => {
@@ -147,7 +147,7 @@ class EngineSupervisor implements Engine {
       });
       child.once('close', (code, signal) => {
         cancel();
-        const why = complaint ?? `it ended with ${signal ?? `code ${String(code)}`}`;
+        const why = complaint ?? `it exited with ${signal ?? `code ${String(code)}`}`;
         reject(new ConsensusError('Closed', `starting the database: ${why}`));
         this.#ended(child);
       });
@@ -180,7 +180,7 @@ class EngineSupervisor implements Engine {
     const { clock, logger } = this.#options;
     await new Promise<void>((resolve) => {
       const cancel = clock.after(stopTimeoutMs, () => {
-        logger.warn({ pid: child.pid }, 'the database helper did not stop in time and is killed');
+        logger.warn({ pid: child.pid }, 'the database helper did not stop in time and was killed');
         child.kill('SIGKILL');
       });
       child.once('close', () => {
@@ -206,7 +206,7 @@ class EngineSupervisor implements Engine {
       this.#restartMs = firstRestartMs;
     }
     const fields = { code: child.exitCode, signal: child.signalCode, restartMs: this.#restartMs };
-    logger.warn(fields, 'the database helper ended; restarting it');
+    logger.warn(fields, 'the database helper exited; restarting it');
     for (const callback of [...this.#exitCallbacks]) callback();
     this.#cancelRestart = clock.after(this.#restartMs, () => void this.#restart());
     this.#restartMs = Math.min(this.#restartMs * 2, maxRestartMs);

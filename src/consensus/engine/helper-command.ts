@@ -21,7 +21,7 @@ export async function runHelper({ helperPath, args, doing, limitMs }: HelperComm
   child.once('error', reject);
   child.once('close', (code, signal) => {
     if (code === 0) resolve('');
-    else resolve(signal === null ? `it ended with code ${String(code)}` : `no end within ${limitMs} ms`);
+    else resolve(signal === null ? `it exited with code ${String(code)}` : `timed out after ${limitMs} ms`);
   });
   const complaint = text(child.stderr);
   const failure = await ended;

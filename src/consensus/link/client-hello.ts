@@ -78,7 +78,7 @@ function splitProtocols(extension: Buffer): string[] {
   const end = 2 + extension.readUInt16BE(0);
   for (let offset = 2; offset < end;) {
     const length = extension.readUInt8(offset);
-    if (offset + 1 + length > extension.length) throw new RangeError('a protocol name is cut off');
+    if (offset + 1 + length > extension.length) throw new RangeError('a protocol name is truncated');
     protocols.push(extension.toString('latin1', offset + 1, offset + 1 + length));
     offset += 1 + length;
   }

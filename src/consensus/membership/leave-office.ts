@@ -47,9 +47,9 @@ export class LeaveOffice {
       await this.handOver();
       const isSeenTo = !isNewsToNext || (await tellLeader(wasLeading, deadline.signal));
       const tookMs = Math.round(clock.monotonicMs() - startedMs);
-      logger.info({ isSeenTo, tookMs }, 'has told the others that this member stops');
+      logger.info({ isSeenTo, tookMs }, 'notified the other members that this member is stopping');
     } catch (error) {
-      logger.info({ cause: describeError(error) }, 'stopping without having handed everything over');
+      logger.info({ cause: describeError(error) }, 'stopping before all roles were handed over');
     }
   }
 
@@ -61,7 +61,7 @@ export class LeaveOffice {
     } catch (error) {
       // The others may be stopping too, or gone: then they elect, or nobody is left to lead.
       const fields = { cause: describeError(error) };
-      this.#options.logger.info(fields, 'stopping without having handed leadership over');
+      this.#options.logger.info(fields, 'stopping before leadership was handed over');
     }
   }
 

@@ -121,7 +121,10 @@ export class RaftMembership implements Membership {
       if (kind === 'conflict')
         throw new ConsensusError('NotLeader', `replacing the id ${id} twice at a time`);
       await database.addNode(fresh.id, raftAddress(fresh.id), signal);
-      this.#options.logger.info({ member: peer.name, from: id, to: fresh.id }, 'a member starts anew');
+      this.#options.logger.info(
+        { member: peer.name, from: id, to: fresh.id },
+        'a member rejoins with an empty database',
+      );
       return fresh;
     });
   }
@@ -236,10 +239,10 @@ export class RaftMembership implements Membership {
     const doing = `adding member ${peer.name} with id ${peer.id}`;
     const namesake = this.peers.findByName(peer.name);
     if (store.get(tombstonesPrefix + peer.id) !== undefined) {
-      throw new ConsensusError('Fenced', `${doing}, which was removed and cannot come back`);
+      throw new ConsensusError('Fenced', `${doing}, which was removed and cannot rejoin`);
     }
     if (this.wasRemoved(peer.publicKeySha256)) {
-      throw new ConsensusError('Fenced', `${doing}, whose key is that of a member that was removed`);
+      throw new ConsensusError('Fenced', `${doing}, whose key belongs to a removed member`);
     }
     if (namesake !== undefined && namesake.id !== peer.id) {
       throw new ConsensusError('Fenced', `${doing}: the name belongs to another member`);

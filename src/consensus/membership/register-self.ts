@@ -33,7 +33,7 @@ export function registerSelf(options: RegisterSelfOptions): Registration {
   return {
     done: (signal) => orAborted(registered.promise, signal),
     async close() {
-      closing.abort(new Error('this member shuts down'));
+      closing.abort(new Error('this member is shutting down'));
       await running;
     },
   };
@@ -55,7 +55,7 @@ async function tryOnce(options: RegisterSelfOptions, signal: AbortSignal): Promi
     return await attempt(options, signal);
   } catch (error) {
     const { logger, self } = options;
-    logger.debug({ member: self.name, cause: describeError(error) }, 'not registered yet; trying again');
+    logger.debug({ member: self.name, cause: describeError(error) }, 'not registered yet; retrying');
     return false;
   }
 }

@@ -70,7 +70,7 @@ export class Hub {
     if (upstream !== this.#options.upstream() || connection.isClosed) throw notFollowing();
     this.#downstream.set(connection, { member: peer.name, session, upstream });
     this.#scheduleReport();
-    this.#options.logger.debug({ member: peer.name, revision }, 'a member follows through this one');
+    this.#options.logger.debug({ member: peer.name, revision }, 'a member is following through this hub');
     setImmediate(() => {
       const source = { term: upstream.term, feed: upstream.feed };
       streamToFollower(connection, { term: source, state, frames }, revision).catch((error: unknown) => {

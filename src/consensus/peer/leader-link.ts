@@ -95,7 +95,7 @@ export class LeaderLink {
 
   start(): void {
     const unsubscribe = this.#options.subscribe(() => {
-      if (this.#options.isLeading()) this.#connection?.close(new Error('this member leads now'));
+      if (this.#options.isLeading()) this.#connection?.close(new Error('this member is now the leader'));
       this.#leaveDeposed();
       this.#tellReplica();
       this.#wake?.();
@@ -134,7 +134,7 @@ export class LeaderLink {
     using deadline = createDeadline(
       clock,
       answerLimitMs,
-      'telling the leader that this member stops',
+      'notifying the leader that this member is stopping',
       parent,
     );
     const question = { fields: { waitMs: answerLimitMs / 2 }, payload: noPayload };
@@ -143,14 +143,14 @@ export class LeaderLink {
       return answer === undefined ? undefined : { isDone: answer.header['isDone'] === true };
     } catch (error) {
       parent.throwIfAborted();
-      logger.debug({ cause: describeError(error) }, 'the leader did not hear that this member stops');
+      logger.debug({ cause: describeError(error) }, 'cannot notify the leader that this member is stopping');
       return undefined;
     }
   }
 
   async close(): Promise<void> {
-    this.#closing.abort(new Error('this member shuts down'));
-    this.#connection?.close(new Error('this member shuts down'));
+    this.#closing.abort(new Error('this member is shutting down'));
+    this.#connection?.close(new Error('this member is shutting down'));
     this.#wake?.();
     await this.#running;
   }
@@ -175,7 +175,7 @@ export class LeaderLink {
   #leaveDeposed(): void {
     const hint = this.#options.leaderHint();
     if (hint === undefined || this.#followed === undefined || hint === this.#followed.id) return;
-    this.#connection?.close(new Error(`the database follows another leader than ${this.#followed.name}`));
+    this.#connection?.close(new Error(`the database follows a different leader than ${this.#followed.name}`));
   }
 
   /** A spare that got a role may serve others, and the leader sends them here; one that lost it may not. */
@@ -277,7 +277,7 @@ export class LeaderLink {
       const place = await this.#askToFollow(connection, peer, ask);
       if (place === undefined) return false;
       if ('hubs' in place) {
-        connection.close(new Error('following a hub in its place'));
+        connection.close(new Error('following a hub instead'));
         this.#replicas = place.hubs;
         const ids = this.#idsOf(place.hubs);
         return (await this.#tryHubs(ids, signal)) || (await this.#follow(peer, { isDirect: true }, signal));
@@ -319,7 +319,7 @@ export class LeaderLink {
     ask: Ask,
   ): Promise<CommitTarget | { readonly hubs: readonly string[] } | undefined> {
     const { clock, state, leaderHint } = this.#options;
-    using deadline = createDeadline(clock, followLimitMs, `asking member ${peer.name} who leads`);
+    using deadline = createDeadline(clock, followLimitMs, `asking member ${peer.name} for the leader`);
     const { signal } = deadline;
     if (ask.isHub !== true) {
       const isSuccessor = peer.name === this.#successor;

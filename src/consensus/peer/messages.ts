@@ -67,7 +67,7 @@ export function decodeTransaction(
   const values = new ValueReader(payload);
   const transactionId = String(header['transactionId']);
   if (!transactionIdForm.test(transactionId)) {
-    throw new ConsensusError('Closed', 'reading a transaction whose id has a wrong form');
+    throw new ConsensusError('Closed', 'reading a transaction with a malformed id');
   }
   const conditions = readParts(header, 'conditions').map(([key, revision]): Condition => ({
     key: readText(key),
@@ -101,18 +101,18 @@ export function decodeFailure(header: Header): ConsensusError {
 function readParts(header: Header, name: string): readonly (readonly unknown[])[] {
   const parts = header[name];
   if (Array.isArray(parts) && parts.every((part) => Array.isArray(part))) return parts;
-  throw malformed(`${name} that are no list`);
+  throw malformed(`${name} that are not a list`);
 }
 
 function readText(value: unknown): string {
   if (typeof value === 'string') return value;
-  throw malformed('a key that is no text');
+  throw malformed('a key that is not a string');
 }
 
 /** A revision, a term or a length. */
 export function readCount(value: unknown): number {
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
-  throw malformed('a number that is no count');
+  throw malformed('a number that is not a count');
 }
 
 function malformed(what: string): ConsensusError {
@@ -146,7 +146,7 @@ class ValueReader {
     const end = this.#offset + bytes;
     // Also a length below nothing, which would give out the same bytes again and again.
     if (!(bytes >= 0 && end <= this.#payload.byteLength))
-      throw new ConsensusError('Closed', 'reading a frame that is cut short');
+      throw new ConsensusError('Closed', 'reading a truncated frame');
     const value = new Uint8Array(this.#payload.subarray(this.#offset, end));
     this.#offset = end;
     return value;

@@ -189,7 +189,7 @@ export class PeerConnection {
         this.#pending.get(readId())?.reject(decodeFailure(header));
         return;
       case 'cancel':
-        this.#answering.get(readId())?.abort(new Error('the other member gave up'));
+        this.#answering.get(readId())?.abort(new Error('the other member cancelled the request'));
         return;
       case 'push':
         this.#handlers.push(frame);

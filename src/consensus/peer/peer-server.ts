@@ -113,7 +113,7 @@ class ServerOfPeers implements PeerServer {
   }
 
   close(): void {
-    const reason = new Error('this member shuts down');
+    const reason = new Error('this member is shutting down');
     this.#hub.close();
     for (const connection of [...this.#connections.keys()]) connection.close(reason);
     for (const socket of this.#sockets) socket.destroy();
@@ -133,7 +133,7 @@ class ServerOfPeers implements PeerServer {
         this.#open(stream, peer);
         return;
       }
-      logger.warn({}, 'refused a connection of a member: its key belongs to nobody in the directory');
+      logger.warn({}, 'refused a member connection: its key is not in the member directory');
       stream.destroy();
     });
   }
@@ -226,7 +226,7 @@ class ServerOfPeers implements PeerServer {
         },
       );
     });
-    logger.debug({ member: peer.name, revision }, 'a member follows');
+    logger.debug({ member: peer.name, revision }, 'a member is following');
     return answer;
   }
 
@@ -240,7 +240,7 @@ class ServerOfPeers implements PeerServer {
   async #attach(connection: PeerConnection, member: string, { session, isLeaving }: Header): Promise<Fields> {
     const term = this.#leadingTerm();
     if (this.#options.peers.findByName(member) === undefined)
-      throw new ConsensusError('Closed', `serving ${member.slice(0, 64)}, which is no member`);
+      throw new ConsensusError('Closed', `serving ${member.slice(0, 64)}, which is not a member`);
     this.#sessions.set(member, String(session));
     if (isLeaving !== true) this.#options.departures.returned(member);
     this.#closeOthersOf(member, connection);
@@ -265,7 +265,7 @@ class ServerOfPeers implements PeerServer {
   #refuseFormerSession(header: Header): void {
     const member = header['member'] as string | undefined;
     if (member === undefined || this.#sessions.get(member) === header['session']) return;
-    throw new ConsensusError('NotLeader', `committing for member ${member}, which follows anew`);
+    throw new ConsensusError('NotLeader', `committing for member ${member}, which has reconnected`);
   }
 
   #takePush(connection: PeerConnection, header: Header): void {
@@ -298,8 +298,7 @@ class ServerOfPeers implements PeerServer {
   /** A member follows once: an older connection of it is a dead one that was not noticed yet. */
   #closeOthersOf(name: string, kept: PeerConnection): void {
     for (const [connection, owner] of [...this.#connections]) {
-      if (owner.name === name && connection !== kept)
-        connection.close(new Error('the member connected anew'));
+      if (owner.name === name && connection !== kept) connection.close(new Error('the member reconnected'));
     }
   }
 

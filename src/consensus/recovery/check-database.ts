@@ -102,7 +102,7 @@ async function checkClosedSegments(
     // Older ones are kept for followers that lag; Raft does not need them to start.
     if (last <= snapshotIndex) continue;
     if (isFirst ? first > expected : first !== expected) {
-      throw new Damage(`${name}: the entries from ${expected} to ${first - 1} before it are missing`);
+      throw new Damage(`${name}: the preceding entries from ${expected} to ${first - 1} are missing`);
     }
     const { problem, newestTerm: term } = checkClosedSegment(await read(name), last - first + 1);
     refuse(name, problem);

@@ -14,7 +14,7 @@ export function findSnapshotMetaProblem(content: Buffer): string | undefined {
   const format = content.readBigUInt64LE(0);
   if (format !== knownFormat) return `it begins with the format number ${format}, not 1`;
   const end = headerBytes + Number(content.readBigUInt64LE(24));
-  if (content.length < end) return `it ends after ${content.length} of ${end} bytes`;
+  if (content.length < end) return `it is truncated after ${content.length} of ${end} bytes`;
   if (raftChecksum(content.subarray(checkedFrom, end)) !== content.readUInt32LE(8))
     return 'its checksum is wrong';
   return undefined;
@@ -32,7 +32,7 @@ export function findSnapshotDataProblem(content: Buffer): string | undefined {
   const has = (bit: number): boolean => (flag & bit) !== 0;
   let offset = 7 + (has(flags.contentSize) ? 8 : 0) + (has(flags.dictionary) ? 4 : 0);
   for (;;) {
-    if (offset + 4 > content.length) return `it ends in the middle (byte ${content.length})`;
+    if (offset + 4 > content.length) return `it is truncated at byte ${content.length}`;
     const size = content.readUInt32LE(offset);
     offset += 4;
     if (size === 0) break;

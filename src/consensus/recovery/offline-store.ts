@@ -163,7 +163,7 @@ async function removeSuperseded(database: DatabaseConnection, clock: Clock): Pro
   for (const gone of [superseded, 'operation = 0']) {
     const sql = `DELETE FROM log WHERE position IN (SELECT position FROM log WHERE ${gone} LIMIT ${removedAtOnce})`;
     for (let removed = removedAtOnce; removed === removedAtOnce;) {
-      using deadline = createDeadline(clock, statementLimitMs, 'removing what is superseded');
+      using deadline = createDeadline(clock, statementLimitMs, 'removing superseded entries');
       removed = (await database.exec(sql, [], deadline.signal)).rowsAffected;
     }
   }

@@ -97,7 +97,7 @@ export class DiskGauge {
       this.#keeping ??= reserve.keep(this.#report).finally(() => (this.#keeping = undefined));
     } catch (error) {
       if (!this.#hasComplained) {
-        logger.warn({ cause: describeError(error) }, 'the disk of the database cannot be looked at');
+        logger.warn({ cause: describeError(error) }, "cannot check the database's disk");
       }
       this.#hasComplained = true;
     }
@@ -107,8 +107,8 @@ export class DiskGauge {
     const { logger } = this.#options;
     const { level } = this.#report;
     const fields = { level, disk: describeDisk(this.#report) };
-    if (level === 'ok') logger.info(fields, 'the disk of the database has room again');
-    else logger.warn(fields, 'the disk of the database is running full');
+    if (level === 'ok') logger.info(fields, "the database's disk has free space again");
+    else logger.warn(fields, "the database's disk is nearly full");
     for (const changed of [...this.#listeners]) changed();
   }
 }

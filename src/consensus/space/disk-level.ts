@@ -46,5 +46,5 @@ export function judgeDisk(measure: DiskMeasure, before: DiskLevel): DiskReport {
 export function describeDisk({ freeBytes, neededBytes, reserveBytes, level }: DiskReport): string {
   const inMebibytes = (bytes: number): string => `${Math.floor(bytes / mebibyte)} MiB`;
   const left = `${inMebibytes(freeBytes)} left where the database needs ${inMebibytes(neededBytes)}`;
-  return level === 'full' ? `${left}, and ${inMebibytes(reserveBytes)} set aside for deletions` : left;
+  return level === 'full' ? `${left}, and ${inMebibytes(reserveBytes)} reserved for deletions` : left;
 }

@@ -33,9 +33,9 @@ export class DiskReserve {
     try {
       await grow(bytes);
       this.#hasFailed = false;
-      logger.info({ bytes }, 'room is set aside for the time when the disk is full');
+      logger.info({ bytes }, 'reserved space for deletions on a full disk');
     } catch (error) {
-      if (!this.#hasFailed) logger.warn({ cause: describeError(error) }, 'no room can be set aside');
+      if (!this.#hasFailed) logger.warn({ cause: describeError(error) }, 'cannot reserve space');
       this.#hasFailed = true;
       this.#failedMs = clock.monotonicMs();
     }

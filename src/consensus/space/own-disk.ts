@@ -22,7 +22,7 @@ export function gaugeOwnDisk(options: OwnDiskOptions): DiskGauge {
   const reserve = new DiskReserve({
     grow(bytes) {
       const args = ['reserve', '--reserve', reserveFile, '--reserve-bytes', String(bytes)];
-      return runHelper({ helperPath, args, doing: 'setting room aside', limitMs: reserveLimitMs });
+      return runHelper({ helperPath, args, doing: 'reserving space', limitMs: reserveLimitMs });
     },
     ...{ clock, logger },
   });

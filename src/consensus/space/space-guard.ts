@@ -90,7 +90,7 @@ export class SpaceGuard {
 
   async close(): Promise<void> {
     this.#unsubscribe();
-    this.#closing.abort(new ConsensusError('Closed', 'looking at the disks while shutting down'));
+    this.#closing.abort(new ConsensusError('Closed', 'checking the disks while shutting down'));
     this.#cancelLook?.();
     await this.#looking;
   }
@@ -117,8 +117,8 @@ export class SpaceGuard {
     else this.#admission = await this.#judge();
     const { level, short, heirs } = this.#admission;
     if (this.#isLeading() && !this.#isInheriting()) announce(level);
-    if (level !== before && level === 'ok') logger.info({}, 'writes of any size are taken again');
-    else if (level !== before) logger.warn({ level, short }, 'writes are refused: there is too little room');
+    if (level !== before && level === 'ok') logger.info({}, 'writes of any size are accepted again');
+    else if (level !== before) logger.warn({ level, short }, 'writes rejected: not enough free disk space');
     // The node of a member whose disk was full until now may not be up yet: the next time it is another's turn.
     const heir = heirs.find((name) => name !== this.#lastHeir) ?? heirs[0];
     if (heir !== undefined) await this.#handOver(heir);
@@ -149,7 +149,7 @@ export class SpaceGuard {
     this.#lastHeir = heir;
     logger.warn(
       { heir, disk: describeDisk(gauge.report) },
-      'handing leadership over: the disk here runs full',
+      "handing leadership over: this member's disk is nearly full",
     );
     using deadline = createDeadline(clock, handOverLimitMs, 'handing leadership over', this.#closing.signal);
     try {
@@ -164,6 +164,6 @@ export class SpaceGuard {
     const { short } = this.#admission;
     const own = gauge.report.level === 'ok' ? '' : ` (${self.name}: ${describeDisk(gauge.report)})`;
     const names = short.length === 0 ? self.name : short.join(', ');
-    return `the disk of ${names} is nearly full${own}; deleting is still possible, and makes room`;
+    return `the disk of ${names} is nearly full${own}; deletions are still accepted, and free space`;
   }
 }

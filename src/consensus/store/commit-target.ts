@@ -102,7 +102,7 @@ export class TargetHolder {
 /** Elections take well under the patience: when it runs out, no majority can elect. */
 function noLeader(signal: AbortSignal, cause: unknown): ConsensusError {
   if (signal.aborted) return new ConsensusError('Timeout', 'waiting for a leader', { cause });
-  return new ConsensusError('NoQuorum', 'waiting for a leader: no majority of voters elects one', { cause });
+  return new ConsensusError('NoQuorum', 'waiting for a leader: the voters have no quorum', { cause });
 }
 
 /** Who leads follows from where writes go: nothing else can get out of step with it. */

@@ -223,7 +223,7 @@ export class ReplicatedStore implements WritableStore {
   async #afterOwnCache(result: CommitResult, signal: AbortSignal): Promise<CommitResult> {
     if (result.kind === 'conflict') return result;
     const { clock, leaderPatienceMs } = this.#options;
-    using deadline = createDeadline(clock, leaderPatienceMs, 'following the own write', signal);
+    using deadline = createDeadline(clock, leaderPatienceMs, "waiting for this member's own write", signal);
     try {
       await this.#state.waitForRevision(result.revision, deadline.signal);
     } catch (error) {

@@ -8,9 +8,6 @@ export const operationLimit = 120;
 /** Callers are layers of our own: a malformed transaction is a bug there, and is refused before it goes anywhere. */
 export function assertWellFormed({ operations }: Pick<Transaction, 'operations'>): void {
   const count = operations.length;
-  assert(
-    count <= operationLimit,
-    `a transaction of ${count} operations, of which ${operationLimit} are the most`,
-  );
+  assert(count <= operationLimit, `a transaction of ${count} operations; the limit is ${operationLimit}`);
   assert.equal(new Set(operations.map(({ key }) => key)).size, count, 'a key written twice');
 }

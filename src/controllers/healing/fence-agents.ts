@@ -60,7 +60,7 @@ export function createFenceAgents(clusterApi: Pick<ClusterReader, 'get'>, runHoo
     async switchOff(device, signal) {
       await run(device, 'off', signal);
       if ((await readPower(device, signal)) === 'on')
-        throw new Error(`${device.spec.agent} says that the host is still on`);
+        throw new Error(`${device.spec.agent} reports that the host is still on`);
     },
   };
 }
@@ -69,6 +69,6 @@ export function createFenceAgents(clusterApi: Pick<ClusterReader, 'get'>, runHoo
 function formatOption([name, value]: readonly [string, string]): string {
   if (/^(?!action$|option$)[\w-]+$/.test(name) && !/[\n\r\0]/.test(value)) return `${name}=${value}\n`;
   throw new Error(
-    `option ${JSON.stringify(name)} is refused: each is one line, and the action is Muster's to choose`,
+    `option ${JSON.stringify(name)} is refused: each option must be one line, and Muster sets the action itself`,
   );
 }

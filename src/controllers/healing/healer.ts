@@ -148,15 +148,15 @@ export class Healer {
     for (const { instance, healable, takeover } of orderByTurns(cases, underWay)) {
       const key = keyOf(instance);
       if (takeover === 'Unproven')
-        notes.set(takeover, `nothing proves that ${key} has stopped: ${adviseFencing(member)}`);
+        notes.set(takeover, `cannot verify that ${key} has stopped: ${adviseFencing(member)}`);
       if (takeover !== 'Stopped') continue;
       if (waitsForOther(instance)) {
-        notes.set('Boot', `${key} waits for instances of a higher boot priority`);
+        notes.set('Boot', `${key} is waiting for instances with a higher boot priority`);
         continue;
       }
-      if (room <= 0) return [...notes.values(), 'further instances wait for healing.maxInstances'];
+      if (room <= 0) return [...notes.values(), 'more instances are waiting because of healing.maxInstances'];
       const place = findRescue(instance, healable, findPlace);
-      if (place.kind === 'none') notes.set(place.kind, `${key} has nowhere to go: ${place.message}`);
+      if (place.kind === 'none') notes.set(place.kind, `no member can take ${key}: ${place.message}`);
       else {
         room -= 1;
         await this.#handOver(instance, place, signal);

@@ -65,7 +65,7 @@ async function cutPower(deps: PowerCutsDeps, member: Member, signal: AbortSignal
       const current = await clusterApi.get(members, { name: member.metadata.name }, signal);
       if (current === undefined || findOutage(current) !== findOutage(member)) return {};
       await switchOffGroup(deps, group, signal);
-      const who = group.length === 1 ? `fence device ${names} says` : `fence devices ${names} say`;
+      const who = group.length === 1 ? `fence device ${names} reports` : `fence devices ${names} report`;
       events.record(member, 'Warning', 'SwitchedOff', `${who} that its host is off`);
       return { switchedOffBy: names };
     } catch (error) {

@@ -102,7 +102,7 @@ async function tryOnEach(
         problems.push(describeError(error));
       }
     }
-    return [`nothing proves that member ${member} is off`, ...problems];
+    return [`cannot verify that member ${member} is off`, ...problems];
   };
   const problems = (await Promise.all([...devices].map(([member, own]) => tryOn(member, own)))).flat();
   return problems.length === 0 ? undefined : briefLine(problems.join('; '), longestMessage);

@@ -87,7 +87,7 @@ async function planDatabases(
       cluster,
       'Warning',
       'OVNFoundedAnew',
-      'the databases of OVN are lost, and are made anew from the Networks',
+      'the OVN databases are lost, and are being recreated from the Networks',
     );
   return {
     id: plan.isFounding ? hashOf(now, `${term.random()}`).slice(0, 16) : id,

@@ -78,13 +78,13 @@ function judge(
   const failure = failures.get(logicalName(metadata));
   const way = ways.get(metadata.name);
   const leftOut = problems.get(metadata.name);
-  if (failure !== undefined) return no('Refused', `OVN's database has refused it: ${failure}`);
-  if (leftOut === undefined) return no('NoSubnet', 'it has no subnet; OVN needs one of IPv4 or IPv6');
+  if (failure !== undefined) return no('Refused', `the OVN database refused it: ${failure}`);
+  if (leftOut === undefined) return no('NoSubnet', 'it has no subnet; OVN needs an IPv4 or IPv6 subnet');
   if (way !== undefined && 'problem' in way) return no('NoUplink', way.problem);
   if (way?.gateways.length === 0)
     return no(
       'NoGateway',
-      `its uplink ${way.uplink} works on no member that may be a gateway; see status.ovn of the Members`,
+      `its uplink ${way.uplink} does not work on any gateway member; see status.ovn of the Members`,
     );
   return {
     status: 'True',
@@ -129,7 +129,7 @@ async function withLeader<T>(
 ): Promise<T> {
   const remotes = listRemotes(cluster, database);
   if (remotes.length === 0)
-    throw new Error(`no member runs the databases of OVN yet; that takes the package ovn-central`);
+    throw new Error('no member runs the OVN databases yet; install the package ovn-central');
   const credentials = await findCredentials(term, cluster, remotes, signal);
   using whole = createDeadline(term.clock, writeMs, `writing to the ${database} database`, signal);
   using start = createDeadline(term.clock, connectMs, 'waiting for its answer', whole.signal);

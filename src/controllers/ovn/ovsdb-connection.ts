@@ -118,13 +118,13 @@ export async function connectToLeader(
       connections.map(async (connection, index) => {
         const state = (await connection.transact('_Server', [question]))[0]?.rows?.[0];
         if (state?.['leader'] === true && state['connected'] === true) return connection;
-        throw new Error(`${remotes[index] ?? ''} does not lead`);
+        throw new Error(`${remotes[index] ?? ''} is not the leader`);
       }),
     );
     return leader;
   } catch (cause) {
     const reasons = cause instanceof AggregateError ? cause.errors.map(describeError).join('; ') : '';
-    throw new Error(`no server leads ${database}: ${reasons}`);
+    throw new Error(`no server is the leader of ${database}: ${reasons}`);
   } finally {
     for (const connection of connections) if (connection !== leader) connection[Symbol.dispose]();
   }

@@ -49,7 +49,7 @@ export const apply: Phase = async (passage) => {
 function requireUnused({ spec, run, target }: Passage, copy: Disk, snapshot: string): void {
   if (copy.spec.hold === run || spec.mode === 'Replicate' || copy.spec.restore?.snapshot === snapshot) return;
   if (spec.mode !== 'Refresh' || (isInstance(copy) && !isAtRest(copy)))
-    throw new TransferRefused(`somebody has taken ${sayDisk(copy)} into use ${target.where} meanwhile`);
+    throw new TransferRefused(`${sayDisk(copy)} came into use ${target.where} during the transfer`);
 }
 
 async function describeCopy(passage: Passage, pair: Pair, original: Disk, existing: Disk): Promise<Disk> {

@@ -39,7 +39,7 @@ export async function beginRun(
   if (problem !== undefined) throw new TransferRefused(problem);
   const units = await (isRestore ? listUnits(remote, there?.since) : listUnits(local, undefined));
   if (units.length > mostTransfers)
-    throw new TransferRefused(`a namespace of more than ${mostTransfers} disks is not replicated`);
+    throw new TransferRefused(`a namespace with more than ${mostTransfers} disks cannot be replicated`);
   const wanted = units.map((unit) => buildTransfer(replicator, unit, id, isRestore));
   const unwanted = await renewTransfers(tools, replicator, wanted, signal);
   for (const known of there === undefined ? [] : unwanted) {

@@ -89,7 +89,7 @@ async function ensureSnapshot(
       found.spec.of.name === of &&
       found.spec.from?.uid === original?.metadata.uid;
     if (isOwn && found.metadata.deletionTimestamp === undefined) return found;
-    throw new TransferRefused(`somebody has deleted or replaced snapshot ${name} ${side.where}`);
+    throw new TransferRefused(`snapshot ${name} was deleted or replaced ${side.where}`);
   }
   return side.create(snapshots, {
     metadata: { name, labels: { [transferLabel]: passage.run } },
@@ -126,7 +126,7 @@ export const fetchHistory: Phase = async (passage) => {
     );
     if (stale !== undefined) {
       await target.delete(snapshots, stale);
-      return { waitsFor: `snapshot ${stale.metadata.name} to go ${target.where}` };
+      return { waitsFor: `snapshot ${stale.metadata.name} to be deleted ${target.where}` };
     }
     const nameCopy = createCopyNames(theirs, listHistory(ours, pair.copy, passage.nowMs));
     for (const original of listHistory(theirs, pair.original, passage.nowMs)) {

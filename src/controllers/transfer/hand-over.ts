@@ -48,9 +48,7 @@ export async function requireHeld(passage: Passage): Promise<void> {
   for (const pair of listPairs(passage)) {
     const original = await requireOriginal(passage, pair);
     if (original.spec.hold !== passage.run)
-      throw new TransferRefused(
-        `somebody has taken the hold off ${sayDisk(original)} ${passage.source.where}`,
-      );
+      throw new TransferRefused(`the hold on ${sayDisk(original)} was removed ${passage.source.where}`);
   }
 }
 
@@ -72,7 +70,7 @@ export const handOver: Phase = async (passage) => {
   if (wait !== undefined) {
     passage.warn(
       'OriginalKept',
-      `it has not started ${target.where}; the original is kept ${source.where}, held`,
+      `it did not start ${target.where}; the original is kept ${source.where}, on hold`,
     );
     return 'Tidying';
   }

@@ -31,7 +31,7 @@ export const moveLive: Phase = async (passage) => {
     return 'Snapshots';
   }
   await proceed(passage, { original, copy }, got);
-  return { waitsFor: `the running machine ${target.where}: ${got?.message ?? got?.state ?? 'beginning'}` };
+  return { waitsFor: `the running VM ${target.where}: ${got?.message ?? got?.state ?? 'beginning'}` };
 };
 
 /** Has the copy fetch it, and then the original ended. */
@@ -70,16 +70,16 @@ async function requireMachines(passage: Passage): Promise<Machines> {
     ? await Promise.all([requireOriginal(passage, pair), requireCopy(passage, pair)])
     : [];
   if (!original || !copy || !isInstance(original) || !isInstance(copy))
-    throw new TransferRefused('only an instance moves live');
+    throw new TransferRefused('only an instance can move live');
   if (copy.spec.hold !== passage.run)
-    throw new TransferRefused(`somebody has taken the hold off ${sayDisk(copy)} ${passage.target.where}`);
+    throw new TransferRefused(`the hold on ${sayDisk(copy)} was removed ${passage.target.where}`);
   return { original, copy };
 }
 
 async function offer(passage: Passage, original: Instance): Promise<void> {
   const { spec, run, source } = passage;
   if (findLiveReport(original, run) !== undefined)
-    throw new TransferRefused(`somebody has taken the hold off ${sayDisk(original)} ${source.where}`);
+    throw new TransferRefused(`the hold on ${sayDisk(original)} was removed ${source.where}`);
   const origin = await source.readOriginOf(original, spec);
   const problem = judgeOriginal(spec, original, origin) ?? judgeLive(original, origin.getProfile);
   if (problem !== undefined) throw new TransferRefused(problem);

@@ -47,7 +47,9 @@ async function requireUnmounted(passage: Passage): Promise<void> {
   const users = mapUsers({ ...there, instances: there.instances.filter((one) => !isAtRest(one)) });
   for (const { copy } of listPairs(passage)) {
     const [user] = (copy.kind === 'StorageVolume' && users.get(copy.name)) || [];
-    refuse(user && `instance ${user} runs with volume ${copy.name} ${passage.target.where}; stop it first`);
+    refuse(
+      user && `instance ${user} is running with volume ${copy.name} ${passage.target.where}; stop it first`,
+    );
   }
 }
 
@@ -69,14 +71,14 @@ async function readOriginals({ spec, source }: Passage, origin: Origin) {
 export function requireSameVolumes({ spec, status }: Passage, origin: Origin): void {
   const planned = new Set(status.disks?.slice(1).map(({ name }) => name));
   const added = listVolumesAlong(spec, origin).find((name) => !planned.has(name));
-  if (added !== undefined) refuse(`it has been given volume ${added} meanwhile`);
+  if (added !== undefined) refuse(`volume ${added} was attached to it during the transfer`);
 }
 
 export async function requireModes({ spec, source, target }: Passage) {
   const there = await target.readState();
   if (spec.mode !== 'Replicate') {
     if (there.mode === 'standby')
-      refuse(`the namespace is a standby ${target.where}, and takes only replicas`);
+      refuse(`the namespace is a standby ${target.where}, and accepts only replicas`);
     return {};
   }
   const here = await source.readState();

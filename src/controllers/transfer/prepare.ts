@@ -50,7 +50,7 @@ export const prepare: Phase = async (passage) => {
     requireResolved(passage, copy);
     requireCreatable(passage, copy);
     if (copy.spec.hold !== passage.run) waits.push(await prepareExisting(passage, pair, original, copy));
-    if (!isMade(copy)) waits.push(waitFor(`${sayDisk(copy)} to be made`, target, copy));
+    if (!isMade(copy)) waits.push(waitFor(`${sayDisk(copy)} to be created`, target, copy));
     // A volume that is new to it is made where it is.
     if (isInstance(copy) && copy.spec.hold === undefined) member = copy.status?.member;
   }
@@ -65,7 +65,7 @@ export const prepare: Phase = async (passage) => {
 export async function requireSameStandby(passage: Passage): Promise<void> {
   const { targetSince } = await requireModes(passage);
   if (targetSince !== passage.status.targetSince)
-    throw new TransferRefused(`the namespace has been the leader ${passage.target.where} meanwhile`);
+    throw new TransferRefused(`the namespace was promoted ${passage.target.where} during the transfer`);
 }
 
 /** For the original as it has just been read: its spec may have changed since the transfer began. */
@@ -127,7 +127,7 @@ async function prepareExisting(
 ): Promise<Waiting | undefined> {
   const { spec, status, target, run } = passage;
   if ((spec.mode !== 'Refresh' && spec.mode !== 'Replicate') || copy.spec.hold !== undefined)
-    throw new TransferRefused(`somebody else has made ${sayDisk(copy)} ${target.where} meanwhile`);
+    throw new TransferRefused(`another client created ${sayDisk(copy)} ${target.where} during the transfer`);
   if (!isExpendable(passage, pair, copy) && isMade(copy)) {
     if (isInstance(copy) && !isAtRest(copy)) return { waitsFor: `${sayDisk(copy)} to stop ${target.where}` };
     const wait = await keepOverwritten(passage, pair, digestOf(status.targetSince ?? run, pair.original.uid));
@@ -157,12 +157,15 @@ async function keepOverwritten(
   const found = await target.get(snapshots, name);
   if (found?.status?.takenAt !== undefined) return undefined;
   if (found !== undefined) return waitFor(`snapshot ${name}`, target, found);
-  const description = 'what it held before a copy from another cluster took its place';
+  const description = 'its content before it was replaced by a copy from another cluster';
   await target.create(snapshots, {
     metadata: { name, labels: { [overwrittenLabel]: 'true' } },
     spec: { of: copy, description },
   });
-  warn('Overwriting', `${copy.name} may have changed ${target.where}; snapshot ${name} keeps what it held`);
+  warn(
+    'Overwriting',
+    `${copy.name} may have changed ${target.where}; snapshot ${name} has its previous content`,
+  );
   return { waitsFor: `snapshot ${name} ${target.where}` };
 }
 

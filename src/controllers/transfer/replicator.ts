@@ -95,7 +95,7 @@ async function reconcile(
     : {
         status: 'Unknown',
         reason: 'NotLeader',
-        message: 'its namespace is not the leader, so it does not run by itself',
+        message: 'its namespace is not the leader, so it does not run on schedule',
       };
   Object.assign(status, { lastRunStatus, copiedAt: isLeader ? findOldestCopy(outgoing) : undefined });
   reportCondition(stored.metadata, status, readyCondition, ready, clock.now());

@@ -109,7 +109,7 @@ function mayGo({ clock, events }: TransferTools, stored: Transfer): boolean {
     stored,
     'Warning',
     'NotTidied',
-    'the other cluster does not answer: an instance or volume that still has spec.hold stays stopped until you take that away, on one side only',
+    'the other cluster does not answer: an instance or volume that still has spec.hold stays stopped until you remove that field, on one side only',
   );
   return true;
 }
@@ -119,7 +119,7 @@ function begin({ metadata, spec }: Transfer, status: TransferStatus): boolean {
   const { phase } = status;
   if (isDeleting(metadata)) {
     if (phase === 'HandingOver' || phase === 'Tidying') return false;
-    Object.assign(status, { phase: 'Tidying', failure: 'it was called off' });
+    Object.assign(status, { phase: 'Tidying', failure: 'it was cancelled' });
     return true;
   }
   if (!hasEnded(status) || (phase !== undefined && status.request === spec.request)) return false;
@@ -157,9 +157,9 @@ async function advance(
     return undefined;
   } catch (error) {
     signal.throwIfAborted();
-    if (isApiError(error, 'AlreadyExists', 'Conflict')) return { waitsFor: 'a change that has come between' };
+    if (isApiError(error, 'AlreadyExists', 'Conflict')) return { waitsFor: 'a concurrent change' };
     const message = briefLine(describeError(error), longestMessage);
-    if (!isLasting(error, status)) return { waitsFor: `another try after: ${message}`, isTrouble: true };
+    if (!isLasting(error, status)) return { waitsFor: `retrying after: ${message}`, isTrouble: true };
     Object.assign(status, { phase: 'Tidying', failure: message });
     return undefined;
   }
@@ -177,7 +177,7 @@ function isLasting(error: unknown, { phase }: TransferStatus): boolean {
 function describe({ phase = 'Pending', failure }: TransferStatus, wait: Waiting | undefined): Saying {
   if (phase === 'Completed') return { status: 'True', reason: phase, message: '' };
   if (phase === 'Failed') return { status: 'False', reason: phase, message: failure ?? '', isStalled: true };
-  const words = [failure, wait && `waits for ${wait.waitsFor}`].filter((word) => word !== undefined);
+  const words = [failure, wait && `waiting for ${wait.waitsFor}`].filter((word) => word !== undefined);
   const message = briefLine(words.join('; '), 2 * longestMessage);
   return { status: 'False', reason: wait?.isTrouble === true ? 'Retrying' : phase, message };
 }

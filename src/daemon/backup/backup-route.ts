@@ -34,7 +34,7 @@ export function createBackupRoute(deps: BackupRouteDeps): ExtraRoute {
   return {
     prefix: backupPath,
     async handle(exchange) {
-      if (exchange.method !== 'GET') throw apiError('MethodNotAllowed', 'a backup is taken with GET');
+      if (exchange.method !== 'GET') throw apiError('MethodNotAllowed', 'a backup requires GET');
       await sendBackup(deps, exchange);
       return undefined;
     },
@@ -71,7 +71,7 @@ async function sendBackup(deps: BackupRouteDeps, exchange: Exchange): Promise<vo
     'content-length': String(sizeBytes),
     [backupHeader]: JSON.stringify(summary),
   });
-  deps.logger.info({ ...summary, sizeBytes, user: exchange.log.user }, 'a backup is taken');
+  deps.logger.info({ ...summary, sizeBytes, user: exchange.log.user }, 'writing a backup');
   // HTTP/2 responses are streams as well; only their common type does not say so.
   await pipeline(Readable.from(chunks), exchange.response as ServerResponse);
 }

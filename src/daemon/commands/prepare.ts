@@ -43,7 +43,7 @@ export async function prepareMember(
   if (userProblem !== undefined) throw new OperatorError(userProblem);
   if (isWildcard(requireAddress(address).host)) {
     throw new OperatorError(
-      `nobody can reach a member at ${address}; name its own address, and use --listen for the wildcard`,
+      `other members cannot connect to ${address}; give this host's own address, and use --listen for the wildcard`,
     );
   }
   const dataDir = describeDataDir(directory);
@@ -59,11 +59,11 @@ async function refuseUsedDirectory(dataDir: DataDir, options: PrepareOptions): P
   const existing = await readConfig(dataDir);
   if (existing !== undefined) {
     throw new OperatorError(
-      `${root} already holds the member ${existing.name} of cluster ${existing.clusterId}; ` +
-        `start it with "musterd run --data-dir ${root}", or choose another directory`,
+      `${root} already contains the member ${existing.name} of cluster ${existing.clusterId}; start it ` +
+        `with "musterd run --data-dir ${root}", or choose another directory`,
     );
   }
   const foreign = await findForeignEntry(dataDir, options);
   if (foreign === undefined) return;
-  throw new OperatorError(`${root} is not empty (it holds ${foreign}); choose an empty directory`);
+  throw new OperatorError(`${root} is not empty (it contains ${foreign}); choose an empty directory`);
 }

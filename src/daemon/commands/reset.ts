@@ -31,11 +31,11 @@ export async function resetReleased(flags: ResetFlags, expelled: ExpelledError):
     await using _lock = await lockDataDir(dataDir);
     await reset(dataDir, { ...flags, mayRemoveInstances: false, logger });
   } catch (error) {
-    logger.error({ reason: describeError(error) }, 'this host could not be made clean');
+    logger.error({ reason: describeError(error) }, 'cannot clean this host');
     return expelled;
   }
   const advice =
-    'This host is clean again, and can join with a new token ("muster cluster add NAME" there, "musterd join" here)';
+    'This host is clean, and can join again with a new token ("muster cluster add NAME" on a member, "musterd join" here)';
   return new ExpelledError(expelled.because, advice);
 }
 
@@ -46,7 +46,7 @@ export async function resetMember(flags: ResetFlags & { readonly yes?: true }): 
     const consequence = await judgeReset(member);
     const what = `${dataDir.root} with the member ${config.name}, its instances, their disks and its images`;
     if (flags.yes !== true) {
-      throw new OperatorError(`this would remove ${what}; ${consequence}. Say --yes to do it`);
+      throw new OperatorError(`this would remove ${what}; ${consequence}. Pass --yes to confirm`);
     }
     tell(`removing ${what}; ${consequence}`);
     await reset(dataDir, { ...flags, mayRemoveInstances: true, logger });
@@ -61,8 +61,7 @@ async function judgeReset({ config, identity, peers, logger }: StoppedMember): P
   const answers = await askStanding({ config, identity, logger }, others);
   const verdict = decideStart(answers, config.epoch ?? 1);
   if (verdict.kind === 'stay down') return verdict.because;
-  if (answers.length === 0)
-    return 'no other member of the cluster answers whether it still counts on this one';
+  if (answers.length === 0) return 'no other member answered, so the cluster may still depend on this one';
   throw new OperatorError(
     `${config.name} is a member of its cluster; remove it there first: "muster cluster remove ${config.name}"`,
   );
@@ -84,5 +83,5 @@ async function reset(dataDir: DataDir, { drivers, mayRemoveInstances, logger }: 
   }
   const left = await clearDataDir(dataDir);
   if (left.length === 0) return;
-  logger.warn({ left, dataDir: dataDir.root }, 'what others put there is left');
+  logger.warn({ left, dataDir: dataDir.root }, 'files that Muster did not create were kept');
 }

@@ -54,7 +54,7 @@ async function surviveLackOfMemory(logger: Logger): Promise<void> {
   try {
     await writeFile('/proc/self/oom_score_adj', `${memoryScore}`);
   } catch (error) {
-    logger.warn({ cause: describeError(error) }, 'this process may be ended when memory runs out');
+    logger.warn({ cause: describeError(error) }, 'this process is not protected from the OOM killer');
   }
 }
 
@@ -84,7 +84,7 @@ async function runOnce(flags: RunFlags, { dataDir, stop, logger: root }: Running
   });
   logger.info(
     { port: member.port, tookMs: Math.round(systemClock.monotonicMs() - startedMs) },
-    'the member serves its API',
+    'the member is serving its API',
   );
   stop.started();
   const watching = new AbortController();
@@ -105,7 +105,7 @@ async function runOnce(flags: RunFlags, { dataDir, stop, logger: root }: Running
   if (ended instanceof Error) throw ended;
   if (ended === undefined) return false;
   const { name } = await adoptName(dataDir, { config, identity, name: ended }, systemClock);
-  logger.info({ to: name }, 'starting again under another name');
+  logger.info({ to: name }, 'restarting under a new name');
   return true;
 }
 

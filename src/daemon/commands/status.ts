@@ -49,7 +49,7 @@ function summarize({ metadata, status }: Member) {
 function formatStatus({ name, address, clusterId, isRunning, members: all, problem }: Status): string {
   const lines = [
     `member ${name} at ${address}, cluster ${clusterId}: ${isRunning ? 'running' : 'not running'}`,
-    ...(problem === undefined ? [] : [`its API does not serve: ${problem}`]),
+    ...(problem === undefined ? [] : [`its API is not ready: ${problem}`]),
     ...(all ?? []).map((member) => `  ${member.name}  ${member.state}  ${member.roles.join(', ')}`.trimEnd()),
   ];
   return `${lines.join('\n')}\n`;

@@ -21,7 +21,7 @@ export async function printToken(directory: string, name: string): Promise<void>
     const token = await issueJoinToken({ clusterApi, caPem, clock: systemClock }, name, signal);
     process.stdout.write(`${encodeJoinToken(token)}\n`);
   } catch (error) {
-    if (isApiError(error)) throw new OperatorError('no token could be made', { cause: error });
+    if (isApiError(error)) throw new OperatorError('cannot create a token', { cause: error });
     throw error;
   } finally {
     await clusterApi.close();

@@ -35,8 +35,8 @@ function readFingerprint(text: string): string {
   const fingerprint = text.replaceAll(':', '').trim().toLowerCase();
   if (/^[0-9a-f]{64}$/.test(fingerprint)) return fingerprint;
   throw new OperatorError(
-    'the fingerprint has to be the SHA-256 of the cluster certificate in hex: ' +
-      '"openssl x509 -in cluster.crt -noout -fingerprint -sha256" on a member prints it',
+    'the fingerprint must be the SHA-256 of the cluster certificate in hex: "openssl x509 -in ' +
+      'cluster.crt -noout -fingerprint -sha256" on a member prints it',
   );
 }
 
@@ -51,7 +51,7 @@ async function confirmFingerprint(address: string): Promise<string> {
   console.error('You can compare it with that of cluster.crt in the data directory of any member.');
   if (!process.stdin.isTTY) {
     throw new OperatorError(
-      `nobody is there to confirm it: pass --fingerprint ${shown} if that is the cluster`,
+      `stdin is not a terminal: pass --fingerprint ${shown} if that is the right cluster`,
     );
   }
   const terminal = createInterface({ input: process.stdin, output: process.stderr });

@@ -29,16 +29,16 @@ export function createWebhookRoute(deps: WebhookDeps): ExtraRoute {
 
 async function answerWebhook({ clusterApi, clock }: WebhookDeps, exchange: Exchange): Promise<Answer> {
   const { method, url, signal } = exchange;
-  if (method !== 'POST') throw apiError('MethodNotAllowed', 'a webhook is sent with POST');
+  if (method !== 'POST') throw apiError('MethodNotAllowed', 'a webhook requires POST');
   const [, namespace, name] =
     /^\/([a-z0-9-]{1,63})\/([a-z0-9][a-z0-9.-]{0,62})$/.exec(url.pathname.slice(webhookPath.length)) ?? [];
   if (namespace === undefined || name === undefined) {
-    throw apiError('NotFound', `a webhook goes to ${webhookPath}/NAMESPACE/NAME`);
+    throw apiError('NotFound', `the webhook path is ${webhookPath}/NAMESPACE/NAME`);
   }
   // The same way and the same words where there is no such repository: who guesses learns no names.
   const token = (await readToken(clusterApi, { namespace, name }, signal)) ?? randomUUID();
   if (!(await isProven(exchange, token))) {
-    throw apiError('Forbidden', 'no GitRepository of this name takes this signature or token');
+    throw apiError('Forbidden', 'no GitRepository with this name accepts this signature or token');
   }
   const patch = {
     metadata: { annotations: { [syncRequestAnnotation]: new Date(clock.now()).toISOString() } },
@@ -50,7 +50,7 @@ async function answerWebhook({ clusterApi, clock }: WebhookDeps, exchange: Excha
     { fieldManager: 'muster-webhook' },
     signal,
   );
-  return textAnswer(202, 'it will be fetched\n');
+  return textAnswer(202, 'fetch scheduled\n');
 }
 
 async function readToken(
@@ -80,7 +80,8 @@ async function signBody({ request, signal }: Exchange, token: string): Promise<s
   let bytes = 0;
   for await (const chunk of addAbortSignal<Readable>(signal, request) as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > mostBytes) throw apiError('RequestEntityTooLarge', `a webhook may have ${mostBytes} bytes`);
+    if (bytes > mostBytes)
+      throw apiError('RequestEntityTooLarge', `a webhook body is limited to ${mostBytes} bytes`);
     hmac.update(chunk);
   }
   return hmac.digest('hex');

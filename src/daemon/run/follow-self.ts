@@ -39,7 +39,7 @@ export async function followSelf(deps: SelfDeps, signal: AbortSignal): Promise<s
   const self = { store, peers: membership.peers, clusterApi, stopWork, self: { id, name }, clock, logger };
   const [known] = await Promise.all([
     keepName({ ...self, members: informers.members }, signal).finally(() =>
-      named.abort(new Error('the member starts again')),
+      named.abort(new Error('the member is restarting')),
     ),
     keepAddresses({ ...deps, ...informers, context }, either),
     keepKubeconfig({ ...informers, kubeconfig, memberName: name, clock, logger }, either),

@@ -213,13 +213,13 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
           memberName: config.name,
         });
       } catch (error) {
-        logger.warn({ err: error }, 'the cluster could not be told that this stop is planned');
+        logger.warn({ err: error }, 'cannot notify the cluster that this stop is planned');
       }
     },
     isHostGoingDown: () => isHostShuttingDown({ ...context, commands: broker }),
     async stopInstances() {
       const { clock, logger } = context;
-      stopping.abort(new Error('this host shuts down'));
+      stopping.abort(new Error('this host is shutting down'));
       const { work = Promise.resolve() } = held;
       // Instances outlive musterd, so they also run while one that has just started has not looked at them yet.
       const host = await open();
@@ -234,7 +234,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
 
 /** As this member has it in memory: a stop must not wait for a majority without need. */
 async function isHealingOn(clusterApi: ClusterApi, clock: Clock): Promise<boolean> {
-  using deadline = createDeadline(clock, readyMs, 'asking whether the cluster heals');
+  using deadline = createDeadline(clock, readyMs, 'checking whether healing is enabled');
   const { items } = await clusterApi.list(clusters, { resourceVersion: '0' }, deadline.signal);
   return healingSettings(items[0]).thresholdMs > 0;
 }
@@ -257,7 +257,7 @@ async function waitForKinds(
 ): Promise<void> {
   for (;;) {
     try {
-      using deadline = createDeadline(clock, kindsLimitMs, 'asking for the members', signal);
+      using deadline = createDeadline(clock, kindsLimitMs, 'listing the members', signal);
       await clusterApi.list(members, { resourceVersion: '0' }, deadline.signal);
       return;
     } catch {
@@ -337,7 +337,7 @@ function openReadyCheck(endpoint: ApiEndpoint, clock: Clock) {
   const connection = openApiConnection(endpoint);
   return {
     async isReady(signal: AbortSignal): Promise<boolean> {
-      using deadline = createDeadline(clock, readyMs, 'asking whether this member is ready', signal);
+      using deadline = createDeadline(clock, readyMs, 'checking whether this member is ready', signal);
       const request = { method: 'GET', path: '/readyz', headers: {} };
       const response = await connection.send(request, deadline.signal);
       response.resume();
@@ -354,7 +354,7 @@ function findEndpoint(
   memberName: string,
 ): ApiEndpoint {
   const peer = peers.findByName(memberName);
-  if (peer === undefined) throw new Error(`no member is called ${memberName}`);
+  if (peer === undefined) throw new Error(`member ${memberName} not found`);
   const { connectInside: _own, ...remote } = endpoint;
   return { ...remote, server: `https://${peer.address}` };
 }

@@ -63,7 +63,7 @@ export async function startMember(context: MemberContext): Promise<RunningMember
   // The API server needs clients of itself, for routes that ask on behalf of the cluster.
   const served: { apiServer?: ApiServer } = {};
   const connectInside = (certPem: string): Duplex => {
-    if (served.apiServer === undefined) throw new Error('the API server of this member is not there yet');
+    if (served.apiServer === undefined) throw new Error("this member's API server has not started yet");
     return served.apiServer.connectInside(certPem);
   };
   const isKnownKey = (sha256: string): boolean =>

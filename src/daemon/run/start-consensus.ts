@@ -55,6 +55,6 @@ function readRole(store: StoreReader, memberName: string): string | undefined {
 function explain(text: string): string {
   const plain = text.replaceAll(/\[(Closed|Timeout|NoQuorum)\] /g, '');
   return text.includes('EADDRINUSE')
-    ? `${plain} (another program listens there; stop it or change --listen)`
+    ? `${plain} (the address is in use; stop the program that uses it, or change --listen)`
     : plain;
 }

@@ -31,7 +31,10 @@ async function supervise(
       await stopInTime(run(signal), { part: name, clock, logger }, signal);
     } catch (error) {
       if (isAborted(signal)) return;
-      logger.error({ part: name, err: error, reason: describeError(error) }, 'a part of the member failed');
+      logger.error(
+        { part: name, err: error, reason: describeError(error) },
+        'a component of the member failed',
+      );
     }
     if (clock.monotonicMs() - startedMs >= healthyMs) failures = 1;
     if (!isAborted(signal)) await pause(clock, backoffMs(backoff, failures, random), signal);

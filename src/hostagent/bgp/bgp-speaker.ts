@@ -77,8 +77,7 @@ export class BgpSpeaker {
     const told = parseTold(await readText(recordPath));
     if (told?.asn === asn && isDeepStrictEqual(told.process, await this.#find())) return told;
     await this.remove(signal);
-    if (!(await isThere(bgpdProgram)))
-      throw new HostError('NotSupported', 'speaking BGP: it takes the package frr');
+    if (!(await isThere(bgpdProgram))) throw new HostError('NotSupported', 'BGP requires the package frr');
     await commands.run(
       { program: 'install', args: ['-d', '-o', 'frr', '-g', 'frr', '-m', '700', directory] },
       signal,
@@ -90,7 +89,7 @@ export class BgpSpeaker {
     await commands.run({ program: bgpdProgram, args }, signal);
     const process = await this.#find();
     if (process === undefined)
-      throw new HostError('CommandFailed', 'starting bgpd: it has ended; see the system log');
+      throw new HostError('CommandFailed', 'starting bgpd: it exited; see the system log');
     return { process, asn, settings: [] };
   }
 

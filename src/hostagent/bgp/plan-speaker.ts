@@ -51,7 +51,7 @@ export function planSpeaker(
     peer: ReturnType<typeof listPeers>[number],
   ): string | undefined {
     if (spec.bgp?.asn !== asn)
-      return `this member speaks as AS ${asn}, as network ${first?.metadata.name ?? ''} says`;
+      return `this member already uses AS ${asn}, for network ${first?.metadata.name ?? ''}`;
     const { passwordKey: key, holdSeconds = defaultHoldSeconds } = peer;
     const password = key === undefined ? undefined : readPassword(passwords, key);
     if (key !== undefined && password === undefined)

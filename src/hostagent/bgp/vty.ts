@@ -22,7 +22,7 @@ export class Vty implements Disposable {
     while (answer.length < endBytes || answer.readUIntBE(answer.length - endBytes, 3) !== 0) {
       const { value } = await this.#chunks.next();
       if (value === undefined || answer.length > mostBytes)
-        throw new HostError('CommandFailed', 'asking bgpd: it has not answered as expected');
+        throw new HostError('CommandFailed', 'querying bgpd: unexpected response');
       answer = Buffer.concat([answer, value]);
     }
     return { isDone: answer.at(-1) === 0, text: answer.subarray(0, -endBytes).toString() };
@@ -32,7 +32,7 @@ export class Vty implements Disposable {
     const { isDone, text } = await this.try(line);
     if (isDone) return text;
     const said = line.includes(' password ') ? 'a password' : `"${line}": ${text.trim()}`;
-    throw new HostError('CommandFailed', `setting up bgpd: it refuses ${said}`);
+    throw new HostError('CommandFailed', `configuring bgpd: it refused ${said}`);
   }
 
   [Symbol.dispose](): void {

@@ -55,7 +55,7 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
     const revision = await configure(pass, signal);
     if (report.version === undefined) {
       if (own.length === 0 && report.monitor === undefined && cluster.status?.founded === true) return;
-      throw new HostError('NotSupported', 'Ceph is not installed; the package muster-cloud brings it');
+      throw new HostError('NotSupported', 'Ceph is not installed; install the package muster-cloud');
     }
     const mayRestart = async (name: string): Promise<boolean> =>
       cluster.status?.restart === name && readState(ceph.tools, signal).then(isAtRest, () => false);

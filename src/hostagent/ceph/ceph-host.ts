@@ -36,8 +36,8 @@ export class CephHost {
     const file = (entry: string): string => placeOf(this.tools, entry);
     const fsid = await this.readFsid();
     if (fsid !== config.fsid && (await this.#holdsData())) {
-      const advice = `when nothing of that counts any more, end its daemons and remove ${directory}`;
-      throw new HostError('InUse', `this host has a part of another Ceph, ${fsid}; ${advice}`);
+      const advice = `if its data is no longer needed, stop its daemons and remove ${directory}`;
+      throw new HostError('InUse', `this host belongs to another Ceph cluster, ${fsid}; ${advice}`);
     }
     if (fsid !== config.fsid) {
       const { admin, mon } = await fetchKeys();

@@ -121,7 +121,7 @@ export class Daemons {
       lines.find((line) => /FAILED ceph_assert|ceph_abort_msg|Caught signal/.test(line)) ?? lines.at(-1);
     // Without the time and the thread, it is the same after the next try.
     const words = plainLine((said ?? '').replace(/^\S+T\S+ [0-9a-f]+ +-?\d+ /, '')).slice(0, 200);
-    return `it has ended${words === '' ? '' : ` with "${words}"`}; its log is ${this.#fileOf(name, 'log')}`;
+    return `it exited${words === '' ? '' : ` with "${words}"`}; its log is ${this.#fileOf(name, 'log')}`;
   }
 
   #serviceOf(name: string): Service {

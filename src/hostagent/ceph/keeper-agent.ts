@@ -76,7 +76,7 @@ async function look(
   } catch (error) {
     signal.throwIfAborted();
     deps.logger.warn({ err: error }, 'Ceph does not answer');
-    const problem = `no majority of the monitors answers ${by}; if they are lost for good, see "muster cloud init --anew"`;
+    const problem = `no quorum of the monitors answers ${by}; if they are permanently lost, see "muster cloud init --anew"`;
     return { ...cluster.status?.report, by, problem };
   }
   const report = { by, ...summarize(state), ...readLayout(cluster) };

@@ -61,10 +61,7 @@ export async function prepareOsd(tools: CephTools, disk: CephDisk, signal: Abort
   const data = placeOf(tools, 'osd', uid);
   const known = (await readOsdMap(tools, signal)).osds.find(({ uuid }) => uuid === uid);
   if (known === undefined && disk.status?.osd !== undefined)
-    throw new HostError(
-      'NotFound',
-      `Ceph does not know osd.${disk.status.osd} any more; delete this CephDisk`,
-    );
+    throw new HostError('NotFound', `Ceph no longer knows osd.${disk.status.osd}; delete this CephDisk`);
   const hasRun = known !== undefined && (known.up_from > 0 || disk.status?.osd !== undefined);
   if (hasRun) await takeUp(tools, disk, data, signal);
   const id = hasRun ? String(known.osd) : await format(tools, disk, data, signal);
@@ -87,8 +84,11 @@ async function format(tools: CephTools, disk: CephDisk, data: string, signal: Ab
   if ((await readOsdLabel(commands, path, signal)) === uid) await wipeDisk(commands, path, signal);
   const content = await findContent(createPoolFiles(commands), path, signal);
   if (content !== undefined) {
-    const advice = `"muster cloud disk wipe ${disk.spec.member} ${path}" destroys that`;
-    throw new HostError('InUse', `${path} holds ${content}, and only an empty disk is formatted; ${advice}`);
+    const advice = `"muster cloud disk wipe ${disk.spec.member} ${path}" erases it`;
+    throw new HostError(
+      'InUse',
+      `${path} contains ${content}, and only an empty disk is formatted; ${advice}`,
+    );
   }
   // Ceph takes the same OSD a second time only with the same key.
   const keyFile = `${data}.key`;
@@ -123,7 +123,7 @@ async function requireDisk(
 ): Promise<string> {
   const device = await findDisk(tools, uid, hint, signal);
   if (device !== undefined) return device;
-  const advice = 'bring it back, or add another disk and delete this CephDisk';
+  const advice = 'reconnect it, or add another disk and delete this CephDisk';
   throw new HostError(
     'Unavailable',
     `its disk is gone or cannot be read, and was last at ${hint}; ${advice}`,

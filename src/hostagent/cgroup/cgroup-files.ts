@@ -39,7 +39,8 @@ async function enter(
   { file, value }: Pick<CgroupSetting, 'file' | 'value'>,
 ): Promise<void> {
   const path = findFile(directories, file);
-  if (path === undefined) throw new HostError('NotSupported', `setting ${file}: this host has no such limit`);
+  if (path === undefined)
+    throw new HostError('NotSupported', `setting ${file}: this host does not support that limit`);
   try {
     await writeFile(path, value);
   } catch (error) {
@@ -50,8 +51,8 @@ async function enter(
 
 /** Only cgroup v1 refuses; v2 ends processes until the rest fits. */
 function explainBusyMemory(limitBytes: number): HostError {
-  const problem = 'more than that is in use, so the limit stays as it was';
-  const remedy = 'free some memory inside, restart the instance, or choose a higher limit';
+  const problem = 'the instance uses more than that, so the limit was not changed';
+  const remedy = 'free some memory in the instance, restart it, or choose a higher limit';
   return new HostError(
     'Busy',
     `limiting memory to ${Math.round(limitBytes / 1024 ** 2)}MiB: ${problem}; ${remedy}`,

@@ -38,7 +38,7 @@ export function evacuateServiceCgroup(brokerPid: number, logger: Pick<Logger, 'w
       for (const pid of pids) if (pid > 0 && pid !== process.pid) moveHelper(pid, brokerPid, to);
     }
   } catch (error) {
-    logger.warn({ reason: describeError(error) }, 'helper processes stay in the cgroup of the service');
+    logger.warn({ reason: describeError(error) }, "helper processes remain in the service's cgroup");
   }
 }
 

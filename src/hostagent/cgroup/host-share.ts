@@ -79,7 +79,7 @@ async function limit(
       }
     }
   }
-  return `the ${controller} cgroup controller does not reach them`;
+  return `the ${controller} cgroup controller is not available to them`;
 }
 
 async function lowerLimit(file: string, usageFile: string, most: number): Promise<string | undefined> {
@@ -87,7 +87,7 @@ async function lowerLimit(file: string, usageFile: string, most: number): Promis
   const used = Number(await readFile(usageFile, 'utf8'));
   // The kernel would kill at once until they fit.
   if (used > most)
-    return `${basename(file)} is not set: instances use ${used} now, where ${most} would be allowed`;
+    return `${basename(file)} is not set: instances already use ${used}, and the limit would be ${most}`;
   await writeFile(file, `${most}`);
   return undefined;
 }

@@ -46,10 +46,7 @@ function memorySettings({ memoryBytes, softMemoryBytes, swapBytes }: InstanceLim
     // The first version of cgroups knows no limit of swap alone.
     if (memoryBytes !== undefined) v1.push(['memory.memsw.limit_in_bytes', memoryBytes + swapBytes, '-1']);
     else if (host.cgroups.memory === 'v1')
-      throw new HostError(
-        'NotSupported',
-        'limiting swap: on this host it takes a limit of the memory as well',
-      );
+      throw new HostError('NotSupported', 'limiting swap: this host also requires a memory limit');
     v2.push(['memory.swap.max', swapBytes, 'max']);
   }
   return choose('memory', host, { v1, v2 });
@@ -106,7 +103,10 @@ function diskSettings(limits: InstanceLimits, host: Limiter) {
   const { disk } = host;
   if (!limitsDisk(limits)) return [];
   if (disk === undefined)
-    throw new HostError('NotSupported', 'limiting the disk: its file system lies on no disk of this host');
+    throw new HostError(
+      'NotSupported',
+      'limiting the disk: its file system is not on a block device of this host',
+    );
   const rates = { read: limits.diskRead, write: limits.diskWrite };
   const v1 = (['read', 'write'] as const).flatMap((way): readonly Entry[] => {
     const rate = rates[way];

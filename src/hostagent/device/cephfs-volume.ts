@@ -25,7 +25,7 @@ export function resolveCephfsVolume(
   if (found.spec.type !== 'directory')
     return {
       reason: 'NotServed',
-      message: `volume ${volume.metadata.name} is on CephFS: it holds only files, so its disk device needs a path`,
+      message: `volume ${volume.metadata.name} is on CephFS and can only be mounted, so its disk device needs a path`,
     };
   const { cephfs } = pool.spec;
   const base = join(locateInCephfs(pool.metadata.name, cephfs), volumesFolder, volumeIdOf(volume), 'rootfs');

@@ -30,7 +30,7 @@ export function createNicDriver(
     if (host.card?.refusal !== undefined)
       return { reason: 'NotAllowed', message: `network ${name} ${host.card.refusal}` };
     const driver = drivers[network.spec.type];
-    if (driver === undefined) return notReady(`network ${name} is of a type that is not served here`);
+    if (driver === undefined) return notReady(`network ${name} has a type that this member does not support`);
     const wanted = buildNetworkSpec(network, memberName);
     const outside = findOutside(network, host.ipv4Address);
     if (outside !== undefined) return outside;

@@ -49,18 +49,18 @@ export function resolveNic(
 
 function findUnserved(nic: InstanceDeviceNic, network: Network): DeviceTrouble | undefined {
   if (nic.vlan !== undefined || (nic.taggedVlans ?? []).length > 0) {
-    const message = `network ${nic.network} has no VLANs: its gateway, DHCP and DNS are untagged; take one of the type host-bridge or macvlan`;
+    const message = `network ${nic.network} does not support VLANs: its gateway, DHCP and DNS are untagged; use a network of type host-bridge or macvlan`;
     return { reason: 'NotServed', message };
   }
   if (nic.isolated === true && spansMembers(network))
     return {
       reason: 'NotServed',
-      message: `isolated holds within one member, and network ${nic.network} spans them; take a NetworkACL`,
+      message: `isolated works only within one member, and network ${nic.network} spans several; use a NetworkACL`,
     };
   if (network.spec.type === 'ovn' && (nic.priority ?? 0) > 0)
     return {
       reason: 'NotServed',
-      message: `network ${nic.network} is of type ovn, which has no priority; remove it`,
+      message: `network ${nic.network} is of type ovn, which does not support priority; remove it`,
     };
   return undefined;
 }
@@ -71,7 +71,7 @@ function findDenied(instance: Instance, nic: InstanceDeviceNic, network: Network
     return { reason: 'NotAllowed', message: sayNotAdmitted(network, namespace) };
   const { denied } = judgeNicWishes(instance.metadata, nic, network);
   if (denied.length > 0) {
-    const message = `network ${nic.network} does not allow it ${denied.join(', ')}; who may change the Network can, in its spec.grants`;
+    const message = `network ${nic.network} does not grant it ${denied.join(', ')}; an administrator can add that to spec.grants of the Network`;
     return { reason: 'NotAllowed', message };
   }
   return undefined;

@@ -12,12 +12,12 @@ export function buildNatRules(
 ): { readonly natRules: string; readonly card: Card } | { readonly problem: string } {
   const [from, to] = [listen, connect].map(parseProxyAddress);
   if (from === undefined || from.protocol !== to?.protocol || familyOf(from) !== familyOf(to))
-    return { problem: 'nat needs tcp at both ends or udp at both, and one version of IP' };
+    return { problem: 'nat needs the same protocol (tcp or udp) and IP version at both ends' };
   if (['127.0.0.0/8', '::1'].some((loopback) => containsSubnet(loopback, from.host)))
-    return { problem: 'nat is for clients on other machines, so it cannot listen on loopback' };
+    return { problem: 'nat is for clients on other hosts, so it cannot listen on loopback' };
   const card = cards.find((one) => reserves(one, to.host));
   if (card === undefined)
-    return { problem: 'nat has to connect to the ipv4Address or ipv6Address of one of its network cards' };
+    return { problem: "nat must connect to the ipv4Address or ipv6Address of one of the instance's NICs" };
   return { natRules: render(id, from, to, networkInterfaceName(card.network.metadata.name)), card };
 }
 

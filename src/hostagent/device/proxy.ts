@@ -19,9 +19,9 @@ export function resolveProxy(
   });
   const count = countPorts(listen);
   if (count < 1 || count > mostPorts)
-    return refuse(`it has to listen at 1 to ${mostPorts} ports, none above ${highestPort}`);
+    return refuse(`it must listen on 1 to ${mostPorts} ports, none above ${highestPort}`);
   if (![1, count].includes(countPorts(connect)))
-    return refuse(`it has to connect to one port or as many as it listens at, none above ${highestPort}`);
+    return refuse(`it must connect to one port or as many as it listens on, none above ${highestPort}`);
   const translation = nat === true ? buildNatRules(id, { listen, connect }, cards) : undefined;
   if (translation !== undefined && 'problem' in translation) return refuse(translation.problem);
   const spec: ProxySpec = {

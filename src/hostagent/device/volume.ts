@@ -51,6 +51,6 @@ export function findVolumeMisuse(
   });
   if (contentType === 'filesystem')
     return path === undefined ? refuse('its disk device needs a path') : undefined;
-  if (!isMachine) return refuse('only a virtual machine can have it');
+  if (!isMachine) return refuse('only a virtual machine can use it');
   return path === undefined ? undefined : refuse('the guest mounts it, so its disk device has no path');
 }

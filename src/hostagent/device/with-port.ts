@@ -49,7 +49,7 @@ export function sayUnserved({ metadata }: Network, port: NetworkPort | undefined
   const allocated = findCondition(port?.status, 'Allocated');
   return allocated?.status === 'False'
     ? { reason: allocated.reason, message: allocated.message }
-    : { reason: 'NetworkNotReady', message: `network ${metadata.name} has not given it its addresses yet` };
+    : { reason: 'NetworkNotReady', message: `network ${metadata.name} has not assigned its addresses yet` };
 }
 
 function isWithin(subnet: string | undefined, address = ''): boolean {

@@ -15,7 +15,7 @@ import { isBusy, listDevices, readOsdLabel, type BlockDevice } from './block-dev
 
 type Looker = Pick<Host, 'ceph' | 'commands' | 'places'>;
 
-const ofCeph = 'it is a disk of Ceph';
+const ofCeph = 'it is a Ceph disk';
 /** The first is the one whose names are preferred. */
 const nameFolders = ['/dev/disk/by-id', '/dev/disk/by-path'];
 
@@ -44,7 +44,7 @@ export async function listDisks(host: Looker, signal: AbortSignal): Promise<read
     const owner = owners.get(await realpath(path));
     if (owner !== undefined) return { inUse: owner };
     if (ro) return { inUse: 'it is read-only' };
-    if (await isBusy(path)) return { inUse: 'it is mounted, or part of something else' };
+    if (await isBusy(path)) return { inUse: 'it is mounted, or used by another device' };
     // Its OSD is down, and knew it by another name.
     const osd = await readOsdLabel(host.commands, path, signal);
     if (osds.includes(osd ?? '')) return { inUse: ofCeph };
@@ -68,7 +68,7 @@ export async function listDisks(host: Looker, signal: AbortSignal): Promise<read
     .filter((disk) => !isClutter(disk))
     .map((disk) =>
       taken.has(disk.names[0])
-        ? { ...disk, content: undefined, inUse: disk.inUse ?? 'a part of it is in use' }
+        ? { ...disk, content: undefined, inUse: disk.inUse ?? 'one of its partitions is in use' }
         : disk,
     );
 }
@@ -110,7 +110,7 @@ async function readOwners({ ceph, places }: Looker): Promise<ReadonlyMap<string,
   for (const name of await records.list()) {
     const { source = '', isBeingMade } = (await records.get(name)) ?? {};
     if (source.startsWith('/dev/') && isBeingMade !== true)
-      found.set(await realpath(source).catch(() => source), `it holds the pool ${name}`);
+      found.set(await realpath(source).catch(() => source), `it contains the pool ${name}`);
   }
   for (const uid of (await ceph?.listOsds()) ?? []) {
     const device = await realpath(join(places.ceph, 'osd', uid, 'block')).catch(() => '');

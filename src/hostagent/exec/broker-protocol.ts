@@ -37,7 +37,7 @@ export function encodeRun({ id, command }: RunRequest): Buffer {
   const { program, args, input, timeoutMs, outputLimitBytes, isSession } = command;
   const words = [program, ...args];
   // In a list of strings with a NUL at the end of each it would begin another argument.
-  if (words.some((word) => word.includes('\0'))) throw new Error(`an argument of ${program} holds a NUL`);
+  if (words.some((word) => word.includes('\0'))) throw new Error(`an argument of ${program} contains a NUL`);
   const fed = inputBytes(input);
   const header = Buffer.alloc(lengthBytes + runHeaderBytes);
   const tail = Buffer.from(words.map((word) => `${word}\0`).join(''));
@@ -124,7 +124,7 @@ function decodeEnding(ending: number, value: number): CommandEnding {
     case 7:
       return { kind: 'gone' };
     default:
-      throw new Error(`the command broker answered with the unknown ending ${ending}`);
+      throw new Error(`the command broker reported the unknown result ${ending}`);
   }
 }
 

@@ -109,7 +109,7 @@ class Broker implements CommandBroker {
       this.#lose(started, error.message);
     });
     started.on('exit', (code, signal) => {
-      this.#lose(started, `ended with ${signal ?? `code ${code ?? 0}`}`);
+      this.#lose(started, `exited with ${signal ?? `code ${code ?? 0}`}`);
     });
     if (started.pid !== undefined) this.#onSpawn?.(started.pid);
     return started;
@@ -121,7 +121,7 @@ class Broker implements CommandBroker {
     if (![...this.#stuck.values()].includes(described)) return;
     throw new HostError(
       'Timeout',
-      `running ${command.program}: an earlier try still hangs and cannot be killed: ${whyStuck}`,
+      `running ${command.program}: an earlier attempt is still hung and cannot be killed: ${whyStuck}`,
       { failed: { command: described, stderrTail: '' } },
     );
   }
@@ -148,14 +148,14 @@ class Broker implements CommandBroker {
   }
 
   #forgetStuck(id: number): void {
-    this.#logger.info({ command: this.#stuck.get(id) }, 'a command that could not be killed has ended');
+    this.#logger.info({ command: this.#stuck.get(id) }, 'a command that could not be killed has exited');
     this.#stuck.delete(id);
   }
 
   #lose(lost: BrokerProcess, reason: string): void {
     if (this.#process !== lost) return;
     this.#process = undefined;
-    if (!this.#isClosed) this.#logger.error({ reason }, 'the command broker ended, starting a new one');
+    if (!this.#isClosed) this.#logger.error({ reason }, 'the command broker exited, starting a new one');
     for (const { command, reject } of this.#waiting.values()) {
       reject(
         new HostError('CommandFailed', `running ${describeCommand(command)}: the command broker ${reason}`),

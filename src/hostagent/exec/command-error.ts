@@ -3,7 +3,7 @@ import { defaultOutputLimitBytes, defaultTimeoutMs, describeCommand, type Comman
 import { HostError, type FailedCommand, type HostErrorCode } from './host-error.ts';
 
 const lastLinesChars = 400;
-export const whyStuck = 'it waits for a disk or a device that does not answer';
+export const whyStuck = 'it is waiting for a disk or device that does not respond';
 
 /** Undefined when the command ended well. */
 export function toCommandError(
@@ -28,7 +28,7 @@ function explain(command: Command, ending: CommandEnding): readonly [HostErrorCo
     case 'exited':
       return ['CommandFailed', `failed with exit code ${ending.exitCode}`];
     case 'signalled':
-      return ['CommandFailed', `was ended by ${ending.signal}`];
+      return ['CommandFailed', `was killed by ${ending.signal}`];
     case 'timedOut':
       return ['Timeout', `took longer than ${command.timeoutMs ?? defaultTimeoutMs} ms`];
     case 'tooMuchOutput':
@@ -38,7 +38,7 @@ function explain(command: Command, ending: CommandEnding): readonly [HostErrorCo
       ];
     case 'killed':
     case 'gone':
-      return ['CommandFailed', 'was killed because it is not wanted any more'];
+      return ['CommandFailed', 'was cancelled'];
     case 'noInput':
       return ['CommandFailed', `could not start: its input cannot be opened: ${ending.message}`];
     case 'notStarted':

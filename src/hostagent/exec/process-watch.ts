@@ -90,7 +90,7 @@ export class ProcessWatch {
     this.#helper = undefined;
     const error = new HostError(
       'CommandFailed',
-      `reading addresses: ${program} has ended, or cannot be started`,
+      `reading addresses: ${program} exited, or cannot be started`,
     );
     for (const question of this.#questions.splice(0)) question.reject(error);
     if (this.#watchers.size > 0) this.#clock.after(restartMs, () => this.#open());

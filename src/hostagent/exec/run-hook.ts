@@ -20,6 +20,6 @@ export async function runHook(
     if (exitCode !== undefined) return { exitCode, stderr };
     throw stderr === ''
       ? error
-      : new HostError(error.code, `running ${program}: it was killed before it had answered`);
+      : new HostError(error.code, `running ${program}: it was killed before it responded`);
   }
 }

@@ -37,5 +37,5 @@ export async function stopService(service: Service, clock: Clock, signal: AbortS
       await clock.sleep(stopCheckMs, signal);
     }
   }
-  throw new HostError('Busy', `stopping ${service.program} (process ${identity.pid}): it does not end`);
+  throw new HostError('Busy', `stopping ${service.program} (process ${identity.pid}): it does not exit`);
 }

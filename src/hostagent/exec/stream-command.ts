@@ -78,7 +78,7 @@ async function start(
     ([exitCode, complaint]) => {
       if (exitCode === 0 || tolerated.includes(exitCode)) return undefined;
       const code = /No space left|quota exceeded/.test(complaint) ? 'NoSpace' : 'CommandFailed';
-      return new HostError(code, `${doing}: ${complaint || `${program} ended with ${exitCode}`}`);
+      return new HostError(code, `${doing}: ${complaint || `${program} exited with ${exitCode}`}`);
     },
     (error: unknown) => (signal.reason ?? error) as Error, // we throw nothing else
   );
@@ -87,7 +87,7 @@ async function start(
     signal,
     ended,
     async [Symbol.asyncDispose]() {
-      over.abort(new Error(`${doing} was given up`));
+      over.abort(new Error(`${doing} was cancelled`));
       await ended;
       session.stdout.destroy();
     },

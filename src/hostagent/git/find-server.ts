@@ -66,7 +66,7 @@ function parseUrl(text: string): URL {
   // Of an ssh:// url the host is taken as it stands, and 0x7f.1 would pass for a name.
   const host = url && URL.parse(`http://${url.hostname}`)?.hostname;
   if (url === null || typeof host !== 'string' || !['http:', 'https:', 'ssh:'].includes(url.protocol)) {
-    throw new GitError('Misconfigured', `${text} is no url of https, http or ssh`);
+    throw new GitError('Misconfigured', `${text} is not an https, http or ssh URL`);
   }
   url.hostname = host;
   return url;

@@ -84,7 +84,8 @@ async function readCommit(jail: GitJail): Promise<GitCommit> {
   ];
   const text = await jail.run({ doing: 'reading the commit', reason: 'CommitRefused', words });
   const [id = '', author = '', subject = ''] = text.split('\n');
-  if (!/^[0-9a-f]{40,64}$/.test(id)) throw new GitError('CommitRefused', 'what was fetched is no commit');
+  if (!/^[0-9a-f]{40,64}$/.test(id))
+    throw new GitError('CommitRefused', 'the fetched object is not a commit');
   return { id, author: briefLine(author, 100), subject: briefLine(subject, 100) };
 }
 

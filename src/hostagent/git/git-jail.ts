@@ -118,19 +118,19 @@ async function furnish(home: string, user: number, files: Readonly<Record<string
 function explain({ code, message, failed }: HostError, hidden: readonly string[]): string {
   if (code === 'Timeout') return `it took longer than ${limits.seconds} s`;
   if (failed?.exitCode === undefined && message.includes('bytes of output'))
-    return `it comes to more than ${limits.outputMiB} MiB`;
+    return `it exceeds ${limits.outputMiB} MiB`;
   const said = hidden.reduce((text, secret) => text.replaceAll(secret, '***'), failed?.stderrTail ?? message);
   // git says no more than this when the kernel has ended the process that writes the pack.
   if (
     /index-pack died of signal 25|invalid index-pack output/.test(said) &&
     !said.includes('error: object')
   ) {
-    return `the commit did not arrive whole, or has more than ${limits.packMiB} MiB`;
+    return `the commit is incomplete, or larger than ${limits.packMiB} MiB`;
   }
-  if (said.includes('terminal prompts disabled')) return 'the server wants another username or password';
+  if (said.includes('terminal prompts disabled')) return 'the server rejected the username or password';
   if (/returned error: 30\d/.test(said))
-    return 'the server answers with a redirect, which is not followed: write the url that it leads to, often with .git at its end';
+    return 'the server sent a redirect, which is not followed: use the target URL, which often ends with .git';
   // How long git has tried, and kubectl's clock, would be news each time, and be written. Nobody knows our folder.
   const lasting = said.replaceAll(/ after \d+ ms|E\d{4} [\d:.]+ +\d+ \S+\] |\/disk\/tree\//g, '');
-  return briefLine(lasting.slice(-600), 600) || 'it failed without a word';
+  return briefLine(lasting.slice(-600), 600) || 'it failed without a message';
 }

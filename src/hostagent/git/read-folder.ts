@@ -39,7 +39,7 @@ export async function readFolder(
 
   const prefix = path === '' ? '' : `${path}/`;
   const entries = await list(...(path === '' ? [] : [path]));
-  if (entries.some(({ file }) => file === path)) throw refuse(`${path} is no folder`);
+  if (entries.some(({ file }) => file === path)) throw refuse(`${path} is not a directory`);
   const kustomization = entries.find(({ file }) => kustomizations.some((name) => file === prefix + name));
   if (kustomization !== undefined) {
     const program = builders.find((file) => existsSync(file));
@@ -47,7 +47,7 @@ export async function readFolder(
       const advice = 'install either in /usr/local/bin of each member';
       throw new GitError(
         'Misconfigured',
-        `the folder is a kustomization, and the leader has neither kustomize nor kubectl: ${advice}`,
+        `the directory is a kustomization, and the leader has neither kustomize nor kubectl: ${advice}`,
       );
     }
     // Bases may lie anywhere in the repository.
@@ -56,7 +56,9 @@ export async function readFolder(
       all.length > mostCheckedOut ||
       all.reduce((sum, { bytes }) => sum + bytes, 0) > limits.packMiB * 2 ** 20
     ) {
-      throw refuse(`for kustomize a repository may have ${mostCheckedOut} files and ${limits.packMiB} MiB`);
+      throw refuse(
+        `with kustomize, a repository is limited to ${mostCheckedOut} files and ${limits.packMiB} MiB`,
+      );
     }
     return {
       files: [{ file: kustomization.file, text: await build(run, all, { program, commit, path }) }],
@@ -108,7 +110,7 @@ async function build(
   const script = `mkdir tree git/info && cp /etc/attributes git/info && cd tree && export GIT_WORK_TREE=. &&
     git read-tree "$0" && git checkout-index -z --stdin`;
   const input = files.map(({ file }) => `${file}\0`).join('');
-  await run('writing out its files', ['sh', '-c', script, commit], { input });
+  await run('checking out its files', ['sh', '-c', script, commit], { input });
   const verb = program.endsWith('kubectl') ? 'kustomize' : 'build';
   const doing = 'running kustomize, without network or plugins';
   return run(doing, ['/program', verb, posix.join('/disk/tree', path)], { program });

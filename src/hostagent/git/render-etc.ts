@@ -88,7 +88,7 @@ function renderSsh(secret: GitRequest['secret']): Readonly<Record<string, string
   if (key === undefined || knownHosts === undefined) {
     throw new GitError(
       'Misconfigured',
-      'for ssh:// spec.secretName has to name a Secret with ssh-privatekey and known_hosts',
+      'for ssh://, spec.secretName must name a Secret with ssh-privatekey and known_hosts',
     );
   }
   // Without the last line break ssh calls a key invalid.

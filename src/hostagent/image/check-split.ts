@@ -31,7 +31,7 @@ export async function checkSplit(
   if (found === 'metadata') return undefined;
   if (!isSplit && (found === 'container' || found === 'virtual-machine')) return found;
   const rule = isSplit
-    ? 'the first of its two files has to be one whole archive without rootfs/'
-    : 'as a single file it has to be an archive with rootfs/ or rootfs.img';
+    ? 'the first of its two files must be a complete archive without rootfs/'
+    : 'a single file must be an archive with rootfs/ or rootfs.img';
   throw new HostError('NotSupported', `reading an image: ${rule}`);
 }

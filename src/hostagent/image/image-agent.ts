@@ -15,7 +15,9 @@ import { tell, tellFailure } from './report-image.ts';
 import { updateImage, type UpdateDeps } from './update-image.ts';
 
 export interface ImageAgentDeps
-  extends AgentTools, Pick<UpdateDeps, 'hasUpload' | 'jobs' | 'openSource' | 'takeUpload' | 'updateIntervalMs' | 'wake'> {
+  extends
+    AgentTools,
+    Pick<UpdateDeps, 'hasUpload' | 'jobs' | 'openSource' | 'takeUpload' | 'updateIntervalMs' | 'wake'> {
   readonly images: Informer<Image>;
   readonly store: ImageStore;
   readonly fetchContent: FetchContent;
@@ -121,7 +123,7 @@ async function removeUnwanted(deps: Deps, signal: AbortSignal): Promise<void> {
     // It may bring this very content, which is then found here and not stored again. The next look knows.
     if (arrivals.begun !== begun) return;
     if (wanted.has(digest)) continue;
-    logger.info({ digest }, 'deleting an image that nothing wants any more');
+    logger.info({ digest }, 'deleting an unused image');
     await store.remove(digest);
   }
 }

@@ -81,7 +81,7 @@ function withText(template: ImageTemplate, lines: readonly string[]): ImageTempl
   if (encoded !== undefined && text.length <= longestTemplate) return { ...template, text };
   throw new HostError(
     'NotSupported',
-    `reading templates/${file}: it has to be a plain file of at most ${longestTemplate} characters`,
+    `reading templates/${file}: it must be a regular file of at most ${longestTemplate} characters`,
   );
 }
 
@@ -110,7 +110,7 @@ function toTemplates(described: unknown): Pick<ImageMetadata, 'templates'> {
   const templates = entries.map(([path, entry]): ImageTemplate => {
     const { template: file, when, create_only: createOnly, properties } = isJsonObject(entry) ? entry : {};
     if (typeof file !== 'string' || !/^\w[\w.+@-]{0,88}$/.test(file) || !/^[^\0]{1,1024}$/.test(path)) {
-      const problem = `the template for ${path.slice(0, longestName)} has to name a file in templates/, without slashes or spaces`;
+      const problem = `the template for ${path.slice(0, longestName)} must name a file in templates/, without slashes or spaces`;
       throw new HostError('NotSupported', `reading metadata.yaml: ${problem}`);
     }
     return {

@@ -175,7 +175,7 @@ async function receive(
     if (wantedDigest !== undefined && digest !== wantedDigest) {
       throw new HostError(
         'NotSupported',
-        `checking ${source.description}: its digest is ${digest}, wanted is ${wantedDigest}`,
+        `checking ${source.description}: its digest is ${digest}, expected ${wantedDigest}`,
       );
     }
     const known = await find(digest);
@@ -193,7 +193,7 @@ async function receive(
             const [said = ''] = error.failed.stderrTail.split('\n');
             throw new HostError(
               'NotSupported',
-              `reading ${source.description}: it is damaged, or no archive with a metadata.yaml: ${said}`,
+              `reading ${source.description}: it is damaged, or not an archive with a metadata.yaml: ${said}`,
             );
           });
     const type =

@@ -25,12 +25,16 @@ export async function openImportFile(directory: string, { namespace, file }: Imp
   const path = await locate(directory, { namespace, file });
   const handle = await open(path, flags).catch((cause: unknown) => {
     if (systemCodeOf(cause) === 'ENOENT') {
-      throw new HostError('NotFound', `importing ${path}: there is no such file; put it there`, { cause });
+      throw new HostError('NotFound', `importing ${path}: there is no such file; copy it there`, { cause });
     }
     if (systemCodeOf(cause) === 'ELOOP') {
-      throw new HostError('NotSupported', `importing ${path}: it is a link; put the file itself there`, {
-        cause,
-      });
+      throw new HostError(
+        'NotSupported',
+        `importing ${path}: it is a symbolic link; copy the file itself there`,
+        {
+          cause,
+        },
+      );
     }
     throw hostErrorFrom(cause, `importing ${path}`);
   });

@@ -79,7 +79,7 @@ async function findInRemote(
   const { remote, alias, digest, type, current } = wanted;
   const name = `${remote.metadata.name}:${alias}`;
   const list = (isFresh: boolean, of = type) => listRemoteImages({ ...web, isFresh }, remote, signal, of);
-  tell('reading what it has');
+  tell('reading the index');
   const isUpdate = digest === undefined && current !== undefined;
   const images = await list(isUpdate);
   // A fingerprint never gets a newer version, even when the remote has dropped it or another image shares the prefix.
@@ -116,7 +116,7 @@ function choose(images: readonly RemoteImage[], wanted: WantedImage): RemoteImag
     (image) => (digest ?? image.digest) === image.digest,
   );
   if (matches.length <= 1) return matches[0];
-  const problem = `it is no alias, and ${matches.length} fingerprints start with it; give more digits`;
+  const problem = `it is not an alias, and ${matches.length} fingerprints start with it; give more digits`;
   throw new HostError('NotSupported', `looking for ${alias} in remote ${remote.metadata.name}: ${problem}`);
 }
 
@@ -124,7 +124,7 @@ function describeMissing(wanted: WantedImage, ofOtherType: readonly RemoteImage[
   const { remote, alias, architecture, digest, type } = wanted;
   const which = digest === undefined ? `${type}s on ${architecture}` : `${type}s with the digest ${digest}`;
   const prefix = readFingerprint(ofOtherType, alias);
-  const other = type === 'container' ? 'a VM image: pass --vm' : 'a container image: leave out --vm';
+  const other = type === 'container' ? 'a VM image: pass --vm' : 'a container image: omit --vm';
   const hint =
     prefix !== undefined && matchFingerprint(ofOtherType, prefix).length === 1
       ? `; it is the fingerprint of ${other}`
@@ -139,7 +139,7 @@ function requireRemote(remotes: readonly ImageRemote[], name: string): ImageRemo
   const remote = remotes.find(({ metadata }) => metadata.name === name);
   if (remote !== undefined) return remote;
   const names = remotes.map(({ metadata }) => metadata.name).join(', ') || 'none';
-  throw new HostError('NotSupported', `there is no ImageRemote ${name}; there are: ${names}`);
+  throw new HostError('NotSupported', `ImageRemote ${name} not found; available: ${names}`);
 }
 
 /** All of them as one stream. */

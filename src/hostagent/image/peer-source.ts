@@ -73,7 +73,7 @@ async function* receive(
   const watch = () =>
     clock.after(stalledAfterMs, () => {
       content.stream.destroy(
-        new HostError('Timeout', `reading from member ${member}: nothing came for ${stalledAfterMs} ms`),
+        new HostError('Timeout', `reading from member ${member}: no data for ${stalledAfterMs} ms`),
       );
     });
   let cancel = watch();

@@ -34,7 +34,7 @@ export async function publishSnapshot(
   if (snapshot?.spec.of.kind === 'StorageVolume') {
     throw new HostError(
       'NotSupported',
-      `making an image of snapshot ${name}: it is one of a volume, and no system`,
+      `creating an image from snapshot ${name}: it is a snapshot of a volume, not of an instance`,
     );
   }
   const place = snapshot && locateSnapshot(snapshot);
@@ -49,7 +49,7 @@ export async function publishSnapshot(
   ) {
     throw new HostError(
       'NotSupported',
-      `making an image of snapshot ${name}: it is not taken, or not on this member`,
+      `creating an image from snapshot ${name}: it has not been taken, or is not on this member`,
     );
   }
   const { imageDigest, pool } = record.disk;

@@ -25,7 +25,7 @@ export function createUploads(clock: Clock): Uploads {
         if (error === undefined) resolve(undefined);
         else reject(error);
       };
-      if (offers.has(key)) throw new HostError('Busy', `importing ${key}: somebody else is sending it`);
+      if (offers.has(key)) throw new HostError('Busy', `importing ${key}: another upload is in progress`);
       const offered = { ...source, settle };
       offers.set(key, offered);
       for (const tell of listeners) tell(key);
@@ -33,7 +33,7 @@ export function createUploads(clock: Clock): Uploads {
         // It was taken, and what is offered now is somebody else's.
         if (offers.get(key) !== offered) return;
         offers.delete(key);
-        settle(new HostError('Busy', `importing ${key}: this member does not want it now`));
+        settle(new HostError('Busy', `importing ${key}: this member is not expecting an upload`));
       });
       await promise.finally(cancel);
     },

@@ -167,8 +167,7 @@ async function findOwn(deps: InstanceAgentDeps, pass: Pass, signal: AbortSignal)
   if (isFree && !hasOthers) return true;
   await lookAfterStrays(deps, hostName, stored, signal);
   if (await look()) return true;
-  const message =
-    'this member has another instance of this name, which the cluster does not know: "muster stray list" shows it';
+  const message = 'this member has a stray instance with this name: see "muster stray list"';
   pass.resolution = { kind: 'blocked', reason: 'NameTaken', message };
   return false;
 }

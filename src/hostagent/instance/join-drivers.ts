@@ -15,7 +15,10 @@ export function joinDrivers(containers: InstanceDriver, machines: MachineDriver)
       const { name, machine } = step.spec;
       const [own, other] = machine === undefined ? [containers, machines] : [machines, containers];
       if ((await other.observe(name, signal)) !== undefined)
-        throw new HostError('InUse', `defining ${name}: an instance of the other type has this name here`);
+        throw new HostError(
+          'InUse',
+          `defining ${name}: this member has an instance of the other type with this name`,
+        );
       return own.apply(step, signal);
     },
     observe: (name, ...rest) => of(name).observe(name, ...rest),

@@ -65,14 +65,14 @@ export function describeWait({ clock, restarts }: PlanDeps, { observed, plan, re
     case 'BackingOff': {
       const restart = noteExit({ clock, restarts }, observed);
       const until = formatTimestamp(restart?.notBeforeMs ?? clock.now());
-      return `ended by itself ${restart?.exits ?? 1} times soon after its start, and its log may say why; it is started again at ${until}`;
+      return `exited ${restart?.exits ?? 1} times soon after starting (see its log); the next start is at ${until}`;
     }
     case 'Stopping':
-      return `was asked to ${observed?.spec?.keepsMemory === true ? 'save its memory' : 'shut down'}; it has ${stopGraceOf(resolution) / 1_000} s before it is killed`;
+      return `was asked to ${observed?.spec?.keepsMemory === true ? 'save its memory' : 'shut down'}; it will be killed after ${stopGraceOf(resolution) / 1_000} s`;
     case 'Queued':
-      return 'instances of a higher boot priority start first';
+      return 'instances with a higher boot priority start first';
     case 'Changing':
-      return 'its supervisor is at work';
+      return 'it is starting or stopping';
     case undefined:
       return '';
   }

@@ -24,7 +24,7 @@ export async function prepareStep(
     const known = resolution.kind === 'blocked' ? (resolution.meanwhile ?? resolution) : resolution;
     if ('reason' in known) return known;
     const device = known.parts.devices.find(({ spec }) => spec.id === planned.device.id);
-    assert(device !== undefined, 'a device to be plugged in that nobody has asked for');
+    assert(device !== undefined, 'attaching a device that was not requested');
     const attachments = await attachDevice(deps.devices, device, signal);
     return isTrouble(attachments) ? attachments : { ...planned, attachments };
   }
@@ -42,7 +42,7 @@ async function prepareStart(
 ): Promise<DeviceTrouble | InstanceStep | undefined> {
   const { devices, isProtectedFromStart } = parts;
   if (isProtectedFromStart) {
-    const message = 'its security.protectedFromStart keeps it from starting';
+    const message = 'security.protectedFromStart prevents it from starting';
     return { reason: 'ProtectedFromStart', message };
   }
   const waitMs = deps.bootOrder.waitMs(uidOf(pass.stored));
@@ -62,6 +62,6 @@ async function prepareStart(
   const isRestart = hasEndedByItself(pass.observed);
   const obstacle = await findStartObstacle(deps, pass.stored, { isRestart }, signal);
   if (obstacle !== undefined) return obstacle;
-  if (isRestart) deps.events.record(pass.stored, 'Warning', 'Exited', 'ended by itself and is started again');
+  if (isRestart) deps.events.record(pass.stored, 'Warning', 'Exited', 'exited and is being restarted');
   return { ...planned, attachments, ...(cloudSeed && { cloudSeed }) };
 }

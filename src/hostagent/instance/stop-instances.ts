@@ -85,7 +85,7 @@ async function stopInOrder(
         const leftMs = Math.max(0, untilMs - clock.monotonicMs());
         try {
           await stopOne(deps, name, Math.min(await findGraceMs(deps, name, graceMs, signal), leftMs), signal);
-          logger.info({ instance: name, priority: next }, 'an instance is stopped');
+          logger.info({ instance: name, priority: next }, 'stopped an instance');
         } catch (error) {
           areAllStopped = false;
           logger.error({ instance: name, reason: describeError(error) }, 'an instance could not be stopped');
@@ -121,7 +121,7 @@ async function stopOne(
     for (const step of steps) await driver.apply(step, signal);
     if (wait === undefined) return;
     if (clock.monotonicMs() > untilMs)
-      throw new Error(`it is still there ${killedMs / 1_000} s after its time`);
+      throw new Error(`it is still running ${killedMs / 1_000} s after its timeout`);
     await clock.sleep(Math.min(wait.ms, recheckMs), signal);
   }
 }

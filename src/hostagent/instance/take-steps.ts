@@ -25,7 +25,7 @@ export async function takeSteps(deps: InstanceAgentDeps, pass: Pass, signal: Abo
     try {
       const entry = deps.disks.gate.enter(listDisks(pass, planned));
       if ('waitsFor' in entry) {
-        troubles.push({ reason: 'DiskBusy', message: `waits for the end of ${entry.waitsFor}` });
+        troubles.push({ reason: 'DiskBusy', message: `waiting for this to finish: ${entry.waitsFor}` });
         continue;
       }
       using _entry = entry;
@@ -63,7 +63,7 @@ async function take(
   await driver.apply(step, signal);
   if (step.action === 'start') bootOrder.note(uidOf(stored), true);
   if (step.action === 'kill' && observed?.hasCrashed === true)
-    events.record(stored, 'Warning', reasons.kill, 'was killed: QEMU could not go on with it');
+    events.record(stored, 'Warning', reasons.kill, 'was killed: QEMU could not continue');
   else record(events, stored, step);
 }
 
@@ -83,8 +83,8 @@ const messages = {
   requestStop: 'was asked to shut down',
   freeze: 'was frozen',
   thaw: 'goes on',
-  update: 'runs with its new limits',
-  plug: 'has got device',
+  update: 'is running with its new limits',
+  plug: 'now has device',
   unplug: 'no longer has device',
 } as const;
 

@@ -11,20 +11,20 @@ export const diskCondition = 'DiskPressure';
 
 // No figures: they would make a write of every look.
 const sayings: Record<ReturnType<DatabaseDisk['level']>, Saying> = {
-  ok: { status: 'False', reason: 'DiskHasRoom', message: 'The disk of the database has room' },
+  ok: { status: 'False', reason: 'DiskHasRoom', message: "The database's disk has enough free space" },
   low: {
     status: 'True',
     reason: 'DiskLow',
     message:
-      'The disk of the database is nearly full: this member is not counted on for writes that grow. ' +
-      'Remove what else is on that disk, or enlarge it',
+      "The database's disk is nearly full: this member does not accept writes that grow the database. " +
+      'Free some space on that disk, or enlarge it',
   },
   full: {
     status: 'True',
     reason: 'DiskFull',
     message:
-      'The disk of the database is full: this member is counted on for deletions only, for which it has set room aside. ' +
-      'Remove what else is on that disk, or enlarge it',
+      "The database's disk is full: this member accepts only deletions, for which it has reserved " +
+      'space. Free some space on that disk, or enlarge it',
   },
 };
 

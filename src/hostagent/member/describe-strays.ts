@@ -34,7 +34,8 @@ export function sayStrays(
   const names = strays.slice(0, namedMax).map(formatKey);
   const more = strays.length > namedMax ? ` and ${strays.length - namedMax} more` : '';
   const message =
-    `This host has instances or volumes that the cluster does not know here: ${names.join(', ')}${more}. ` +
-    'They are kept until somebody says what becomes of them: see "muster stray list"';
+    'This host has instances or volumes that the cluster does not expect here: ' +
+    `${names.join(', ')}${more}. They are kept until you adopt or discard them: see "muster stray ` +
+    'list"';
   return { status: 'True', reason: 'StraysFound', message };
 }

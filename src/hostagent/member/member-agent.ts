@@ -75,7 +75,7 @@ export function concernsHost({ before, after }: InformerChange<Member>): boolean
 /** Whether instances can take what the host itself needs; `problems` are those of the driver. */
 function describeBound(problems: readonly string[]): Saying {
   if (problems.length === 0) return { status: 'True', reason: 'Limited', message: '' };
-  const message = `instances could take what the host itself needs: ${problems.join('; ')}`;
+  const message = `instances could use up resources that the host needs: ${problems.join('; ')}`;
   return { status: 'False', reason: 'NotLimited', message };
 }
 

@@ -99,7 +99,7 @@ export class Arrivals {
         const isHopeless =
           isHostError(error, 'InUse', 'NoSpace', 'NotSupported') || nowMs - failingSinceMs >= patienceMs;
         if (isHopeless) return { kind: 'failed', message: describeError(error) };
-        tell(`trying again after ${describeError(error)}`);
+        tell(`retrying after ${describeError(error)}`);
         await clock.sleep(retryMs, signal);
       }
     }

@@ -163,7 +163,7 @@ function requireParts(deps: InstanceAgentDeps, stored: Instance): InstanceParts 
   const resolution = resolveInstance(stored, { ...worldOf(deps, stored.metadata), comingVolumes });
   if (resolution.kind === 'blocked') throw new HostError('Unavailable', resolution.message);
   if (resolution.parts.isProtectedFromStart && wantsRunning(stored.spec)) {
-    throw new HostError('NotSupported', 'its security.protectedFromStart would keep it from starting again');
+    throw new HostError('NotSupported', 'security.protectedFromStart would prevent it from starting again');
   }
   return resolution.parts;
 }
@@ -171,7 +171,10 @@ function requireParts(deps: InstanceAgentDeps, stored: Instance): InstanceParts 
 /** The controller may see a changed profile sooner or later than this member does. */
 function requirePlanned({ status }: Instance, pool: string, isShared: boolean): void {
   if ((isShared || status?.sharedPool !== undefined ? pool : undefined) !== status?.move?.pool)
-    throw new HostError('Unavailable', `its root disk names pool ${pool}, for which the move was not begun`);
+    throw new HostError(
+      'Unavailable',
+      `its root disk now names pool ${pool}, which is not the target of this move`,
+    );
 }
 
 function isBegunIn(pool: string, record: FoundRecord | undefined): boolean {
@@ -192,7 +195,7 @@ async function makeRoom(
   for (const id of await listInstanceIds(deps, hostName, signal)) {
     const record = await deps.records.get(id);
     if (typeof record !== 'object' || !isSpare(record, stored)) {
-      throw new HostError('InUse', 'it has another instance of this name, which "muster stray list" shows');
+      throw new HostError('InUse', 'it has a stray instance with this name; see "muster stray list"');
     }
     for (;;) {
       const waitMs = await removeCopy(deps, hostName, { ...record, isDeletedForAll: false }, signal);

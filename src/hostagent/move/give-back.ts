@@ -29,7 +29,7 @@ export async function giveBack(
   const record = await records.get(volume);
   const disk = typeof record === 'object' ? record.disk : undefined;
   if (disk === undefined) return undefined;
-  const doing = `giving its disk back to ${former.metadata.name}`;
+  const doing = `returning its disk to ${former.metadata.name}`;
   if (await killFor(deps, { stored: heir, hostName }, 'Renaming', doing, signal)) {
     const request = { doing, wake: () => deps.wake(hostName), after: () => records.remove(volume) };
     disks.changeSnapshot(disk.pool, { action: 'renameVolume', volume, to }, request);

@@ -163,7 +163,7 @@ async function requireRecord(
 ): Promise<InstanceRecord & { readonly disk: DiskRecord }> {
   const record = await records.get(volume);
   if (typeof record === 'object' && record.disk?.isMade === true) return { ...record, disk: record.disk };
-  throw new HostError('NotFound', `giving away ${volume}: this member has no record of such a disk`);
+  throw new HostError('NotFound', `handing over ${volume}: this member has no record of that disk`);
 }
 
 async function tell(

@@ -20,8 +20,9 @@ export interface OfferVerdict {
 
 export function judgeOffer({ step, state, staysUp, isLeftFrozen }: Offer): OfferVerdict {
   if (state === 'Failed') return { action: staysUp ? 'goOn' : 'stop' };
-  if (!staysUp) return { action: 'wait', failure: 'it was stopped meanwhile' };
+  if (!staysUp) return { action: 'wait', failure: 'it was stopped during the move' };
   if (step !== 'End' && !isLeftFrozen) return { action: 'offer' };
-  const failure = 'it has gone on here: it was not taken over within migration.maxPauseMilliseconds';
+  const failure =
+    'it was resumed on the source: the target did not take over within migration.maxPauseMilliseconds';
   return { action: 'goOn', failure };
 }

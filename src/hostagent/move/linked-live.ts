@@ -97,7 +97,7 @@ export async function receiveFromLink(
   if (state === 'Failed') return {};
   if (state === 'Received') {
     const isThere = (await deps.driver.observe(name, signal))?.state === 'Running';
-    return isThere ? {} : tell(deps, stored, fail('the machine that had arrived has ended'), signal);
+    return isThere ? {} : tell(deps, stored, fail('the VM exited after it arrived'), signal);
   }
   const { kind, message } = await deps.arrivals.ensure(keyOf(stored), {
     ...{ id: `${uidOf(stored)} ${stored.spec.hold}`, isLast: true, isLive: true },
@@ -152,7 +152,7 @@ async function requireExpected(
     current.spec.hold !== spec.hold ||
     findLiveReport(current, spec.hold)?.state === 'Received'
   )
-    throw new HostError('NotSupported', 'it has arrived already, or is no longer expected');
+    throw new HostError('NotSupported', 'it has already arrived, or is no longer expected');
 }
 
 async function requireOwnDisk(
@@ -165,7 +165,7 @@ async function requireOwnDisk(
   if (!isMade || parts.machine === undefined || (await disks.isShared(pool)))
     throw new HostError(
       'NotSupported',
-      `only a virtual machine arrives live, and only with its disk in a local pool, which ${pool} has to be`,
+      `a live move requires a virtual machine with its disk in a local pool, so ${pool} must be one`,
     );
 }
 

@@ -24,7 +24,8 @@ export async function receiveLive(
   signal: AbortSignal,
 ): Promise<void> {
   const { driver } = deps;
-  if (driver.memory === undefined) throw new HostError('NotSupported', 'it runs no virtual machines');
+  if (driver.memory === undefined)
+    throw new HostError('NotSupported', 'it does not support virtual machines');
   // It will run here without a start.
   const home = await askNamespace(deps.clusterApi, arriving.stored.metadata.namespace ?? '', signal);
   const obstacle = await deps.findHeirObstacle(home);
@@ -33,7 +34,7 @@ export async function receiveLive(
   await driver.apply({ action: 'define', spec }, signal);
   await driver.memory.receive(spec.name, source, signal).catch((cause: unknown) => {
     // Not worth a second try: the source may be paused, and goes on when it hears that the move has failed.
-    throw new HostError('NotSupported', 'receiving the running machine', { cause });
+    throw new HostError('NotSupported', 'receiving the running VM', { cause });
   });
 }
 

@@ -113,7 +113,7 @@ async function dropEarlierStay(
   signal: AbortSignal,
 ): Promise<WorkResult> {
   if (stored.status?.sharedPool === undefined && record.move === undefined && record.isDeleted !== true)
-    throw new HostError('InUse', 'taking up its standby copy: this member has an older disk of it');
+    throw new HostError('InUse', 'promoting its standby copy: this member has an older disk of the instance');
   const waitMs = await removeCopy(deps, hostName, { ...record, isDeletedForAll: false }, signal);
   return waitMs === undefined ? soon : { recheckMs: waitMs };
 }

@@ -14,13 +14,14 @@ export function awaitsNode(network: Network, memberName: string): boolean {
     throw new HostError('NotSupported', `joining network ${network.metadata.name}: ${problem}`);
   };
   if (ipv4Address !== undefined && !containsSubnet(ipv4Address, node.ipv4Address ?? ''))
-    refuse('no IPv4 address is left for this member itself; a larger subnet has more');
-  if (ipv6Address?.endsWith('/64') === false) refuse('the IPv6 subnet of a joined bridge has to be a /64');
+    refuse('no IPv4 address is left for this member; use a larger subnet');
+  if (ipv6Address?.endsWith('/64') === false)
+    refuse('the IPv6 subnet of a bridge that spans members must be a /64');
   if (!hasTunnels(network)) return false;
   if (node.tunnelAddress === undefined)
-    refuse('this member is reached by a name; say in spec.members[].tunnelAddress where its tunnels end');
+    refuse("this member's address is a host name; set its tunnel endpoint in spec.members[].tunnelAddress");
   const families = new Set(nodes.flatMap(({ tunnelAddress }) => tunnelAddress?.includes(':') ?? []));
   if (families.size > 1 && node.tunnelAddress?.includes(':') === true)
-    refuse('the tunnels of other members are of IPv4; give this one such a spec.members[].tunnelAddress');
+    refuse("the other members' tunnels use IPv4; set an IPv4 spec.members[].tunnelAddress for this one");
   return false;
 }

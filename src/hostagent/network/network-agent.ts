@@ -55,7 +55,7 @@ export interface NetworkAgentDeps extends AgentTools {
 }
 
 const looksMax = 3;
-const subnetWait = 'waits for a subnet of its own';
+const subnetWait = 'waiting for a subnet';
 const routedResyncMs = 10_000;
 
 /** Makes this member's part of each network, and keeps what DHCP and DNS know of the instances up to date. */
@@ -120,7 +120,7 @@ async function createNetwork(
     await driver.apply(spec, step, signal).catch((error: unknown) => {
       // One instance without an address of its own: it says so itself, and the others have theirs.
       if (step.action !== 'putHost' || !isHostError(error, 'InUse', 'NoSpace')) throw error;
-      logger.warn({ network: name, cause: describeError(error) }, 'an instance cannot have its address');
+      logger.warn({ network: name, cause: describeError(error) }, 'cannot assign an instance its address');
     });
   }
   await keepPolicies(stored, signal);
@@ -134,9 +134,9 @@ function findWait(
   memberName: string,
 ): string | undefined {
   if (lacksParent(stored, memberName))
-    return 'has no parent on this member; name one in spec.members or spec.parent';
+    return 'has no parent on this member; set one in spec.members or spec.parent';
   if (!isAllocated(stored)) return record !== undefined && isRefused(stored) ? undefined : subnetWait;
-  return awaitsNode(stored, memberName) ? 'waits for its place among the members' : undefined;
+  return awaitsNode(stored, memberName) ? "waiting for this member's allocation" : undefined;
 }
 
 /** Looks again after acting: a network of the same name that is gone goes first, and what did not take shows. */
@@ -179,5 +179,5 @@ function isRefused({ status }: Network): boolean {
 function requireDriver(drivers: NetworkDrivers, type: NetworkDriver['type'], doing: string): NetworkDriver {
   const driver = drivers[type];
   if (driver !== undefined) return driver;
-  throw new HostError('NotSupported', `${doing}: this member has no networks of type ${type}`);
+  throw new HostError('NotSupported', `${doing}: this member does not support networks of type ${type}`);
 }

@@ -98,8 +98,8 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
       } catch (error) {
         if (!isHostError(error, 'CommandFailed')) throw error;
         const remedy =
-          'it takes nftables with ingress hooks (CONFIG_NF_TABLES_NETDEV), or the instance in unfilteredInstances';
-        throw new HostError('NotSupported', `binding interfaces to their addresses: ${remedy}`, {
+          'this requires nftables with ingress hooks (CONFIG_NF_TABLES_NETDEV), or the instance in unfilteredInstances';
+        throw new HostError('NotSupported', `restricting NICs to their addresses: ${remedy}`, {
           cause: error,
         });
       }

@@ -32,8 +32,8 @@ export async function keepChassis(
   const marks = await readMarks(vswitch, signal);
   const isForeign = marks.has('ovn-remote') && !marks.has(ownMark);
   if (isForeign && id !== undefined) {
-    const remedy = 'name its databases in spec.ovn of the Cluster, or take ovn-remote away';
-    throw new HostError('InUse', `the Open vSwitch of this host belongs to another OVN; ${remedy}`);
+    const remedy = 'set its databases in spec.ovn of the Cluster, or unset ovn-remote';
+    throw new HostError('InUse', `Open vSwitch on this host belongs to another OVN deployment; ${remedy}`);
   }
   const name = marks.get('system-id') ?? `${wish.memberName}-${randomBytes(4).toString('hex')}`;
   const revision = `${id ?? 'external'} ${tls?.digest ?? ''}`;

@@ -87,7 +87,7 @@ async function keep(pass: Pass, signal: AbortSignal): Promise<boolean> {
   const southbound = listRemotes(cluster, 'southbound');
   const { id, databases = [], retired = [], tunnelAddresses = [] } = cluster.status?.ovn ?? {};
   if (isManaged && (tls === undefined || id === undefined || southbound.length === 0)) {
-    if (ovn.state.kind !== 'up') ovn.state = { kind: 'waiting', message: 'waits for the databases of OVN' };
+    if (ovn.state.kind !== 'up') ovn.state = { kind: 'waiting', message: 'waiting for the OVN databases' };
     return false;
   }
   const own = databases.find((one) => one.address === report.databaseAddress);

@@ -40,7 +40,7 @@ export type ChassisState =
 /** This host as a chassis of OVN. Its agent alone changes it; the driver of the networks reads `state`. */
 export class OvnHost {
   readonly tools: OvnTools;
-  state: ChassisState = { kind: 'waiting', message: 'waits for OVN to start' };
+  state: ChassisState = { kind: 'waiting', message: 'waiting for OVN to start' };
   #guardsLoaded = 0;
   readonly #hostSwitch: HostSwitchWatch;
   readonly #turns = new Turns();
@@ -78,10 +78,10 @@ export class OvnHost {
         own.some(({ local = '' }) => local !== '' && canonicalIp(local) === address),
       );
     if (underlay === undefined) {
-      const remedy = 'name one that it has in spec.ovn.tunnelAddress of the Member';
+      const remedy = 'set one of its addresses in spec.ovn.tunnelAddress of the Member';
       throw new HostError(
         'NotFound',
-        `ending tunnels on ${address}: this host does not have that address; ${remedy}`,
+        `using ${address} as the tunnel endpoint: this host does not have that address; ${remedy}`,
       );
     }
     const guard = buildTunnelGuard(wish.tunnelAddresses);
@@ -137,7 +137,7 @@ export class OvnHost {
   async remove(signal: AbortSignal): Promise<void> {
     const { tools } = this;
     const { commands, directory } = tools;
-    this.state = { kind: 'waiting', message: 'waits for OVN to start' };
+    this.state = { kind: 'waiting', message: 'waiting for OVN to start' };
     if (!(await isThere(directory))) return;
     // Its interfaces outlast a switch, which therefore has to run to remove them.
     if ((await findProgram('ovs-vswitchd')) !== undefined) {

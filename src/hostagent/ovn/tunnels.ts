@@ -54,10 +54,10 @@ export async function makeDetour(
   const { address, underlay } = detour;
   if (address.includes(':')) {
     const remedy =
-      'load the kernel module openvswitch, or name an IPv4 address in spec.ovn.tunnelAddress of the Member';
+      'load the kernel module openvswitch, or set an IPv4 address in spec.ovn.tunnelAddress of the Member';
     throw new HostError(
       'NotSupported',
-      `ending tunnels on ${address}: userspace serves IPv4 only; ${remedy}`,
+      `using ${address} as the tunnel endpoint: the userspace datapath supports only IPv4; ${remedy}`,
     );
   }
   const mtu = `mtu_request=${underlay.mtu}`;

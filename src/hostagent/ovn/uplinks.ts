@@ -44,7 +44,7 @@ export async function keepUplinks(
   for (const uplink of wanted) {
     try {
       const parent = deps.links.get(uplink.parent);
-      if (parent === undefined) throw new Error(`there is no interface ${uplink.parent}`);
+      if (parent === undefined) throw new Error(`interface ${uplink.parent} not found`);
       const isOfSwitch = bridges.some(({ name }) => name === uplink.parent);
       if (!isOfSwitch) await connect(deps, bridgeOf(uplink), parent, signal);
       report.mappings.push(`${physicalName(uplink.name)}:${isOfSwitch ? uplink.parent : bridgeOf(uplink)}`);
@@ -130,7 +130,7 @@ function refuseUsed({ ifname, master, addr_info: addresses = [] }: Link): void {
     ? 'has an address'
     : master && `belongs to ${master}`;
   if (use !== undefined)
-    throw new Error(`${ifname} ${use}; name a bridge, or an interface that the host does not use`);
+    throw new Error(`${ifname} ${use}; choose a bridge, or an interface that the host does not use`);
 }
 
 function tableOf(bridge: string): string {

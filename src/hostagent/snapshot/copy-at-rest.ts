@@ -52,8 +52,8 @@ export async function copyAtRest(
   );
   await copyAll().finally(clock.after(stillMs, () => closure.open()));
   if (late.length === 0 && !closure.wasPassed()) return;
-  const held = late.length === 0 ? 'kept from starting' : 'frozen';
-  const message = `what writes to ${of.name} was ${held} for ${stillMs / 1_000} s, which was too short for the copy: what was written since may be in it in part`;
+  const held = late.length === 0 ? 'blocked from starting' : 'frozen';
+  const message = `the writers of ${of.name} were ${held} for ${stillMs / 1_000} s, which was too short for the copy: it may contain part of later writes`;
   events.record(stored, 'Warning', 'NotOneMoment', message);
 }
 

@@ -30,12 +30,12 @@ export async function findSnapshotOrigin(
   if (of.kind !== kind)
     return {
       reason: 'SnapshotNotFound',
-      message: `snapshot ${name} is one of ${nameSource(of)}, which is no ${kind}`,
+      message: `snapshot ${name} belongs to ${nameSource(of)}, which is not of kind ${kind}`,
     };
   const place = locateSnapshot(snapshot);
   const { member, takenAt } = snapshot.status ?? {};
   if (place === undefined || member === undefined || takenAt === undefined)
-    return { reason: 'SnapshotNotReady', message: `snapshot ${name} is not taken yet` };
+    return { reason: 'SnapshotNotReady', message: `snapshot ${name} has not been taken yet` };
   if (member !== memberName) {
     const original =
       kind === 'Instance' ? await clusterApi.get(instances, { namespace, name: of.name }, signal) : undefined;
@@ -46,6 +46,9 @@ export async function findSnapshotOrigin(
   }
   const disk = await findDisk(place.volume);
   if (disk === undefined)
-    return { reason: 'SnapshotNotFound', message: `snapshot ${name} is of no disk that this member has` };
+    return {
+      reason: 'SnapshotNotFound',
+      message: `snapshot ${name} does not belong to a disk on this member`,
+    };
   return { from: { kind: 'snapshot', pool: disk.pool, ...place }, digest: disk.imageDigest };
 }

@@ -38,7 +38,7 @@ export async function openSnapshotContent(
       const record = await pools.get(pool);
       const found = record && locatePool(storage, pool, record);
       if (found?.driver.pack === undefined)
-        throw new HostError('NotFound', `packing a snapshot: pool ${pool} is not here`);
+        throw new HostError('NotFound', `packing a snapshot: pool ${pool} is not on this member`);
       return found.driver.pack(found.pool, place, until);
     },
   };
@@ -76,7 +76,7 @@ async function openVolumeContent(
 ): Promise<ImageSource> {
   const description = `snapshot ${snapshot.metadata.name}`;
   const place = locateSnapshot(snapshot);
-  if (place === undefined) throw new HostError('NotFound', `packing ${description}: it is not taken`);
+  if (place === undefined) throw new HostError('NotFound', `packing ${description}: it has not been taken`);
   const {
     driver: { pack },
     pool,

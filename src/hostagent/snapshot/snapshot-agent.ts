@@ -106,7 +106,7 @@ async function keep(
   if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
   if (stored.status?.takenAt !== undefined || stored.spec.renamedFrom !== undefined) {
     // Another one would hold what the disk is now, and nobody would see the difference.
-    const message = `it was taken and is not in pool ${pool} now; it comes back with its disk, or is lost`;
+    const message = `it was taken, but is missing from pool ${pool}; it is lost unless its disk comes back`;
     await tell(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);
     return { recheckMs: resyncMs };
   }
@@ -269,7 +269,7 @@ async function remove(
   const draft = structuredClone(stored);
   draft.metadata.finalizers = finalizers.filter((finalizer) => finalizer !== snapshotFinalizer);
   await commitDraft(deps, resource, stored, draft, signal);
-  deps.events.record(stored, 'Normal', 'Deleted', `no longer keeps ${stored.spec.of.name}`);
+  deps.events.record(stored, 'Normal', 'Deleted', `deleted a snapshot of ${stored.spec.of.name}`);
   return undefined;
 }
 
@@ -288,7 +288,7 @@ async function tell(
   await commitDraft(deps, resource, stored, draft, signal);
   const before = findCondition(stored.status, readyCondition)?.reason;
   if (ready.reason === 'Taken' && stored.status?.takenAt === undefined) {
-    events.record(stored, 'Normal', 'Taken', `keeps ${stored.spec.of.name} as it was`);
+    events.record(stored, 'Normal', 'Taken', `created a snapshot of ${stored.spec.of.name}`);
   } else if (['Failed', 'Gone'].includes(ready.reason) && before !== ready.reason) {
     events.record(stored, 'Warning', ready.reason, ready.message);
   }

@@ -45,7 +45,7 @@ export async function fetchCopy(
     if (own === 'unreadable' || (own !== undefined && own.move !== 'arriving'))
       throw new HostError(
         'Unavailable',
-        'it has an older disk of the instance, which "muster stray discard" removes',
+        'it has an older disk of the instance; remove that with "muster stray discard"',
       );
     await fetchDisk(deps, { stored, disk, round }, signal);
   }
@@ -82,7 +82,10 @@ async function requireSnapshot(
   const snapshot = await clusterApi.get(snapshots, { ...stored.metadata, name }, signal);
   // Anybody in the namespace can take the name first. A volume that became a root disk would get no ids of its own.
   if (snapshot !== undefined && (snapshot.spec.of.kind !== disk.kind || snapshot.spec.of.name !== disk.name))
-    throw new HostError('Unavailable', `snapshot ${name} is not one of ${disk.kind} ${disk.name}; delete it`);
+    throw new HostError(
+      'Unavailable',
+      `snapshot ${name} does not belong to ${disk.kind} ${disk.name}; delete it`,
+    );
   if (snapshot?.status?.takenAt !== undefined && snapshot.metadata.deletionTimestamp === undefined)
     return snapshot;
   const why = findCondition(snapshot?.status, 'Ready')?.message ?? 'it does not exist';

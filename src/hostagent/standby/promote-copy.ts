@@ -12,7 +12,7 @@ export async function promoteCopy(
   const slot = nameSlot(disk, serial);
   if (disks.isBusy(slot)) return false;
   if ((await disks.find(pool, volume, signal)) !== undefined) return true;
-  const request = { doing: 'taking up its standby copy', wake: () => undefined };
+  const request = { doing: 'promoting its standby copy', wake: () => undefined };
   disks.changeSnapshot(pool, { action: 'renameVolume', volume: slot, to: volume }, request);
   return false;
 }

@@ -14,7 +14,7 @@ interface PromoteDeps extends Pick<AgentTools, 'clusterApi'> {
   readonly records: RecordStore<VolumeRecord>;
 }
 
-const underWay: Saying = { status: 'False', reason: 'Moving', message: 'taking up its standby copy' };
+const underWay: Saying = { status: 'False', reason: 'Moving', message: 'promoting its standby copy' };
 
 /** Makes the standby copy the volume, after its user was healed to this member. Undefined when that is done, or not asked for. */
 export async function promoteVolume(

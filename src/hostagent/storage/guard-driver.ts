@@ -80,5 +80,5 @@ export function guardStorageDriver(driver: StorageDriver, clock: Clock): Storage
 
 /** Always in the same words: it is written into the pool's status. */
 function silenceOf({ name, source }: PoolRef): HostError {
-  return new HostError('Timeout', `asking for pool ${name}: the disk at ${source} does not answer`);
+  return new HostError('Timeout', `checking pool ${name}: the disk at ${source} does not respond`);
 }

@@ -15,8 +15,8 @@ export function explainMissing(
   { exists, occupant }: PoolObservation,
 ): string | undefined {
   if (exists) return undefined;
-  const found = occupant === undefined ? 'nothing there belongs to it' : `pool ${occupant} is there instead`;
-  return `pool ${name} was made at ${source}, and ${found}: is its disk mounted? Nothing is made anew; it is used again once it is there`;
+  const found = occupant === undefined ? 'its files are missing' : `pool ${occupant} is there instead`;
+  return `pool ${name} was created at ${source}, but ${found}: check that its disk is mounted. The pool is not recreated; it is used again once it is back`;
 }
 
 export function planVolumeRemoval(name: string, observed: PoolObservation): readonly StorageStep[] {

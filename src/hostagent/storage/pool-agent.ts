@@ -69,7 +69,7 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
 /** Closing does not refuse by itself, and would take their disks from instances that the cluster has lost. */
 async function requireEmpty({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<void> {
   const [volume] = listTraces(await driver.observe(pool, signal));
-  if (volume !== undefined) throw new HostError('InUse', `deleting pool ${pool.name}: it holds ${volume}`);
+  if (volume !== undefined) throw new HostError('InUse', `deleting pool ${pool.name}: it contains ${volume}`);
 }
 
 /** Of a pool whose disk is not there, nothing is left on this host but our record of it. A shared one is only closed, unless it goes for all. */
@@ -138,7 +138,7 @@ function findAwaited({ ceph, memberName }: PoolAgentDeps, stored: StoragePool): 
   if (waitsForEntries && members.every(({ name }) => name !== memberName))
     return 'for its entry in spec.members, which "muster cloud add" writes';
   if (usesManagedCeph(stored) && !ceph.isReady()) return 'until the CephCluster is ready';
-  return judgeDuty(stored, memberName) === 'guest' ? 'until another member has made it' : undefined;
+  return judgeDuty(stored, memberName) === 'guest' ? 'until another member has created it' : undefined;
 }
 
 /** A pool that cannot have its new size works on, and says why. */
@@ -190,7 +190,7 @@ async function giveUpPlace(
     await tearDownPool(drivers, name, record, signal);
   } catch (error) {
     signal.throwIfAborted();
-    logger.warn({ err: error, pool: name, source: record.source }, 'what is half made of a pool stays');
+    logger.warn({ err: error, pool: name, source: record.source }, 'cannot remove a partly created pool');
   }
 }
 
@@ -213,8 +213,8 @@ async function converge(
     for (const step of planPool(observed, wish)) {
       await driver.apply(pool, step, signal).catch((error: unknown) => {
         if (step.action !== 'removeLeftovers' || signal.aborted || isHostError(error, 'Timeout')) throw error;
-        logger.warn({ err: error, pool: pool.name }, 'leftovers stay in a pool');
-        faults.push('something half made or half deleted cannot be removed; the log of musterd says why');
+        logger.warn({ err: error, pool: pool.name }, 'cannot remove leftovers from a pool');
+        faults.push('a partly created or deleted volume cannot be removed; see the log of musterd');
       });
     }
     const { health, ...usage } = await driver.measure(pool, signal);
@@ -246,7 +246,7 @@ function sizeOf({ spec: { size } }: StoragePool): Pick<WantedPool, 'sizeBytes'> 
 
 function sayMoved(source: string, wanted: string | undefined): Pick<StoragePoolStatusMember, 'message'> {
   if (wanted === undefined || wanted === source) return {};
-  return { message: `stays at ${source}: a pool that exists cannot be moved to ${wanted}` };
+  return { message: `stays at ${source}: an existing pool cannot be moved to ${wanted}` };
 }
 
 /** A disk's use changes all the time; only what shows as another percentage is worth a write. */

@@ -59,12 +59,15 @@ export async function identify(
 
 export async function requireBlank(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<void> {
   if (!(await isThere(pool.source))) {
-    const advice = 'name another as its source in spec.members';
-    throw new HostError('NotFound', `making pool ${pool.name}: this member has no ${pool.source}; ${advice}`);
+    const advice = 'set another source in spec.members';
+    throw new HostError(
+      'NotFound',
+      `creating pool ${pool.name}: this member has no ${pool.source}; ${advice}`,
+    );
   }
   const content = await findContent(files, pool.source, signal);
   if (content !== undefined)
-    throw occupied(pool, content === unknownContent ? 'it is not empty' : `it holds ${content}`);
+    throw occupied(pool, content === unknownContent ? 'it is not empty' : `it contains ${content}`);
 }
 
 /** In one word, such as ext4 or gpt; undefined for what is blank. */
@@ -127,8 +130,9 @@ export async function requireRoom(
   if (bytes + spareBytes <= freeBytes) return;
   throw new HostError(
     'NoSpace',
-    `taking ${sayBytes(bytes)} for pool ${name} at ${source}: ${Math.floor(freeBytes / 1024 ** 2)} MiB are free, ` +
-      `and ${sayBytes(spareBytes)} of them stay so; make room, or give spec.size less`,
+    `allocating ${sayBytes(bytes)} for pool ${name} at ${source}: ` +
+      `${Math.floor(freeBytes / 1024 ** 2)} MiB are free, and ${sayBytes(spareBytes)} must stay free; ` +
+      'free some space, or lower spec.size',
   );
 }
 
@@ -142,7 +146,7 @@ export async function chooseFileSize(
     const free = `${Math.floor(freeBytes / 1024 ** 2)} MiB`;
     throw new HostError(
       'NoSpace',
-      `making a file for pool ${name} at ${source}: ${free} are free, and it takes 5 GiB unless spec.size says less`,
+      `creating a loop file for pool ${name} at ${source}: ${free} are free, and it needs 5 GiB unless spec.size is smaller`,
     );
   }
   const size = Math.min(mostBytes, Math.max(leastBytes, freeBytes / 5));
@@ -162,12 +166,12 @@ export async function growFile(
   if (had > sizeBytes)
     throw new HostError(
       'NotSupported',
-      `sizing ${source}: it has ${sayBytes(had)} and cannot shrink; give spec.size at least that`,
+      `resizing ${source}: it has ${sayBytes(had)} and cannot shrink; set spec.size to at least that`,
     );
 }
 
 export function occupied({ name, source }: PoolRef, why: string): HostError {
   const advice =
-    'nothing is formatted that may be somebody’s; "wipefs --all" and zeros in its first 4 MiB make it free';
+    'a disk that may be in use is never formatted; to free it, run "wipefs --all" and zero its first 4 MiB';
   return new HostError('InUse', `using ${source} for pool ${name}: ${why}; ${advice}`);
 }

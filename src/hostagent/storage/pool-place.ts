@@ -48,8 +48,8 @@ export async function createPool(
   if (barrier !== undefined) {
     throw new HostError(
       'NotSupported',
-      `using ${source} for pool ${name}: containers run as user ${idMap.base} and may not pass ${barrier}; ` +
-        `"chmod o+x ${barrier}" allows it`,
+      `using ${source} for pool ${name}: containers run as user ${idMap.base} and cannot traverse ` +
+        `${barrier}; run "chmod o+x ${barrier}"`,
     );
   }
   await files.run('mv', ['-T', '--', join(source, claimFile), join(source, markFile)], signal);
@@ -72,7 +72,7 @@ async function claim(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Prom
     const owner = await files.run('cat', ['--', path], signal);
     if (owner === uid) return;
     if (owner !== '') {
-      throw new HostError('InUse', `using ${source} for pool ${name}: another pool is being made there`);
+      throw new HostError('InUse', `using ${source} for pool ${name}: another pool is being created there`);
     }
   }
   const others = entries.filter((entry) => ![claimFile, fileSystemsOwn, volumesFolder].includes(entry));
@@ -87,7 +87,7 @@ export async function deletePool({ files }: PoolTools, pool: PoolRef, signal: Ab
   const { name, source, uid } = pool;
   const { mark, entries } = await files.look(pool, signal);
   if (entries.length > 0 && mark === uid) {
-    throw new HostError('InUse', `deleting pool ${name}: it holds ${entries.slice(0, 5).join(', ')}`);
+    throw new HostError('InUse', `deleting pool ${name}: it contains ${entries.slice(0, 5).join(', ')}`);
   }
   if (mark !== uid && !(await isClaimed(files, pool, signal))) return;
   await files.run('sh', ['-c', removalScript, 'remove', source], signal);

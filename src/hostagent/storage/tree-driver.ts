@@ -297,7 +297,7 @@ async function renameVolume(
   const { entries } = await lookInto(files, pool, signal);
   const isNamed = entries.includes(to);
   if (isNamed && entries.includes(volume))
-    throw new HostError('InUse', `renaming ${volume}: pool ${pool.name} has ${to} already`);
+    throw new HostError('InUse', `renaming ${volume}: pool ${pool.name} already has ${to}`);
   if (!isNamed) findEntry(pool, entries, volume);
   // Snapshots without their volume are those of a rename that was cut off, and is undone by this one.
   const snapshots = entries.filter((name) => parseSnapshot(name)?.volume === volume);

@@ -135,7 +135,7 @@ async function requireUsualIds(deps: FillDeps, filling: Filling, signal: AbortSi
   if (found === '') return;
   throw new HostError(
     'NotSupported',
-    `${found} belongs to a user or group above ${sharedIds.count - 1}, which an instance cannot have here; change that first`,
+    `${found} belongs to a user or group above ${sharedIds.count - 1}, which is not supported here; change its owner first`,
   );
 }
 

@@ -59,7 +59,7 @@ export function openRemoteSource(
     const path = `${resourcePath(resource, { name, namespace })}/transfer?${query.toString()}`;
     const request = connection.begin({ method: 'PUT', path, headers: {} }, signal);
     request.on('error', () => undefined); // heard below
-    request.setTimeout(transferSilenceMs, () => request.destroy(new Error('the member has fallen silent')));
+    request.setTimeout(transferSilenceMs, () => request.destroy(new Error('the member stopped responding')));
     if (input === undefined) request.end();
     else input.pipe(request).flushHeaders();
     try {
@@ -67,7 +67,7 @@ export function openRemoteSource(
       if (response.statusCode !== 200)
         throw refusalFrom(response.statusCode ?? 0, await readText(response, mostRefusalBytes), doing);
       yield* response as AsyncIterable<Buffer>;
-      const outcome = response.trailers[outcomeTrailer] ?? 'it was cut off';
+      const outcome = response.trailers[outcomeTrailer] ?? 'the connection was closed';
       if (outcome.startsWith(refusedOutcome))
         throw new HostError('NotSupported', decodeURIComponent(outcome.slice(refusedOutcome.length)));
       if (outcome !== completeOutcome)

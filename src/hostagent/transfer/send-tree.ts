@@ -87,7 +87,7 @@ function describeStream(
   call: Extract<TransferCall, { kind: 'stream' }>,
 ): StreamedCommand {
   if (deps.streams === undefined)
-    throw new HostError('NotSupported', `sending ${volume}: pool ${pool.name} makes no streams`);
+    throw new HostError('NotSupported', `sending ${volume}: pool ${pool.name} does not support streams`);
   const pathOf = (tag: string): string => join(volumesOf(pool), nameSent(volume, tag));
   const { tag, parent } = call;
   const hasParent = parent !== undefined && entries.includes(nameSent(volume, parent));

@@ -206,10 +206,7 @@ export function parseCall(text: string): TransferCall {
     case 'end':
       return { kind, tag: readName(tag) };
     default:
-      throw new HostError(
-        'NotSupported',
-        'reading a call of a transfer: this release does not know its kind',
-      );
+      throw new HostError('NotSupported', 'reading a transfer request: this release does not know its kind');
   }
 }
 
@@ -218,7 +215,7 @@ function readName(name: unknown): string {
   if (typeof name === 'string' && /^[a-z0-9][a-z0-9._-]{0,254}$/.test(name)) return name;
   throw new HostError(
     'NotSupported',
-    'reading a name in a transfer: it must be small letters, digits, dots, dashes and underscores',
+    'reading a name in a transfer: it must consist of lower-case letters, digits, dots, dashes and underscores',
   );
 }
 

@@ -7,8 +7,8 @@ const mark = '/run/reboot-required';
 /** Why this host needs a reboot, if it does. */
 export async function findRebootReason(): Promise<string | undefined> {
   const newer = findNewerKernel(release(), await listDirectory('/boot').catch(() => []));
-  if (newer !== undefined) return `kernel ${newer} is installed, and ${release()} runs`;
-  return (await isThere(mark)) ? `a package has asked for it in ${mark}` : undefined;
+  if (newer !== undefined) return `kernel ${newer} is installed, but ${release()} is running`;
+  return (await isThere(mark)) ? `a package requested it in ${mark}` : undefined;
 }
 
 /** Debian leaves no mark for a kernel. Only one of the same flavour counts: any other is not what the host boots. */

@@ -68,7 +68,6 @@ export function createHostSystem(commands: CommandRunner): HostSystem {
 
 /** The first complaint, without the login that the address of a repository may hold. */
 export function describeFailure(log: string): string {
-  const line =
-    /^(?:E: |dpkg: error ).*/m.exec(log)?.[0].replaceAll(/\/\/[^/\s]*@/g, '//') ?? 'apt has failed';
-  return `${briefLine(line, 300).replace(/[:.]$/, '')}; "journalctl -u muster-update" on that host has the rest`;
+  const line = /^(?:E: |dpkg: error ).*/m.exec(log)?.[0].replaceAll(/\/\/[^/\s]*@/g, '//') ?? 'apt failed';
+  return `${briefLine(line, 300).replace(/[:.]$/, '')}; see "journalctl -u muster-update" on that host`;
 }

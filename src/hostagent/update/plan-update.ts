@@ -28,8 +28,8 @@ export type UpdatePlan =
 export function planUpdate(facts: UpdateFacts): UpdatePlan {
   const { request, record, bootId, run, isEvacuated } = facts;
   if (record?.request !== request) {
-    if (!isEvacuated) return { wait: 'waits until the member is evacuated' };
-    if (run.state === 'Running') return { wait: 'waits for an earlier update to end' };
+    if (!isEvacuated) return { wait: 'waiting until the member is evacuated' };
+    if (run.state === 'Running') return { wait: 'waiting for an earlier update to finish' };
     return { act: 'update', record: { request, bootId, state: 'Updating' } };
   }
   if (record.state === 'Updating') return followRun(facts);
@@ -44,10 +44,10 @@ function followRun({ request, bootId, run, isEvacuated, needsReboot, obstacle }:
   if (run.state === 'Running') return { record: { ...own, state: 'Updating' } };
   if (run.state === 'Failed') return { record: { ...own, state: 'Failed', message: run.message } };
   if (run.state === 'Absent')
-    return { record: { ...own, state: 'Failed', message: 'its update was cut short' } };
+    return { record: { ...own, state: 'Failed', message: 'its update was interrupted' } };
   if (!needsReboot) return { record: { ...own, state: 'Done' } };
   const why = isEvacuated ? obstacle : 'the member is not evacuated';
   return why === undefined
     ? { act: 'reboot', record: { ...own, state: 'Rebooting' } }
-    : { wait: `its reboot waits: ${why}` };
+    : { wait: `its reboot is delayed: ${why}` };
 }

@@ -78,14 +78,14 @@ async function keep(
     return {
       status: 'False',
       reason: 'NotReady',
-      message: `its API is not ready, so that it gives ${address} away`,
+      message: `its API is not ready, so it releases ${address}`,
     };
   return isHeld(address, links)
     ? { status: 'True', reason: 'Held', message: `it has ${address} on ${choice.link}` }
     : {
         status: 'True',
         reason: 'StandingBy',
-        message: `it takes ${address} when the member that has it fails`,
+        message: `it takes over ${address} if the current holder fails`,
       };
 }
 

@@ -66,22 +66,22 @@ export async function restoreVolume(
   const snapshot = deps.snapshots.get(formatKey({ namespace, name: restore.snapshot }));
   const place = snapshot && locateSnapshot(snapshot);
   if (place?.volume !== id || snapshot?.status?.takenAt === undefined) {
-    const message = `cannot go back to snapshot ${restore.snapshot}: ${name} has none of that name`;
+    const message = `cannot restore snapshot ${restore.snapshot}: ${name} has no such snapshot`;
     return { status: 'False', reason: 'SnapshotNotFound', message, isStalled: true };
   }
-  const doing = `going back to snapshot ${restore.snapshot}`;
+  const doing = `restoring snapshot ${restore.snapshot}`;
   const users = await (stored.status?.scope === 'Cluster'
     ? listUsersEverywhere(deps, stored, signal)
     : listVolumeUsers(deps.instances, path, signal));
   if (users.length > 0) {
     const names = users.map((user) => parseInstanceHostName(user)?.name ?? user).join(', ');
-    return { status: 'False', reason: 'InUse', message: `${doing}: waits until ${names} is stopped` };
+    return { status: 'False', reason: 'InUse', message: `${doing}: waiting until ${names} is stopped` };
   }
   // From then on no start with it is planned. Those that were planned before meet the gate.
   if (findCondition(stored.status, readyCondition)?.status !== 'False')
     return { status: 'False', reason: 'Restoring', message: doing };
   if (!(await isVolumeStillOwn(deps, stored, signal)) || isVolumeHeld(deps, keyOf(stored)))
-    return { status: 'False', reason: 'Restoring', message: `${doing}: waits until it has moved` };
+    return { status: 'False', reason: 'Restoring', message: `${doing}: waiting until it has moved` };
   const message = deps.disks.changeSnapshot(
     record.pool,
     { action: 'restoreSnapshot', ...place },
@@ -98,7 +98,7 @@ export async function restoreVolume(
         await work().finally(forgetLimit);
         // It has the limit that the snapshot had.
         await deps.records.put(id, { ...record, sizeBytes: undefined, restored: restore });
-        deps.events.record(stored, 'Normal', 'Restored', `is as it was in snapshot ${restore.snapshot}`);
+        deps.events.record(stored, 'Normal', 'Restored', `was restored from snapshot ${restore.snapshot}`);
       },
     },
   );

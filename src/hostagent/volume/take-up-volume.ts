@@ -44,7 +44,7 @@ export async function takeUpVolume(
     return {
       status: 'False',
       reason: 'Moving',
-      message: `waits until member ${formerMembers.join(' or ')} has let go of it, or is fenced`,
+      message: `waiting until member ${formerMembers.join(' or ')} has released it, or is fenced`,
     };
   await records.put(volume, { pool, isMade: true, epoch, restored });
   return sayArrived(stored);
@@ -53,7 +53,7 @@ export async function takeUpVolume(
 /** While it is called `Moving` the controller may hand it on, so nothing is done to it before that word is replaced. */
 function sayArrived({ status }: StorageVolume): Saying | undefined {
   if (findCondition(status, readyCondition)?.reason !== 'Moving') return undefined;
-  return { status: 'False', reason: 'Arrived', message: 'has come to this member' };
+  return { status: 'False', reason: 'Arrived', message: 'has moved to this member' };
 }
 
 /** By the API itself: a member that is cut off from the cluster may still reach the pool. */

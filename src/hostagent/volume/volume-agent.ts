@@ -120,7 +120,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   const pool = record?.pool ?? stored.spec.pool;
   const wasMade = record?.isMade === true || stored.status?.path !== undefined;
   if (!wasMade && !(await disks.isPoolMade(pool))) {
-    const message = `pool ${pool} is not ready on this member; "muster storage list" shows the pools`;
+    const message = `pool ${pool} is not ready on this member; "muster storage list" lists the pools`;
     await tell(deps, stored, { status: 'False', reason: 'PoolNotReady', message }, signal);
     return { recheckMs: takeUpRecheckMs };
   }
@@ -148,7 +148,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
     return { recheckMs: resyncMs };
   }
   if (wasMade && stored.status?.recovery === undefined) {
-    const message = `it was made here and is not in pool ${pool} now; none is made anew: it would be empty`;
+    const message = `it was created on this member and is missing from pool ${pool}; an empty one is not created in its place`;
     await tell(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);
     return { recheckMs: unreachableRecheckMs };
   }
@@ -203,8 +203,8 @@ async function keepRecord(
 }
 
 function recordSize({ events }: VolumeAgentDeps, stored: StorageVolume, reason: string): void {
-  const { pool, size = 'as much as there is' } = stored.spec;
-  events.record(stored, 'Normal', reason, `may hold ${size} in pool ${pool}`);
+  const { pool, size = 'unlimited' } = stored.spec;
+  events.record(stored, 'Normal', reason, `has the size ${size} in pool ${pool}`);
 }
 
 /** Nothing, the files of an image or of a backup, or a snapshot of another volume. */
@@ -264,7 +264,7 @@ async function remove(
   });
   if (removal === 'UnderWay') return { recheckMs: workRecheckMs };
   if (removal === 'Unreachable') {
-    const message = `it is deleted when pool ${stored.spec.pool} can be reached again`;
+    const message = `it will be deleted when pool ${stored.spec.pool} is reachable again`;
     await tell(deps, stored, { status: 'False', reason: 'Unreachable', message }, signal);
     return { recheckMs: unreachableRecheckMs };
   }

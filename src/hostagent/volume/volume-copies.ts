@@ -103,7 +103,7 @@ export class VolumeCopies {
       if (volume?.status?.move?.to === memberName && carries(status?.move, volume)) return volume;
       await clock.sleep(lookEveryMs, signal);
     }
-    throw new HostError('Unavailable', `fetching volume ${name}: its status does not say that it moves here`);
+    throw new HostError('Unavailable', `fetching volume ${name}: its status shows no move to this member`);
   }
 
   async #fetch(

@@ -81,7 +81,7 @@ export class ZoneServer {
     const isSame = (await readText(join(this.directory, 'knot.conf'))) === config;
     if (isSame && (await findService(this.#service)) !== undefined) return;
     if (!(await isThere('/usr/sbin/knotd')))
-      throw new HostError('NotSupported', 'serving zones takes Knot DNS: apt-get install knot');
+      throw new HostError('NotSupported', 'serving zones requires Knot DNS: apt-get install knot');
     await stopService(this.#service, this.#clock, signal);
     this.#loaded.clear();
     // It reads what is ours, through the group that the folder hands down, and writes only below `run`.
@@ -105,7 +105,7 @@ export class ZoneServer {
         return;
       } catch (cause) {
         if (!isHostError(cause, 'CommandFailed')) throw cause;
-        const message = `starting Knot DNS: is port ${port} taken? Then set another spec.zonePort in the Cluster`;
+        const message = `starting Knot DNS: if port ${port} is in use, set another spec.zonePort in the Cluster`;
         if (this.#clock.monotonicMs() > untilMs) throw new HostError('InUse', message, { cause });
       }
       await this.#clock.sleep(100, signal);
@@ -115,7 +115,7 @@ export class ZoneServer {
   async #load(name: string, signal: AbortSignal): Promise<void> {
     await this.#control(['--blocking', 'zone-reload', name], signal).catch((cause: unknown) => {
       if (!isHostError(cause, 'CommandFailed')) throw cause;
-      const advice = `a value in spec.records does not fit its type; "knotc --config ${join(this.directory, 'knot.conf')} zone-check" names the line`;
+      const advice = `a value in spec.records is invalid for its type; "knotc --config ${join(this.directory, 'knot.conf')} zone-check" shows the line`;
       throw new HostError('NotSupported', `loading zone ${name}: ${advice}`, { cause });
     });
   }

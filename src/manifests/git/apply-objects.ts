@@ -42,7 +42,7 @@ export async function applyPlanned(
 ): Promise<Applied> {
   const live = await accountApi.get(resource, object.metadata, signal);
   const keeper = await findKeeper(live, signal);
-  if (keeper !== undefined) throw new Error(`it is kept applied by ${keeper}: take it out there first`);
+  if (keeper !== undefined) throw new Error(`it is managed by ${keeper}: remove it there first`);
   const options = { fieldManager: gitFieldManager, isForced: true, isDryRun };
   return { live, result: await accountApi.apply(resource, object, options, signal) };
 }
@@ -117,7 +117,7 @@ export function toProblem(
   const fields = isQuoting ? (error.status.details?.causes ?? []).map(({ field }) => field).join(', ') : '';
   // More people may read the repository's status than its Secrets.
   const said = isQuoting
-    ? `it is invalid${fields && ` in ${fields}`}; "kubectl apply --dry-run=server" says how`
+    ? `it is invalid${fields && ` in ${fields}`}; "kubectl apply --dry-run=server" shows why`
     : describeError(error);
   return { ...place, problem: `${describeRef(refOf(object))}: ${said}` };
 }

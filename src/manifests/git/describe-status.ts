@@ -63,7 +63,7 @@ function describeReady(
     if (isSaid && findCondition(repository.status, 'Ready') !== undefined) return undefined;
     return { status: 'False', reason: 'Fetching', message: `asking ${repository.spec.url}` };
   }
-  const meanwhile = commit === undefined ? '' : `; ${shortenCommit(commit.id)} is kept applied`;
+  const meanwhile = commit === undefined ? '' : `; ${shortenCommit(commit.id)} stays applied`;
   const { error, content } = fetched;
   if (error !== undefined) {
     const { reason, message } = error;
@@ -75,7 +75,7 @@ function describeReady(
   }
   if (commit === undefined) return undefined;
   if (problems.length === 0) return { status: 'True', reason: 'Applied', message: describeCommit(commit) };
-  const message = `${shortenCommit(commit.id)} is applied in part: ${summarize(problems)}`;
+  const message = `${shortenCommit(commit.id)} is partly applied: ${summarize(problems)}`;
   return { status: 'False', reason: 'ApplyFailed', message, isStalled: true };
 }
 

@@ -78,7 +78,7 @@ function tellOfObject(
   const { fields, managers } = drift;
   if (isApplied) {
     const [reason, deed] =
-      spec.drift === 'Report' ? ['Drifted', 'says otherwise'] : ['DriftHealed', 'has put it back'];
+      spec.drift === 'Report' ? ['Drifted', 'says otherwise'] : ['DriftHealed', 'has reverted it'];
     events.record(about, 'Warning', reason, `${drift.object} ${describeDrift(drift)}; ${keeper} ${deed}`);
   } else if (fields !== undefined) {
     const taken = managers === undefined ? '' : `, overruling ${managers.join(', ')}`;

@@ -32,7 +32,7 @@ export function createKeeperFinder(clusterApi: Pick<ClusterReader, 'get'>, own: 
     }
     if (claims.get(source)?.has(formatRef(refOf(live))) !== true) return undefined;
     return place === undefined
-      ? `the directory of manifests ${source}`
+      ? `the manifests directory ${source}`
       : `GitRepository ${place.namespace}/${place.name}`;
   };
 }

@@ -21,7 +21,7 @@ export async function parseCommit({ files, isBuilt }: Omit<GitContent, 'commit'>
     const found = await parsePieces(file, isBuilt ? text.split(/^---$/m) : [text], room);
     count += 'objects' in found ? found.objects.length : 0;
     if (count > mostObjects) {
-      const problem = `there are more than ${mostObjects} objects: give parts of the folder GitRepositories of their own`;
+      const problem = `there are more than ${mostObjects} objects: split the directory among several GitRepositories`;
       return { files: [{ file, problem }], isBuilt };
     }
     parsed.push(found);
@@ -38,7 +38,7 @@ async function parsePieces(
     return { file: file.slice(0, 200), problem: `its name has more than ${longestPath} characters` };
   const objects: (readonly ManifestObject[])[] = [];
   for (const piece of pieces) {
-    if (piece.length > mostChars) return { file, problem: 'it has more than 1 MiB in one piece' };
+    if (piece.length > mostChars) return { file, problem: 'it has a document larger than 1 MiB' };
     await letOthersWork();
     const parsed = parseManifest(piece, room);
     if (parsed.problem !== undefined) return { file, ...parsed };

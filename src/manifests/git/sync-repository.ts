@@ -94,7 +94,7 @@ async function work(
 function describeRest({ metadata, spec }: GitRepository): Report & { readonly isTroubled: boolean } {
   const { serviceAccountName: name, suspend: isSuspended = false } = spec;
   const ready = isSuspended
-    ? ({ status: 'True', reason: 'Suspended', message: 'nothing is fetched, applied or put back' } as const)
+    ? ({ status: 'True', reason: 'Suspended', message: 'nothing is fetched, applied or reverted' } as const)
     : ({
         status: 'False',
         reason: 'Misconfigured',

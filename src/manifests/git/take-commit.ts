@@ -74,7 +74,10 @@ async function judgeAndStore(
   if (plan.problems.length > 0) return plan.problems;
   if (plan.objects.length === 0 && repository.spec.allowEmpty !== true) {
     return [
-      { file, problem: 'the folder has no objects, or is not there; set spec.allowEmpty if that is meant' },
+      {
+        file,
+        problem: 'the directory has no objects, or does not exist; set spec.allowEmpty if that is intended',
+      },
     ];
   }
   const problems = await tryCommit(deps, plan.objects, signal);
@@ -97,7 +100,7 @@ async function judgeAndStore(
     return [
       {
         file,
-        problem: 'its files, compressed, or the list of its objects have more than 1 MiB: split the folder',
+        problem: 'its compressed files or its list of objects exceed 1 MiB: split the directory',
       },
     ];
   }

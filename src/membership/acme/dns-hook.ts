@@ -42,7 +42,7 @@ async function findProgram(folder: string, hook: string): Promise<string> {
   const named = path.join(folder, path.basename(hook));
   const program = await realpath(named).catch(() => {
     throw new Error(
-      `there is no ${named} on the member that leads; root has to put it on every member that can`,
+      `there is no ${named} on the leader; install it as root on every member that can become the leader`,
     );
   });
   const realFolder = await realpath(folder);
@@ -52,7 +52,7 @@ async function findProgram(folder: string, hook: string): Promise<string> {
     const isGuarded = found.isDirectory() && (found.mode & sticky) !== 0 && place !== realFolder;
     const isOpen = (found.mode & othersWrite) !== 0 && !isGuarded;
     if (found.uid !== 0 || isOpen)
-      throw new Error(`${named} is not run: ${place} can be changed by others than root`);
+      throw new Error(`${named} was not run: ${place} is writable by users other than root`);
   }
   return program;
 }

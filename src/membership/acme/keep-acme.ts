@@ -105,12 +105,13 @@ async function attempt(
     const files = await orderCertificate(settings, await ensureAccountKey(clusterApi, signal), deps, signal);
     const secret = buildIssuedSecret(files, directoryURL);
     const issued = readIssued(secret, clock.now());
-    if ('problem' in issued) throw new Error(`what the authority has sent cannot be used: ${issued.problem}`);
+    if ('problem' in issued)
+      throw new Error(`the ACME server's certificate cannot be used: ${issued.problem}`);
     if (issued.domains.join() !== domains.join())
-      throw new Error('the authority has sent a certificate for other names');
+      throw new Error('the ACME server sent a certificate for other names');
     await clusterApi.apply(secrets, secret, { fieldManager, isForced: true }, signal);
     if (renewalMs(issued) <= clock.now())
-      throw new Error('the new certificate is nearly over already: is the clock right?');
+      throw new Error('the new certificate is already about to expire: check the clock');
   } catch (error) {
     if (isAborted(signal)) throw error;
     const problem = briefLine(describeError(error), mostSaidChars);

@@ -42,7 +42,7 @@ export async function openAcmeClient(
   response.clear();
   request.use((config) => {
     if (config.url?.startsWith('https://') !== true)
-      throw new Error('the authority has named an address that is not https');
+      throw new Error('the ACME server returned a URL that is not https');
     config.adapter = async (sent) => {
       const { url = '', method = 'GET' } = sent;
       using deadline = createDeadline(clock, requestMs, `waiting for ${url}`, signal);
@@ -69,7 +69,10 @@ export async function openAcmeClient(
     if (status !== 429 && (status !== 503 || retryAfterMs === undefined)) return answer;
     const detail =
       isJsonObject(body) && typeof body['detail'] === 'string' ? body['detail'] : `HTTP ${status}`;
-    throw new LimitedError(`the authority asks for a pause: ${detail}`, retryAfterMs ?? unsaidLimitMs);
+    throw new LimitedError(
+      `the ACME server's rate limit was reached: ${detail}`,
+      retryAfterMs ?? unsaidLimitMs,
+    );
   });
   return {
     authority: new acme.Client({ directoryUrl: directoryURL, accountKey }),

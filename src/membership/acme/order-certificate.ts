@@ -39,7 +39,7 @@ export async function orderCertificate(
   using deadline = createDeadline(
     deps.clock,
     orderMs + dnsWaitSeconds * 1_000,
-    'waiting for the authority',
+    'waiting for the ACME server',
     parent,
   );
   const { signal } = deadline;
@@ -56,7 +56,7 @@ export async function orderCertificate(
       identifiers: domains.map((value) => ({ type: 'dns', value })),
     });
     if (order.authorizations.length > domains.length)
-      throw new Error('the authority wants more proofs than there are domains');
+      throw new Error('the ACME server requires more authorizations than there are domains');
     await prove(ordering, order, parent);
     const keyPem = createPrivateKeyPem();
     await authority.finalizeOrder(order, await session.createRequest(domains, keyPem));
@@ -95,10 +95,12 @@ async function prove(ordering: Ordering, order: Order, parent: AbortSignal): Pro
 /** The name reaches a program that can change DNS, so it has to be one of ours. */
 function chooseProof({ domains, dnsHook }: AcmeSettings, { identifier, challenges }: Authorization) {
   const domain = domains.map((one) => one.replace(/^\*\./, '')).find((one) => one === identifier.value);
-  if (domain === undefined) throw new Error('the authority wants a proof for a name that was not asked for');
+  if (domain === undefined)
+    throw new Error('the ACME server requires an authorization for a name that was not requested');
   const type = dnsHook === undefined ? 'http-01' : 'dns-01';
   const challenge = challenges.find((one) => one.type === type);
-  if (challenge === undefined) throw new Error(`the authority offers no ${type.toUpperCase()} for ${domain}`);
+  if (challenge === undefined)
+    throw new Error(`the ACME server offers no ${type.toUpperCase()} challenge for ${domain}`);
   return { domain, challenge };
 }
 
@@ -111,7 +113,10 @@ async function cleanUp(
 ): Promise<void> {
   using brief = createDeadline(clock, cleanupMs, 'removing a record');
   await dnsHook(hook, 'cleanup', record, parent.aborted ? brief.signal : parent).catch((error: unknown) => {
-    logger.warn({ record: record.name, reason: describeError(error) }, 'a TXT record may be left');
+    logger.warn(
+      { record: record.name, reason: describeError(error) },
+      'a TXT record may have been left behind',
+    );
   });
 }
 
@@ -135,5 +140,5 @@ async function explain(authority: Client, order: Order): Promise<string> {
   const detail = errors
     .map((error) => (isJsonObject(error) ? error['detail'] : undefined))
     .find((one) => typeof one === 'string');
-  return `the authority has refused the order: ${detail ?? 'it does not say why'}`;
+  return `the ACME server refused the order: ${detail ?? 'it gave no reason'}`;
 }

@@ -49,7 +49,11 @@ export async function serveAcme(deps: ServeAcmeDeps, signal: AbortSignal): Promi
       const shown = show(deps, settings, issued.get(), member.get());
       const saying: Saying | undefined =
         typeof closed === 'string'
-          ? { status: 'False', reason: 'PortInUse', message: `HTTP-01 is not answered here: ${closed}` }
+          ? {
+              status: 'False',
+              reason: 'PortInUse',
+              message: `HTTP-01 challenges cannot be answered here: ${closed}`,
+            }
           : shown;
       const isTold = await tell(deps, member.get(), saying, signal);
       await changes.wait(isTold && closed === undefined ? lookEveryMs : retryMs, signal);
@@ -108,9 +112,9 @@ function show(
     return {
       status: 'True',
       reason: 'Shown',
-      message: `it shows the certificate with SHA-256 ${issued.fingerprint}`,
+      message: `it serves the certificate with SHA-256 ${issued.fingerprint}`,
     };
-  const message = `${taken} is an address of this member, where kubeconfigs expect the cluster's own authority; take another name for one of the two`;
+  const message = `${taken} is an address of this member, where kubeconfigs expect the cluster's own CA; use different names for the two`;
   return { status: 'False', reason: 'NameInUse', message };
 }
 

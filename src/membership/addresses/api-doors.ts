@@ -28,14 +28,14 @@ export function createApiDoors(apiServer: Pick<ApiServer, 'handleConnection'>, l
       for (const [name, server] of [...open]) {
         if (wanted.has(name)) continue;
         shut(name, server);
-        logger.info({ address: name }, 'clients are not served here any more');
+        logger.info({ address: name }, 'stopped listening for clients on this address');
       }
       const problems: string[] = [];
       for (const [name, door] of wanted) {
         if (open.has(name)) continue;
         try {
           open.set(name, await openDoor(door, apiServer));
-          logger.info({ address: name }, 'clients are served here too');
+          logger.info({ address: name }, 'also listening for clients on this address');
         } catch (error) {
           if (door.isOptional !== true) problems.push(`it cannot listen on ${name}: ${explain(error)}`);
         }
@@ -64,6 +64,6 @@ async function openDoor(
 
 function explain(error: unknown): string {
   const code = systemCodeOf(error);
-  if (code === 'EADDRINUSE') return 'another program listens there';
+  if (code === 'EADDRINUSE') return 'the address is in use';
   return code === 'EADDRNOTAVAIL' ? 'no interface of this host has this address' : describeError(error);
 }

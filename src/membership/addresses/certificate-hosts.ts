@@ -34,7 +34,7 @@ export async function certify(
     const { name } = at.config;
     at.certPem = (await signIdentity(dataDir, identity, { name, hosts }, clock)).certPem;
     await showIdentity(apiServer, identity, { name, certPem: at.certPem }, clock);
-    logger.info({ hosts }, 'the certificate of this member is good for more addresses');
+    logger.info({ hosts }, 'the certificate of this member now covers more addresses');
   }
   at.certifiedFor = asked;
 }

@@ -43,7 +43,7 @@ export async function keepAddresses(deps: AddressesDeps, signal: AbortSignal): P
   try {
     while (!isAborted(signal)) {
       const isSettled = await look(deps, at, signal).catch((error: unknown) => {
-        logger.debug({ reason: describeError(error) }, 'the addresses could not be kept, trying again');
+        logger.debug({ reason: describeError(error) }, 'cannot reconcile the addresses, retrying');
         return false;
       });
       await changes.wait(isSettled ? settledLookMs : lookEveryMs, signal);
@@ -67,7 +67,7 @@ async function look(deps: AddressesDeps, at: Whereabouts, signal: AbortSignal): 
   // First the certificate: a client that finds the door open should find itself expected.
   await certify(deps, at, listCertificateHosts(at.config.address, wishes, localAddresses));
   const failures = await at.doors.set(plan.doors);
-  const problems = stays === undefined ? [] : [`${stays}; it goes on at ${at.config.address}`];
+  const problems = stays === undefined ? [] : [`${stays}; it stays at ${at.config.address}`];
   await report(deps, at, own, [...problems, ...plan.problems, ...failures], signal);
   return stays === undefined && addresses.length === 0 && wishes.virtualAddress === undefined;
 }
@@ -115,7 +115,7 @@ async function report(
   setCondition(draft.status, { type: 'Listening', ...saying }, clock.now());
   await commit(clusterApi, { resource: members, stored: own, draft, fieldManager }, signal);
   if (problems.length > 0 && known?.message !== saying.message)
-    logger.warn({ problems }, 'not every address for clients can be had');
+    logger.warn({ problems }, 'cannot listen on every client address');
 }
 
 function listLocalAddresses(): readonly string[] {

@@ -62,7 +62,7 @@ async function tryRefresh(deps: KeepKubeconfigDeps, cluster: ReachableCluster): 
     return true;
   } catch (error) {
     const fields = { file: deps.kubeconfig.path, reason: describeError(error) };
-    deps.logger.warn(fields, 'the kubeconfig could not be kept up to date');
+    deps.logger.warn(fields, 'cannot update the kubeconfig');
     return false;
   }
 }
@@ -72,6 +72,6 @@ async function refresh({ kubeconfig, logger }: KeepKubeconfigDeps, cluster: Reac
   if (!isChanged) return;
   logger.debug(
     { file: kubeconfig.path, members: cluster.members.length },
-    'the kubeconfig names every member',
+    'the kubeconfig lists every member',
   );
 }

@@ -46,7 +46,7 @@ export async function moveAddress(
     const refusals = (await askOthers(deps, to)).filter((answer) => answer.problem !== undefined);
     if (refusals.length > 0) {
       return refusals
-        .map((one) => `member ${one.member} does not reach it at ${to}: ${one.problem ?? ''}`)
+        .map((one) => `member ${one.member} cannot reach it at ${to}: ${one.problem ?? ''}`)
         .join('; ');
     }
     const { name } = at.config;
@@ -67,7 +67,8 @@ export async function moveAddress(
 function findAddressProblem({ context, consensus }: AddressesDeps, to: string): string | undefined {
   const parsed = parseAddress(to);
   if (parsed.problem !== undefined) return parsed.problem;
-  if (isWildcard(parsed.host)) return `nobody can reach a member at ${to}: name an address of its own`;
+  if (isWildcard(parsed.host))
+    return `other members cannot connect to ${to}: use one of the member's own addresses`;
   const { peers } = consensus.membership;
   const owner = peers.list().find(({ id, address }) => id !== context.config.id && address === to);
   return owner === undefined ? undefined : `${to} is the address of member ${owner.name}`;
@@ -84,7 +85,7 @@ async function waitForOthers(deps: AddressesDeps, to: string, signal: AbortSigna
       const names = behind.map(({ member }) => member);
       logger.warn(
         { to, members: names },
-        'closing the former address, though not every member knows the new one',
+        'closing the old address, although not every member knows the new one',
       );
       return;
     }
@@ -107,7 +108,7 @@ async function askOthers({ context, consensus }: AddressesDeps, to: string): Pro
       if (code === 200) return [body as unknown as ReachAnswer]; // from a member of the own authority
       logger.debug(
         { member: peer.name, reason: message },
-        'a member does not say whether it reaches this one',
+        'a member did not report whether it can reach this one',
       );
       return [];
     }),
@@ -118,5 +119,5 @@ async function askOthers({ context, consensus }: AddressesDeps, to: string): Pro
 function explain(error: unknown): string {
   const text = describeError(error);
   if (text.includes('EADDRNOTAVAIL')) return 'no interface of this host has this address';
-  return text.includes('EADDRINUSE') ? 'another program listens there' : text;
+  return text.includes('EADDRINUSE') ? 'the address is in use' : text;
 }

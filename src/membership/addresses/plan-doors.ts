@@ -72,8 +72,8 @@ function planVirtual(address: string, { localAddresses }: HostView): readonly Do
 }
 
 function explain(address: string, host: string, ips: readonly string[]): string {
-  if (ips.length === 0) return `it cannot listen on ${address}: the name ${host} has no address`;
-  return `it cannot listen on ${address}: ${host} is ${ips.join(', ')}, and no interface of this host has that`;
+  if (ips.length === 0) return `it cannot listen on ${address}: the name ${host} does not resolve`;
+  return `it cannot listen on ${address}: ${host} is ${ips.join(', ')}, which no interface of this host has`;
 }
 
 function isCovered({ host, port }: Door, main: HostPort): boolean {

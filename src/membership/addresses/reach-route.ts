@@ -46,8 +46,8 @@ async function answerReach(deps: ReachRouteDeps, exchange: Exchange): Promise<An
   const { peers, clusterId, memberName } = deps;
   const { clusterId: asked, address } = ((await readPosted(exchange)) ?? {}) as Partial<ReachRequest>; // checked here
   const peer = peers.findByPublicKey(provenKeyOf(exchange) ?? '');
-  if (peer === undefined) throw apiError('Unauthorized', 'a member asks with its certificate');
-  if (typeof address !== 'string') throw apiError('BadRequest', 'clusterId and address are needed');
+  if (peer === undefined) throw apiError('Unauthorized', 'a member certificate is required');
+  if (typeof address !== 'string') throw apiError('BadRequest', 'clusterId and address are required');
   if (asked !== clusterId) throw apiError('Conflict', `this is the cluster ${clusterId}`);
   const problem = await findProblem(deps, { ...peer, address }, exchange.signal);
   const answer: ReachAnswer = {

@@ -32,7 +32,7 @@ export async function findUnknownName(
   address: string,
 ): Promise<string | undefined> {
   const unknown = [...(await resolveNames([address]))].find(([, ips]) => ips.length === 0);
-  return unknown === undefined ? undefined : `the name ${unknown[0]} has no address`;
+  return unknown === undefined ? undefined : `the name ${unknown[0]} does not resolve`;
 }
 
 function hostOf(address: string): string | undefined {

@@ -35,7 +35,7 @@ export function createAuthorityRoutes(deps: AuthorityRoutesDeps): readonly Extra
 }
 
 function tellAuthority({ authority }: AuthorityRoutesDeps, { method }: Exchange): Answer {
-  if (method !== 'GET') throw apiError('MethodNotAllowed', 'the authority is asked for with GET');
+  if (method !== 'GET') throw apiError('MethodNotAllowed', 'reading the CA requires GET');
   const endsAt = authority.exchange?.endsAt;
   const answer: AuthorityAnswer = {
     certificates: authority.trusted,
@@ -51,17 +51,15 @@ async function answerExchange(deps: AuthorityRoutesDeps, exchange: Exchange): Pr
     await record.refresh(signal);
     return answerWith(record.read().exchange);
   }
-  if (method !== 'POST') throw apiError('MethodNotAllowed', 'an exchange is begun and cancelled with POST');
+  if (method !== 'POST')
+    throw apiError('MethodNotAllowed', 'starting or cancelling a CA rotation requires POST');
   const request = parseExchangeRequest(await readBody(exchange));
   const changed =
     request.action === 'cancel'
       ? await cancelExchange(deps, signal)
       : await beginExchange(deps, request.endsInSeconds, signal);
   const { step, endsAt } = changed;
-  logger.warn(
-    { ...request, step, endsAt, user: log.user },
-    "the exchange of the cluster's authority was asked for",
-  );
+  logger.warn({ ...request, step, endsAt, user: log.user }, 'a CA rotation was requested');
   return answerWith(changed);
 }
 
@@ -73,16 +71,16 @@ function answerWith(exchange: AuthorityExchange | undefined): Answer {
 export function parseExchangeRequest(body: Buffer): ExchangeRequest {
   const { action, endsInSeconds, ...others } = parseObject(body);
   const [unknown] = Object.keys(others);
-  if (unknown !== undefined) throw apiError('BadRequest', `there is no field "${unknown}": ${form}`);
+  if (unknown !== undefined) throw apiError('BadRequest', `unknown field "${unknown}": ${form}`);
   if (action === 'cancel' && endsInSeconds === undefined) return { action };
   if (action !== 'begin') throw apiError('BadRequest', form);
   if (endsInSeconds === undefined) return { action };
   const isWhole = typeof endsInSeconds === 'number' && Number.isInteger(endsInSeconds);
   if (isWhole && endsInSeconds >= 0 && endsInSeconds <= longestSeconds) return { action, endsInSeconds };
-  throw apiError('BadRequest', `endsInSeconds has to be a whole number from 0 to ${longestSeconds}, a year`);
+  throw apiError('BadRequest', `endsInSeconds must be an integer from 0 to ${longestSeconds} (one year)`);
 }
 
-const form = 'the body has to be {"action": "begin", "endsInSeconds": 2592000} or {"action": "cancel"}';
+const form = 'the body must be {"action": "begin", "endsInSeconds": 2592000} or {"action": "cancel"}';
 
 function parseObject(body: Buffer): Readonly<Record<string, unknown>> {
   try {

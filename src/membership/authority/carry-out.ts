@@ -51,7 +51,7 @@ export async function carryOut(deps: CarryOutDeps, exchange: OpenExchange): Prom
     await removeExchangeFile(dataDir);
     deps.apiServer.cutVoidLogins();
   }
-  logger.info({ step, authority: id }, 'a step of the exchange of the authority is carried out here');
+  logger.info({ step, authority: id }, 'applied a step of the CA rotation');
 }
 
 /** Signs this member's certificates with the authority that signs now, unless they are. The member keeps its key. */
@@ -90,6 +90,6 @@ async function editKubeconfig(
     });
   } catch (error) {
     const fields = { file: kubeconfig.path, reason: describeError(error) };
-    logger.warn(fields, 'the kubeconfig of this host does not follow the exchange of the authority');
+    logger.warn(fields, "cannot update this host's kubeconfig for the CA rotation");
   }
 }

@@ -33,7 +33,7 @@ export async function beginExchange(
       }
       // Whoever asks once more wants to see how far it is.
       if (stored.step === 'Ended' && endsInSeconds === undefined) return stored;
-      throw apiError('Conflict', `the last exchange has not finished: ${tellOpen(stored.step)}`);
+      throw apiError('Conflict', `the last CA rotation has not finished: ${tellOpen(stored.step)}`);
     },
     signal,
   );
@@ -41,8 +41,8 @@ export async function beginExchange(
 
 function tellOpen(step: ExchangeStep): string {
   return step === 'Ended'
-    ? 'a member is missing; bring it back, or remove it ("muster cluster show" says which)'
-    : 'it was cancelled, and members are on the way back';
+    ? 'a member is missing; bring it back, or remove it ("muster cluster show" shows which)'
+    : 'it was cancelled, and members are rolling back';
 }
 
 /** Goes back: what the new authority has signed so far will not count. */
@@ -53,12 +53,9 @@ export async function cancelExchange(
   return change(
     deps,
     (stored) => {
-      if (!isOpen(stored)) throw apiError('Conflict', 'the authority is not being exchanged');
+      if (!isOpen(stored)) throw apiError('Conflict', 'no CA rotation is in progress');
       if (stored.step === 'Ended') {
-        throw apiError(
-          'Conflict',
-          'the former authority has ceased to count already: it cannot be cancelled any more',
-        );
+        throw apiError('Conflict', 'the old CA is no longer trusted, so the rotation cannot be cancelled');
       }
       return stored.step === 'Trusted' || stored.step === 'Signing'
         ? { ...stored, step: 'Returning' }
@@ -77,7 +74,7 @@ async function foundNext(
   const own = new X509Certificate(certPem);
   const agreed = stored?.step === 'Ended' ? stored.newCert : stored?.formerCert;
   if (agreed !== undefined && !new X509Certificate(agreed).publicKey.equals(own.publicKey)) {
-    throw apiError('ServiceUnavailable', 'this member has still to follow the last exchange', {
+    throw apiError('ServiceUnavailable', 'this member has not finished the last CA rotation', {
       retryAfterSeconds: 1,
     });
   }
@@ -119,5 +116,5 @@ async function change(
     const next = await edit(exchange);
     if (next === exchange || (await record.write(next, { revision }, signal))) return next;
   }
-  throw apiError('Conflict', 'others change the exchange of the authority at the same time; try again');
+  throw apiError('Conflict', 'the CA rotation was changed concurrently; try again');
 }

@@ -24,7 +24,7 @@ export function parseExchange(text: string, where: string): AuthorityExchange {
   try {
     return JSON.parse(text) as AuthorityExchange; // written by a member
   } catch {
-    throw new Error(`${where} is damaged: it is no JSON`);
+    throw new Error(`${where} is damaged: it is not JSON`);
   }
 }
 

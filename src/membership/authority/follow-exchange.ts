@@ -35,10 +35,7 @@ export async function followExchange(deps: FollowExchangeDeps, signal: AbortSign
     while (!isAborted(signal)) {
       const isDone = await look(deps, done, signal).catch((error: unknown) => {
         if (!isAborted(signal)) {
-          logger.warn(
-            { reason: describeError(error) },
-            'a step of the exchange of the authority failed, trying again',
-          );
+          logger.warn({ reason: describeError(error) }, 'a step of the CA rotation failed, retrying');
         }
         return false;
       });
@@ -74,12 +71,7 @@ async function look(deps: FollowExchangeDeps, done: Done, signal: AbortSignal): 
 /** Without a majority nobody takes a step either, and this member goes on with what it has. */
 async function catchUp({ context, record }: FollowExchangeDeps, parent: AbortSignal): Promise<boolean> {
   try {
-    using deadline = createDeadline(
-      context.clock,
-      barrierMs,
-      'reading the exchange of the authority',
-      parent,
-    );
+    using deadline = createDeadline(context.clock, barrierMs, 'reading the CA rotation', parent);
     await record.refresh(deadline.signal);
     return true;
   } catch {
@@ -100,7 +92,7 @@ async function report(
     duty.kind === 'missed'
       ? ({ status: 'False', reason: 'Missed', message: duty.problem } as const)
       : ({ status: 'True', reason: exchange.step, message: describeStep(exchange) } as const);
-  if (duty.kind === 'missed') logger.error({ problem: duty.problem }, 'this member has missed the exchange');
+  if (duty.kind === 'missed') logger.error({ problem: duty.problem }, 'this member missed the CA rotation');
   const edited = await editOwnStatus(
     clusterApi,
     { name: config.name, fieldManager: 'muster-authority' },
@@ -115,12 +107,12 @@ function describeStep(exchange: AuthorityExchange): string {
   switch (step) {
     case 'Trusted':
     case 'Returning':
-      return `it signs with the former authority, and the new one (SHA-256 ${id}) counts as well`;
+      return `it signs with the old CA, and also trusts the new one (SHA-256 ${id})`;
     case 'Signing':
-      return `it signs with the new authority (SHA-256 ${id}), and the former one counts as well`;
+      return `it signs with the new CA (SHA-256 ${id}), and also trusts the old one`;
     case 'Ended':
-      return `only the new authority (SHA-256 ${id}) counts here`;
+      return `it trusts only the new CA (SHA-256 ${id})`;
     case 'Canceled':
-      return `only the former authority counts here, and not the new one (SHA-256 ${id})`;
+      return `it trusts only the old CA, not the new one (SHA-256 ${id})`;
   }
 }

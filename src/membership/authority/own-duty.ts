@@ -27,8 +27,8 @@ export function planOwnDuty(
   const agreed = stored.step === 'Ended' ? stored.newCert : stored.formerCert;
   if (isSameKey(agreed, signing)) return { kind: 'rest' };
   const problem =
-    'the authority was exchanged while this member was away, and every member that was left has finished: remove ' +
-    'this member, and let its host join again';
+    'the CA was rotated while this member was offline, and all other members have finished: remove ' +
+    'this member, and join its host again';
   return { kind: 'missed', exchange: stored, problem };
 }
 

@@ -62,12 +62,12 @@ async function tryToReplace(
 ): Promise<boolean> {
   const { clock, logger } = deps;
   try {
-    using deadline = createDeadline(clock, attemptMs, "exchanging the cluster's keys", parent);
+    using deadline = createDeadline(clock, attemptMs, "rotating the cluster's keys", parent);
     await replace(deps, leaks, deadline.signal);
     return true;
   } catch (error) {
     const fields = { reason: describeError(error) };
-    if (!isAborted(parent)) logger.error(fields, 'keys that have leaked still count, trying again');
+    if (!isAborted(parent)) logger.error(fields, 'leaked keys are still trusted, retrying');
     return false;
   }
 }
@@ -92,7 +92,7 @@ async function replace(
   await clusterApi.delete(secrets, trustPasswordPlace, {}, signal);
   if (!(await record.write(exchange, { revision, term, leaks }, signal))) return;
   const members = leaks.map(({ tombstone }) => tombstone.name);
-  logger.warn({ members }, "the cluster's keys are exchanged: those of before were on a compromised host");
+  logger.warn({ members }, "rotated the cluster's keys: the old ones were on a compromised host");
   // Whoever has the former keys was an administrator up to now, and may have set another password.
   await clusterApi.delete(secrets, trustPasswordPlace, {}, signal);
 }

@@ -69,7 +69,10 @@ export async function keepCertificates(deps: CertificatesDeps, signal: AbortSign
         { brought: informer.get(`${namespace}/${name}`), shown, events },
         signal,
       ).catch((error: unknown) => {
-        logger.debug({ reason: describeError(error) }, 'the certificates could not be told of, trying again');
+        logger.debug(
+          { reason: describeError(error) },
+          'cannot report the state of the certificates, retrying',
+        );
         return false;
       });
       await changes.wait(isDone ? lookEveryMs : retryMs, signal);
@@ -123,7 +126,7 @@ async function look(
 function judgeOwn({ context: { identity, clock } }: CertificatesDeps, expiresMs: number): Saying {
   const authorityMs = new X509Certificate(identity.authority.certPem).validToDate.getTime();
   return authorityMs < expiresMs
-    ? judgeExpiry("the certificate of the cluster's authority", authorityMs, clock.now())
+    ? judgeExpiry("the cluster's CA certificate", authorityMs, clock.now())
     : judgeExpiry("this member's certificate", expiresMs, clock.now());
 }
 
@@ -139,7 +142,7 @@ async function showCustom(
     await kubeconfig.edit<TrustingKubeconfig>((file) => withAuthorities(file, authorities));
   };
   if (secret === undefined) {
-    if (shown.fingerprint !== undefined) logger.info({}, 'the certificate of the cluster is shown again');
+    if (shown.fingerprint !== undefined) logger.info({}, "serving the cluster's own certificate again");
     apiServer.showCustom(undefined);
     shown.fingerprint = undefined;
     await trustAnchor({});
@@ -158,7 +161,7 @@ async function showCustom(
   const { fingerprint, anchorPem, expiresMs } = chain;
   if (shown.fingerprint !== fingerprint) {
     apiServer.showCustom(files);
-    logger.info({ fingerprint }, 'clients are shown another certificate');
+    logger.info({ fingerprint }, 'serving a custom certificate to clients');
     shown.fingerprint = fingerprint;
   }
   await trustAnchor({ anchorPem });
@@ -186,10 +189,10 @@ async function renewAuthorityHere(
     const shown = { name: config.name, certPem: await readFile(dataDir.memberCert, 'utf8') };
     await showIdentity(apiServer, identity, shown, clock);
     const until = new X509Certificate(certPem).validToDate.toISOString();
-    logger.info({ until }, "the certificate of the cluster's authority was renewed");
+    logger.info({ until }, "the cluster's CA certificate was renewed");
   } catch (error) {
     // Another member may have been quicker; there is a year for it.
-    logger.debug({ reason: describeError(error) }, "the authority's certificate could not be renewed yet");
+    logger.debug({ reason: describeError(error) }, 'cannot renew the CA certificate yet');
   }
 }
 

@@ -53,7 +53,7 @@ async function takeOrMake(
 function readAuthorityId(certPem: string): string {
   const { subject } = new X509Certificate(certPem);
   const id = /^CN=muster-(.+)$/.exec(subject)?.[1];
-  if (id === undefined) throw new Error(`the authority is called ${subject}, and not CN=muster-ID`);
+  if (id === undefined) throw new Error(`the CA's subject is ${subject}, not CN=muster-ID`);
   return id;
 }
 

@@ -64,7 +64,7 @@ export async function lookUpQuestions(
   { token, address, keyPem = createPrivateKeyPem() }: AskingHost,
   clock: Clock,
 ): Promise<readonly MemberConfigQuestion[]> {
-  using deadline = createDeadline(clock, questionsMs, 'asking what this host has to answer');
+  using deadline = createDeadline(clock, questionsMs, 'fetching the member-specific settings');
   const { signal } = deadline;
   const release = { version: readVersion(), featureLevels: ownFeatureLevels };
   const host = { token, address, keyPem, ...release, clock };
@@ -86,14 +86,14 @@ export function explainRefusal(
     return new OperatorError(`the cluster refused: ${message}`);
   }
   return new OperatorError(
-    `the join token for ${serverName} is not good: it expired at ${expiresAt}, and here it is ` +
-      `${formatTimestamp(clock.now())}; make a new one with "muster cluster add ${serverName}"`,
+    `the join token for ${serverName} is not valid: it expired at ${expiresAt}, and this host's time ` +
+      `is ${formatTimestamp(clock.now())}; create a new one with "muster cluster add ${serverName}"`,
   );
 }
 
 const exchangedAdvice =
-  ': if that is the cluster, its authority was exchanged after the token was made, and a new one is needed ' +
-  '("muster cluster add")';
+  ': if that is the right cluster, its CA was rotated after the token was created, and you need a ' +
+  'new token ("muster cluster add")';
 
 async function findMember(
   { token, clock }: JoiningHost,
@@ -105,12 +105,12 @@ async function findMember(
       const caPem = await fetchAuthority(memberAddress, token.fingerprint, { clock, signal });
       if (caPem !== undefined) return { caPem, memberAddress };
       problems.push(
-        `${memberAddress} presents another certificate than the one that the token names${exchangedAdvice}`,
+        `${memberAddress} presents a certificate that does not match the token${exchangedAdvice}`,
       );
     } catch (error) {
       signal.throwIfAborted();
       problems.push(`${memberAddress}: ${describeError(error)}`);
     }
   }
-  throw new OperatorError(`cannot connect to any cluster member of the join token: ${problems.join('; ')}`);
+  throw new OperatorError(`cannot connect to any cluster member in the join token: ${problems.join('; ')}`);
 }

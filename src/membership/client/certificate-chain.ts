@@ -40,7 +40,7 @@ export function readCertificateChain(
     const isElsewhere = others.some((certificate) => certificate.checkPrivateKey(key));
     return {
       problem: isElsewhere
-        ? "the private key belongs to another certificate of the chain: the server's own has to come first"
+        ? "the private key belongs to another certificate in the chain: the server's certificate must come first"
         : 'the private key does not belong to the certificate',
     };
   }
@@ -72,7 +72,7 @@ function findChainProblem(
     const issuer = chain[index + 1];
     if (issuer === undefined) continue;
     if (!certificate.checkIssued(issuer) || !certificate.verify(issuer.publicKey)) {
-      return `${called} was not signed by the one after it (${nameOf(issuer)}): each has to be followed by its issuer`;
+      return `${called} was not signed by the next certificate (${nameOf(issuer)}): each must be followed by its issuer`;
     }
   }
   // Node calls the extended key usages `keyUsage`, and leaves it undefined when there are none.

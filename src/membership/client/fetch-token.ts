@@ -37,7 +37,7 @@ export async function fetchToken(
   { addressOfMember, fingerprint, name, password }: FetchTokenOptions,
   clock: Clock,
 ): Promise<string> {
-  using deadline = createDeadline(clock, patienceMs, 'asking for a join token');
+  using deadline = createDeadline(clock, patienceMs, 'requesting a join token');
   const { signal } = deadline;
   const caPem = await fetchAuthority(addressOfMember, fingerprint, { clock, signal }).catch(
     (error: unknown) => {
@@ -46,7 +46,7 @@ export async function fetchToken(
   );
   if (caPem === undefined) {
     throw new OperatorError(
-      `${addressOfMember} presents another certificate than the one with the fingerprint ${fingerprint}`,
+      `${addressOfMember} presents a certificate that does not match the fingerprint ${fingerprint}`,
     );
   }
   const keyPem = createPrivateKeyPem();
@@ -54,7 +54,7 @@ export async function fetchToken(
   const credentials = { authorities: [caPem], certPem, keyPem };
   const content: TrustRequest = { name, password };
   let address = addressOfMember;
-  let problem = 'nobody answered';
+  let problem = 'no member responded';
   while (!signal.aborted) {
     const reply = await tryMember({ address, path: trustPath, content }, credentials, limits, signal);
     if (reply.code === 200) return (reply.body as unknown as TrustAnswer).token; // from a member that the fingerprint vouches for
@@ -66,5 +66,5 @@ export async function fetchToken(
     if (reply.code < 500 && reply.code !== 307) throw new OperatorError(`the cluster refused: ${problem}`);
     await pause(clock, retryMs, signal);
   }
-  throw new OperatorError(`no member gave a token within ${patienceMs / 1_000} s: ${problem}`);
+  throw new OperatorError(`no member issued a token within ${patienceMs / 1_000} s: ${problem}`);
 }

@@ -31,7 +31,7 @@ export async function fetchFingerprint(address: string, clock: Clock): Promise<s
     throw new OperatorError(`cannot connect to ${address}: ${describeError(error)}`);
   });
   const authority = chain.find((certificate) => certificate.ca && certificate.checkIssued(certificate));
-  if (authority === undefined) throw new OperatorError(`${address} is no member of a cluster`);
+  if (authority === undefined) throw new OperatorError(`${address} is not a cluster member`);
   return fingerprintOf(authority);
 }
 

@@ -71,7 +71,7 @@ export async function issueJoinToken(
     } catch (cause) {
       if (!isApiError(cause, 'AlreadyExists')) throw cause;
       if (triesLeft === 0)
-        throw new JoinTokenError(`somebody else has just made a token for ${memberName}; try again`, {
+        throw new JoinTokenError(`another client has just created a token for ${memberName}; try again`, {
           cause,
         });
     }
@@ -110,7 +110,7 @@ async function listMembers(
     if (items.length > 0) return items;
     await clock.sleep(lookAgainMs, signal);
   }
-  throw new JoinTokenError('the cluster has no member yet whose address a token could carry; try again');
+  throw new JoinTokenError('the cluster has no member address to put in a token yet; try again');
 }
 
 /** The kinds themselves are defined in the first second of a cluster. */

@@ -38,7 +38,7 @@ export function decodeLinkToken(text: string): LinkToken | { readonly problem: s
   if (type !== tokenType) {
     return {
       problem:
-        'this is not the token of a link; copy the whole line that "muster cluster link create NAME" prints in the other cluster',
+        'this is not a link token; copy the whole line that "muster cluster link create NAME" prints in the other cluster',
     };
   }
   const isWhole =
@@ -48,7 +48,7 @@ export function decodeLinkToken(text: string): LinkToken | { readonly problem: s
     typeof expiresAt === 'string' &&
     isAddressList(addresses) &&
     addresses.length > 0;
-  if (!isWhole) return { problem: 'the token of the link is damaged; copy it again from the other cluster' };
+  if (!isWhole) return { problem: 'the link token is damaged; copy it again from the other cluster' };
   return { serverName, fingerprint, addresses, secret, expiresAt };
 }
 

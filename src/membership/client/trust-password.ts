@@ -14,10 +14,10 @@ const longestPassword = 1_024;
 /** Why this cannot be the password; never repeats it. */
 export function findPasswordProblem(password: string): string | undefined {
   if (password.length < shortestPassword) {
-    return `the trust password has to have ${shortestPassword} characters or more: it lets hosts into the cluster`;
+    return `the trust password must have at least ${shortestPassword} characters: it lets hosts join the cluster`;
   }
   return password.length > longestPassword
-    ? `the trust password may have ${longestPassword} characters at most`
+    ? `the trust password may have at most ${longestPassword} characters`
     : undefined;
 }
 

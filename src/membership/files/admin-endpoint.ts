@@ -11,8 +11,8 @@ export async function readAdminEndpoint({ adminKubeconfig, root }: DataDir): Pro
     return readKubeconfig(adminKubeconfig);
   } catch (error) {
     throw new OperatorError(
-      `cannot read ${adminKubeconfig}; is ${root} the data directory of a member, and may you read it? ` +
-        `(${describeError(error)})`,
+      `cannot read ${adminKubeconfig}; check that ${root} is a member's data directory, and that you ` +
+        `may read it (${describeError(error)})`,
     );
   }
 }

@@ -62,7 +62,7 @@ export async function requireConfig(dataDir: DataDir): Promise<MemberConfig> {
   const config = await readConfig(dataDir);
   if (config !== undefined) return config;
   throw new OperatorError(
-    `${dataDir.root} holds no member: create one with "musterd init" or "musterd join", or pass --data-dir`,
+    `${dataDir.root} contains no member: create one with "musterd init" or "musterd join", or pass --data-dir`,
   );
 }
 
@@ -85,7 +85,7 @@ export function parseConfig(text: string, file: string): MemberConfig {
     if (!needed.every((field) => Object.hasOwn(config, field)))
       throw new Error(`it needs ${needed.join(', ')}`);
   } catch (error) {
-    throw new OperatorError(`${file} cannot be understood; restore it from a copy`, { cause: error });
+    throw new OperatorError(`${file} is invalid; restore it from a backup`, { cause: error });
   }
   checkTiming(config.timing ?? {}, file);
   return config;
@@ -97,12 +97,12 @@ function checkTiming(timing: object, file: string): void {
     const limits = Object.hasOwn(timingLimits, name) ? timingLimits[name as keyof TimingConfig] : undefined;
     if (limits === undefined) {
       const known = Object.keys(timingLimits).join(', ');
-      throw new OperatorError(`${file}: timing.${name} is not known; known are ${known}`);
+      throw new OperatorError(`${file}: timing.${name} is unknown; valid keys are ${known}`);
     }
     const [least, most] = limits;
     if (typeof value === 'number' && value >= least && value <= most) continue;
     throw new OperatorError(
-      `${file}: timing.${name} has to be a number from ${least} to ${most}, not ${JSON.stringify(value)}`,
+      `${file}: timing.${name} must be a number from ${least} to ${most}, not ${JSON.stringify(value)}`,
     );
   }
 }

@@ -60,7 +60,7 @@ export async function createDataDir({ root }: DataDir): Promise<void> {
   const spare = socketPathBytes - 2 - longestSocketName.length;
   if (Buffer.byteLength(root) > spare) {
     throw new OperatorError(
-      `the path of the data directory may have ${spare} bytes at most, and ${root} is longer`,
+      `the path of the data directory is limited to ${spare} bytes, and ${root} is longer`,
     );
   }
   try {

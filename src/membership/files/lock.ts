@@ -11,7 +11,7 @@ export async function lockDataDir({ root, lockSocket }: DataDir): Promise<AsyncD
   const server = await tryListen(lockSocket);
   if (server !== undefined) return holder(server);
   if (await isAnswered(lockSocket)) {
-    throw new OperatorError(`another musterd works on ${root}; stop it first`);
+    throw new OperatorError(`another musterd is running on ${root}; stop it first`);
   }
   await rm(lockSocket, { force: true });
   const second = await tryListen(lockSocket);

@@ -44,7 +44,7 @@ export async function readIdentity(dataDir: DataDir): Promise<MemberIdentity> {
     // In an exchange these files are on their way, and its own file says what counts.
     const isSettled = exchange === undefined;
     if (isSettled && !certificate.verify(authority.publicKey)) {
-      throw new Error(`${memberCert} was not signed by ${clusterCert}: they are of different clusters`);
+      throw new Error(`${memberCert} was not signed by ${clusterCert}: they belong to different clusters`);
     }
     if (!certificate.checkPrivateKey(createPrivateKey(keyPem))) {
       throw new Error(`${memberKey} is not the key of ${memberCert}`);

@@ -69,7 +69,7 @@ export async function createGivenPool(
     if (!isApiError(error, 'Invalid') && !isApiError(error, 'BadRequest')) throw error;
     logger.error(
       { problem: error.message },
-      'the pool "local" cannot be as init was told, and becomes a folder',
+      'the pool "local" cannot be created as specified; using a directory instead',
     );
   }
   await changeConfig(dataDir, ({ poolSource: _made, poolSpec: _too, ...settled }) => settled);

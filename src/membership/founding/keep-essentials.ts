@@ -50,7 +50,7 @@ export async function keepEssentials(deps: EssentialsDeps, signal: AbortSignal):
       settledRevision = undefined;
       logger.warn(
         { reason: describeError(error) },
-        'what the cluster cannot be without could not be kept, trying again',
+        "cannot reconcile the cluster's essential objects, retrying",
       );
     }
   }

@@ -42,7 +42,7 @@ export async function acceptJoin(
   signal: AbortSignal,
 ): Promise<JoinAnswer> {
   const request = parseJoinRequest(body);
-  if ('problem' in request) throw apiError('BadRequest', `not a request to join: ${request.problem}`);
+  if ('problem' in request) throw apiError('BadRequest', `invalid join request: ${request.problem}`);
   const publicKeySha256 = provePossession(request, provenKeySha256);
   const found = await findToken(deps, { ...request, publicKeySha256 }, signal);
   checkRequest(deps, request, publicKeySha256);
@@ -80,7 +80,7 @@ export async function answerQuestions(
   signal: AbortSignal,
 ): Promise<QuestionsAnswer> {
   const request = parseJoinRequest(body);
-  if ('problem' in request) throw apiError('BadRequest', `not a request to join: ${request.problem}`);
+  if ('problem' in request) throw apiError('BadRequest', `invalid join request: ${request.problem}`);
   const publicKeySha256 = provePossession(request, provenKeySha256);
   await findToken(deps, { ...request, publicKeySha256 }, signal);
   return {
@@ -108,7 +108,7 @@ function provePossession({ publicKey }: JoinRequest, provenKeySha256: string | u
   if (key === undefined) throw apiError('BadRequest', 'publicKey is not an ECDSA P-256 public key in PEM');
   const publicKeySha256 = pinOfKey(key);
   if (publicKeySha256 === provenKeySha256) return publicKeySha256;
-  throw apiError('BadRequest', 'the connection does not prove that the host holds the key that it names');
+  throw apiError('BadRequest', 'the connection does not prove that the host has the private key');
 }
 
 function checkRequest(
@@ -121,9 +121,9 @@ function checkRequest(
   if (nameProblem !== undefined) throw apiError('BadRequest', nameProblem);
   const parsed = parseAddress(address);
   if (parsed.problem !== undefined) throw apiError('BadRequest', `address: ${parsed.problem}`);
-  if (isWildcard(parsed.host)) throw apiError('BadRequest', `nobody can reach a member at ${address}`);
+  if (isWildcard(parsed.host)) throw apiError('BadRequest', `other members cannot connect to ${address}`);
   if (membership.wasRemoved(publicKeySha256)) {
-    const advice = 'make it clean with "musterd reset --yes", and join again';
+    const advice = 'clean it with "musterd reset --yes", and join again';
     throw apiError('Forbidden', `this host has the key of a member that was removed: ${advice}`);
   }
   const namesake = membership.peers.findByName(name);
@@ -139,10 +139,7 @@ function checkRequest(
 async function checkName({ resolveNames }: AcceptJoinDeps, { address }: JoinRequest): Promise<void> {
   const problem = await findUnknownName(resolveNames, address);
   if (problem === undefined) return;
-  throw apiError(
-    'BadRequest',
-    `nobody can reach a member at ${address}: ${problem} on the member that leads`,
-  );
+  throw apiError('BadRequest', `other members cannot connect to ${address}: ${problem} on the leader`);
 }
 
 /** A host that could not work with the others would only be Blocked: better that it learns it now. */

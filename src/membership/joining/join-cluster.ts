@@ -40,7 +40,7 @@ const longestConnectMs = 30_000;
 export async function joinCluster(options: JoinOptions, parent: AbortSignal): Promise<JoinAnswer> {
   const { token, clock } = options;
   const { memberAddress: first, credentials, request: content } = await approachCluster(options, parent);
-  options.tell(`found the cluster at ${first}; its certificate is the one that the token names`);
+  options.tell(`found the cluster at ${first}; its certificate matches the token`);
   const addresses = [...new Set([first, ...token.addresses])];
   using deadline = createDeadline(clock, patienceMs, 'joining', parent);
   const { signal } = deadline;
@@ -56,11 +56,11 @@ export async function joinCluster(options: JoinOptions, parent: AbortSignal): Pr
     if (code < 500 && code !== 429 && code !== 307) throw explainRefusal(options, message);
     if (leaderAddress === undefined) {
       problem = message;
-      tell(`${address} cannot take this host in now (${problem}); trying again`);
+      tell(`${address} cannot accept this host now (${problem}); retrying`);
       // Asks another member next: until a new leader is elected, some still name the one that is gone.
       address = addresses[tries % addresses.length] ?? first;
     } else if (leaderAddress !== address) {
-      tell(`${address} does not lead; asking ${leaderAddress}`);
+      tell(`${address} is not the leader; asking ${leaderAddress}`);
       address = leaderAddress;
       redirects += 1;
       // Two members that name each other, in the middle of an election, would keep us running in a circle.
@@ -71,7 +71,7 @@ export async function joinCluster(options: JoinOptions, parent: AbortSignal): Pr
   }
   parent.throwIfAborted();
   throw new OperatorError(
-    `no member took this host in within ${patienceMs / 1_000} s; the last answer was: ${problem}`,
+    `no member accepted this host within ${patienceMs / 1_000} s; the last response was: ${problem}`,
   );
 }
 

@@ -49,14 +49,13 @@ export function findMemberConfigProblem(
     const names = objects.map(({ metadata }) => metadata.name);
     const what = entity.replace('-', ' ');
     if (!names.includes(name)) {
-      return `member_config: the cluster has no ${what} "${name}"; there are ${names.join(', ') || 'none'}`;
+      return `member_config: the cluster has no ${what} "${name}"; available: ${names.join(', ') || 'none'}`;
     }
     if (!keys.has(key)) {
       const known = [...keys.keys()].join(', ');
-      return `member_config: "${key}" is no setting that each member has of a ${what}; there are ${known}`;
+      return `member_config: "${key}" is not a member-specific setting of a ${what}; valid keys: ${known}`;
     }
-    if (value === '')
-      return `member_config: the "${key}" of ${what} "${name}" is empty; leave it out instead`;
+    if (value === '') return `member_config: the "${key}" of ${what} "${name}" is empty; omit it instead`;
   }
   return undefined;
 }

@@ -43,10 +43,10 @@ export async function findToken(
   const token = stored === undefined ? undefined : parseJoinTokenSecret(stored);
   const isRight = isSameSecret(hashJoinSecret(presented.secret), token?.secretSha256 ?? '0'.repeat(64));
   if (stored === undefined || token === undefined || !isRight || token.memberName !== presented.name) {
-    throw refuse(presented.name, 'it was used, replaced by a newer one, or never made');
+    throw refuse(presented.name, 'it was already used, was replaced by a newer one, or never existed');
   }
   if (!isOfAuthority(token, authority.certPem)) {
-    throw refuse(presented.name, "the cluster's authority was exchanged after it was made");
+    throw refuse(presented.name, "the cluster's CA was rotated after it was created");
   }
   if (token.claimedBy !== undefined && token.claimedBy !== presented.publicKeySha256) {
     throw refuse(presented.name, 'another host has used it');
@@ -84,7 +84,7 @@ export function isExpired({ expiresAt }: StoredJoinToken, nowMs: number): boolea
 
 function refuse(memberName: string, why: string): Error {
   const message =
-    `the join token for ${memberName} is not good: ${why}; ` +
-    `make a new one with "muster cluster add ${memberName}"`;
+    `the join token for ${memberName} is not valid: ${why}; create a new one with "muster cluster ` +
+    `add ${memberName}"`;
   return apiError('Forbidden', message);
 }

@@ -33,7 +33,7 @@ export async function askMember(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Reply> {
-  using deadline = createDeadline(clock, answerMs, 'waiting for the answer', signal);
+  using deadline = createDeadline(clock, answerMs, 'waiting for the response', signal);
   try {
     return await exchange(question, trust, clock, deadline.signal);
   } catch (error) {

@@ -74,7 +74,7 @@ export async function dialMember(
     const certificate = readPeerCertificate(socket);
     if (certificate !== undefined && trust.isPeer(certificate))
       return socket.setNoDelay().setKeepAlive(true, keepAliveMs);
-    throw new StrangerError('it does not show the key that this link knows');
+    throw new StrangerError('its key does not match this link');
   } catch (error) {
     socket.destroy();
     throw deadline.signal.aborted ? deadline.signal.reason : error;

@@ -27,10 +27,9 @@ export async function offerToken(pass: LinkPass): Promise<Pending> {
   const expiresAt = formatTimestamp(endMs);
   if (clock.now() >= endMs) {
     await removeToken(pass);
-    return pending('TokenExpired', `the token expired at ${expiresAt}; delete the link and make it again`);
+    return pending('TokenExpired', `the token expired at ${expiresAt}; delete the link and create it again`);
   }
-  if (addresses.length === 0)
-    return pending('Waiting', 'no member has an address yet that a token could carry');
+  if (addresses.length === 0) return pending('Waiting', 'no member has an address to put in a token yet');
   const { own, secret = '' } = pass.record();
   const fingerprint = pinOfKey(createPublicKey(own?.keyPem ?? ''));
   const token = encodeLinkToken({
@@ -60,14 +59,14 @@ export async function takeToken(pass: LinkPass, name: string): Promise<Pending |
     await clusterApi.get(secrets, { namespace: systemNamespace, name }, signal),
   );
   if (text === undefined) {
-    return pending('TokenMissing', `there is no Secret ${systemNamespace}/${name} with the key "token"`);
+    return pending('TokenMissing', `no Secret ${systemNamespace}/${name} has the key "token"`);
   }
   const token = decodeLinkToken(text);
   if ('problem' in token) return pending('TokenRefused', token.problem);
   const issuer = parseLinkServerName(token.serverName);
   const namesake = issuer && (await clusterApi.get(clusterLinks, { name: issuer.name }, signal));
   if (namesake !== undefined && namesake.metadata.uid === issuer?.uid) {
-    return pending('TokenRefused', 'this cluster has issued the token itself; give it to the other one');
+    return pending('TokenRefused', 'this cluster issued the token; use it in the other cluster');
   }
   return activate(pass, token);
 }
@@ -91,13 +90,13 @@ async function activate(pass: LinkPass, token: LinkToken): Promise<Pending | und
     return undefined;
   }
   const refusal = failures.find(({ kind }) => kind === 'refused');
-  if (refusal !== undefined) return pending('TokenRefused', `the other cluster refuses: ${refusal.message}`);
+  if (refusal !== undefined) return pending('TokenRefused', `the other cluster refused: ${refusal.message}`);
   const stranger = failures.find(({ kind }) => kind === 'stranger');
   if (stranger !== undefined) {
-    const advice = 'the token was changed, its link was deleted, or somebody else answers there';
+    const advice = 'the token was changed, its link was deleted, or another server is at that address';
     return pending(
       'FingerprintMismatch',
-      `${stranger.address} does not show the key that the token names: ${advice}`,
+      `the key of ${stranger.address} does not match the token: ${advice}`,
     );
   }
   const problems = failures.slice(0, 3).map(({ address, message }) => `${address}: ${message}`);

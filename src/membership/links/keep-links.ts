@@ -98,7 +98,7 @@ async function tend(
 
 function missKey({ metadata, status }: ClusterLink): Finding {
   const { namespace, name } = linkRecordPlace(metadata.name);
-  const message = `its key in the Secret ${namespace}/${name} is gone; put that back, or delete the link on both sides and make it again`;
+  const message = `its key in the Secret ${namespace}/${name} is missing; restore it, or delete the link on both sides and create it again`;
   return { kind: 'pending', reason: 'KeyMissing', message, fingerprint: status?.fingerprint };
 }
 

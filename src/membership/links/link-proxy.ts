@@ -49,7 +49,7 @@ export function createLinkProxy(links: Links, clock: Clock): Disposable & Stream
       if (known !== undefined) return { ...known.link };
       throw apiError(
         'ServiceUnavailable',
-        `there is no link ${name}; "muster cluster link list" shows those that there are`,
+        `link ${name} not found; "muster cluster link list" lists the links`,
       );
     },
     async handle(asked) {
@@ -72,7 +72,7 @@ function findWay(name: string, known: KnownLink | undefined): Way {
   const pending = () =>
     apiError(
       'ServiceUnavailable',
-      `the link ${name} is not active; "muster cluster link info ${name}" says why`,
+      `the link ${name} is not active; "muster cluster link info ${name}" shows why`,
     );
   if (known === undefined) throw pending();
   const {
@@ -82,7 +82,7 @@ function findWay(name: string, known: KnownLink | undefined): Way {
   if (linkTypeOf(link) === 'inbound') {
     throw apiError(
       'BadRequest',
-      `the link ${name} is inbound: the other cluster may ask this one, and not this one the other`,
+      `the link ${name} is inbound: only the other cluster can send requests through it`,
     );
   }
   const isConfirmed = site !== undefined && site.confirmed === link.spec.fingerprint;

@@ -83,12 +83,9 @@ async function activate(
   const record = readLinkRecord(link, stored);
   if (stored === undefined || record === undefined) throw unauthorized();
   if (record.peer?.fingerprint === key) return;
-  if (record.secret === undefined) throw apiError('Forbidden', 'the token has been used already');
+  if (record.secret === undefined) throw apiError('Forbidden', 'the token has already been used');
   if (!isSameSecret(secret, record.secret)) {
-    logger.warn(
-      { link: link.metadata.name, from: log.address },
-      'somebody has sent a wrong token for a link',
-    );
+    logger.warn({ link: link.metadata.name, from: log.address }, 'received a wrong token for a link');
     throw apiError('Forbidden', 'the token is not the one that was issued');
   }
   const endMs = tokenEndMs(link);
@@ -110,5 +107,5 @@ function parseActivation(body: unknown): Activation {
   if (typeof secret === 'string' && isTaking && isLinkServerName(serverName) && isAddressList(addresses)) {
     return { secret, type, serverName, addresses };
   }
-  throw apiError('BadRequest', 'the body has to be {secret, type, serverName, addresses}');
+  throw apiError('BadRequest', 'the body must be {secret, type, serverName, addresses}');
 }

@@ -28,7 +28,7 @@ export async function passOn(asked: SubresourceRequest, { name, agent, preferred
   const { method = 'GET', url = '/' } = incoming;
   const upgrade = asUpgrade(response);
   if (upgrade !== undefined && verb !== 'create')
-    throw apiError('BadRequest', 'no other protocol is spoken at this path');
+    throw apiError('BadRequest', 'this path does not support protocol upgrades');
   // Whatever a client sends behind a request without a body would be read there as a request of its own.
   const hasBody = upgrade === undefined && method !== 'GET' && method !== 'HEAD';
   const headers = {
@@ -37,7 +37,7 @@ export async function passOn(asked: SubresourceRequest, { name, agent, preferred
   };
   const outgoing = request({ agent, host: preferred, method, path: pathBehind(url), headers, signal });
   outgoing.on('error', () => undefined); // heard by who waits for the answer, or reads it
-  outgoing.setTimeout(silenceMs, () => outgoing.destroy(new Error('it has fallen silent')));
+  outgoing.setTimeout(silenceMs, () => outgoing.destroy(new Error('it stopped responding')));
   try {
     // Not a pipeline: a refusal comes before the end of the body, and has to reach the client.
     if (hasBody) incoming.pipe(outgoing).flushHeaders();
@@ -65,10 +65,7 @@ async function waitForAnswer(
     ]);
   } catch (error) {
     signal.throwIfAborted();
-    throw apiError(
-      'ServiceUnavailable',
-      `the cluster of link ${name} cannot be asked: ${describeError(error)}`,
-    );
+    throw apiError('ServiceUnavailable', `cannot reach the cluster of link ${name}: ${describeError(error)}`);
   }
 }
 
@@ -83,7 +80,7 @@ async function passUpgrade(
   const upgrade = asUpgrade(response);
   if (upgrade === undefined) {
     socket.destroy();
-    throw apiError('ServiceUnavailable', 'the other cluster has switched protocols unasked');
+    throw apiError('ServiceUnavailable', 'the other cluster switched protocols unexpectedly');
   }
   signal.addEventListener('abort', () => socket.destroy(), { once: true });
   const passed = { connection: 'Upgrade', upgrade: headers.upgrade ?? '', ...headersBack(answer.headers) };
@@ -117,7 +114,7 @@ function limitTo(mostBytes: number) {
     let bytes = 0;
     for await (const chunk of chunks) {
       bytes += chunk.length;
-      if (bytes > mostBytes) throw new Error(`the answer is longer than ${mostBytes} bytes`);
+      if (bytes > mostBytes) throw new Error(`the response is longer than ${mostBytes} bytes`);
       yield chunk;
     }
   };

@@ -38,7 +38,7 @@ function readGreeting(address: string, reply: Reply): Probed {
   if (typeof name === 'string' && findNameProblem(name) === undefined && isAddressList(told)) {
     return { address, state: 'Active', name, told, estate: readEstate(reply.body['estate']) };
   }
-  return { address, state: 'Unreachable', message: 'its answer is not that of a member' };
+  return { address, state: 'Unreachable', message: 'its response is not from a member' };
 }
 
 export function describeFailure(

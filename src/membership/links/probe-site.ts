@@ -50,19 +50,19 @@ async function confirm({ link, clock, signal }: LinkPass): Promise<Pending | Pub
   }
   try {
     const fingerprint = await Promise.any(addresses.map((address) => fetchFingerprint(address, clock)));
-    const shows = `the other cluster shows the fingerprint ${fingerprint}`;
+    const shows = `the other cluster has the fingerprint ${fingerprint}`;
     return confirmed === undefined
       ? {
           kind: 'pending',
           fingerprint,
           reason: 'Unconfirmed',
-          message: `${shows}; if it is the right one, write it into spec.fingerprint`,
+          message: `${shows}; if that is correct, set it in spec.fingerprint`,
         }
       : {
           kind: 'pending',
           fingerprint,
           reason: 'FingerprintMismatch',
-          message: `${shows}, and not that of spec.fingerprint`,
+          message: `${shows}, which does not match spec.fingerprint`,
         };
   } catch (error) {
     const { errors } = error as AggregateError; // what Promise.any rejects with

@@ -94,7 +94,12 @@ async function settle(
 
 async function catchUp({ store, clock }: KeepNameDeps, parent: AbortSignal): Promise<boolean> {
   try {
-    using deadline = createDeadline(clock, barrierLimitMs, 'asking the cluster for the own name', parent);
+    using deadline = createDeadline(
+      clock,
+      barrierLimitMs,
+      "fetching this member's name from the cluster",
+      parent,
+    );
     await store.readBarrier(deadline.signal);
     return true;
   } catch {
@@ -113,14 +118,14 @@ async function waitForReferences(deps: KeepNameDeps, signal: AbortSignal): Promi
   if (isOver()) return;
   logger.warn(
     { member: self.name },
-    'nobody else gives objects the new name of this member: it does so itself',
+    "the leader did not update references to this member's old name; updating them locally",
   );
   try {
-    using deadline = createDeadline(clock, referencesLimitMs, 'giving objects the new name', signal);
+    using deadline = createDeadline(clock, referencesLimitMs, 'updating references to the old name', signal);
     await renameReferences(deps, self.id, deadline.signal);
   } catch (error) {
     // The next look goes on where this one ended.
-    logger.warn({ reason: describeError(error) }, 'not every object has the new name yet');
+    logger.warn({ reason: describeError(error) }, 'some objects still have the old name');
   }
 }
 
@@ -144,7 +149,7 @@ async function canHave(deps: KeepNameDeps, wish: string, signal: AbortSignal): P
     if (isRefusal(error)) await refuse(deps, wish, error.message, signal);
     else if (!isAborted(signal)) {
       const fields = { to: wish, reason: describeError(error) };
-      deps.logger.warn(fields, 'this member cannot be renamed now, trying again');
+      deps.logger.warn(fields, 'cannot rename this member now, retrying');
     }
     return false;
   }
@@ -155,13 +160,13 @@ async function takeName(deps: KeepNameDeps, wish: string, signal: AbortSignal): 
   const { self, peers, logger } = deps;
   try {
     await askForName(deps, wish, signal);
-    logger.info({ from: self.name, to: wish }, 'this member has a new name');
+    logger.info({ from: self.name, to: wish }, 'this member was renamed');
     return wish;
   } catch (error) {
     // An outcome that is not known shows in the directory, here or after the restart.
     const known = peers.findById(self.id)?.name ?? self.name;
     const reason = describeError(error);
-    logger.error({ from: self.name, to: wish, known, reason }, 'renaming this member failed, it goes on');
+    logger.error({ from: self.name, to: wish, known, reason }, 'renaming this member failed, retrying');
     // It would be refused again, and each try stops what this member does.
     if (known === self.name && isRefusal(error)) await refuse(deps, wish, reason, signal);
     return known;
@@ -187,7 +192,7 @@ function isRefusal(error: unknown): error is Error {
 /** Says on the Member why the wish cannot be had, and then takes it away, so that it is not tried for ever. */
 async function refuse(deps: KeepNameDeps, wish: string, problem: string, signal: AbortSignal): Promise<void> {
   const { clusterApi, self, logger } = deps;
-  logger.warn({ to: wish, problem }, 'this member is not renamed');
+  logger.warn({ to: wish, problem }, 'this member was not renamed');
   const message = `it cannot be renamed to "${wish}": ${problem}`;
   try {
     if (!(await say(deps, { status: 'False', reason: 'Refused', message }, signal))) return;
@@ -195,7 +200,7 @@ async function refuse(deps: KeepNameDeps, wish: string, problem: string, signal:
     await clusterApi.mergePatch(members, { name: self.name }, { metadata }, { fieldManager }, signal);
   } catch (error) {
     // The wish is still there, and is refused again at the next look.
-    logger.debug({ reason: describeError(error) }, 'the refusal could not be told yet');
+    logger.debug({ reason: describeError(error) }, 'cannot report the refusal yet');
   }
 }
 

@@ -149,7 +149,7 @@ async function renameOne(
     if (isApiError(error, 'Conflict', 'NotFound')) return true;
     if (!isApiError(error, 'BadRequest', 'Forbidden', 'Invalid')) throw error;
     const fields = { kind: resource.kind, object: keyOf(object), reason: error.message };
-    logger.error(fields, 'an object keeps the former name of a member: it cannot be changed');
+    logger.error(fields, "cannot update a member's old name in an object");
     return false;
   }
 }

@@ -17,8 +17,8 @@ export class ExpelledError extends OperatorError {
 
 export function adviseReset(dataDir: string): string {
   return (
-    `To bring this host back, make it clean with "musterd reset --yes --data-dir ${dataDir}" (or move ${dataDir} ` +
-    'away, which keeps what it holds), and join with a token of the cluster ("muster cluster add NAME" there, ' +
-    '"musterd join" here)'
+    `To bring this host back, clean it with "musterd reset --yes --data-dir ${dataDir}" (or move ` +
+    `${dataDir} away to keep its data), and join with a new token ("muster cluster add NAME" on a ` +
+    'member, "musterd join" here)'
   );
 }

@@ -40,7 +40,7 @@ export function decideStart(answers: readonly StandingAnswer[], ownEpoch: number
     counting.find((answer) => answer.standing === standing);
   const removed = said('removed');
   if (removed !== undefined) {
-    const because = `member ${removed.member} says that this member was removed from the cluster`;
+    const because = `member ${removed.member} reports that this member was removed from the cluster`;
     const release = counting.some((answer) => answer.isReleased === true)
       ? { isReleased: true as const }
       : {};
@@ -53,8 +53,8 @@ export function decideStart(answers: readonly StandingAnswer[], ownEpoch: number
   const restored = said('restored') ?? (newest > ownEpoch ? said('unknown') : undefined);
   if (restored !== undefined && said('member') === undefined) {
     const because =
-      `member ${restored.member} says that the cluster was founded anew without this member: ` +
-      `it is in epoch ${newest}, and this member belongs to epoch ${ownEpoch}`;
+      `member ${restored.member} reports that the cluster was recovered without this member: it is in ` +
+      `epoch ${newest}, and this member is in epoch ${ownEpoch}`;
     return { kind: 'stay down', because };
   }
   return { kind: 'go', epoch: newest };

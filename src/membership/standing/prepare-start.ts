@@ -57,7 +57,7 @@ async function findDatabaseProblem({ dataDir, config }: PrepareDeps): Promise<st
 
 async function startAnew(deps: PrepareDeps, others: readonly Peer[], because: string): Promise<MemberConfig> {
   const { dataDir, config, clock, logger } = deps;
-  logger.warn({ because }, 'this member asks the others for the database');
+  logger.warn({ because }, 'requesting the database from the other members');
   const { id, epoch, peers } = await askToRejoin(deps, others);
   const { isNewCluster: _founded, ...settled } = config;
   const fresh = { ...settled, id, ...(epoch === 1 ? {} : { epoch }) };
@@ -66,7 +66,7 @@ async function startAnew(deps: PrepareDeps, others: readonly Peer[], because: st
   await writePeersFile(dataDir.peers, peers);
   await writeConfig(dataDir, fresh);
   await markDatabase(dataDir.root, dataDir.database, id);
-  logger.warn({ from: config.id, to: id, setAside: aside }, 'this member begins with an empty database');
+  logger.warn({ from: config.id, to: id, setAside: aside }, 'this member starts with an empty database');
   return fresh;
 }
 
@@ -82,10 +82,10 @@ function explainTotalLoss(
   problem: string,
 ): string {
   return (
-    `the only member of the cluster cannot start: ${problem}. Nobody else has a copy: every object of the cluster ` +
-    '(instances, networks, settings, users) is lost unless there is a backup; instances that run go on running, and ' +
-    `their disks are untouched. With a backup: move ${root} away, and run "musterd cluster restore FILE --data-dir ` +
-    `${root} --name ${name} --address ${address}". Without one: keep ${root} as it is, and begin anew with "musterd ` +
-    'init" in another directory'
+    `the only member of the cluster cannot start: ${problem}. There is no other copy, so all objects ` +
+    '(instances, networks, settings, users) are lost unless you have a backup; running instances ' +
+    `keep running, and their disks are intact. With a backup: move ${root} away, and run "musterd ` +
+    `cluster restore FILE --data-dir ${root} --name ${name} --address ${address}". Without one: keep ` +
+    `${root} unchanged, and start over with "musterd init" in another directory`
   );
 }

@@ -30,7 +30,7 @@ async function answer(deps: RaftNodesDeps, exchange: Exchange): Promise<Answer> 
   if (method !== 'DELETE' || wanted === '') {
     throw apiError(
       'MethodNotAllowed',
-      `GET ${raftNodesPath} and DELETE ${raftNodesPath}/ID-OR-ADDRESS are served`,
+      `only GET ${raftNodesPath} and DELETE ${raftNodesPath}/ID-OR-ADDRESS are supported`,
     );
   }
   const ids = findIds(deps, wanted);

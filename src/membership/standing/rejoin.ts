@@ -20,7 +20,7 @@ export async function askToRejoin(
 ): Promise<RejoinAnswer> {
   const { config, clock, logger } = deps;
   using deadline = createDeadline(clock, patienceMs, 'asking the others for the database');
-  let problem = 'nobody answered';
+  let problem = 'no member responded';
   for (let tries = 0; !deadline.signal.aborted; tries += 1) {
     const peer = others[tries % others.length];
     const reply = peer === undefined ? undefined : await tryOne(deps, peer.address, others);
@@ -31,7 +31,7 @@ export async function askToRejoin(
         'if the members with the database are lost, see "musterd cluster recover-from-quorum-loss"';
       logger.warn(
         { asked: peer?.name, problem, advice },
-        'this member waits for the others to give it the database',
+        'waiting for the other members to send the database',
       );
     }
     await pause(clock, retryMs, deadline.signal);

@@ -67,11 +67,12 @@ async function answerRejoin(deps: StandingRouteDeps, exchange: Exchange): Promis
   if (elsewhere !== undefined) return elsewhere;
   const standing = judgeStanding(asker, viewOf(deps));
   const peer = membership.peers.findByPublicKey(asker.publicKeySha256);
-  if (peer === undefined) throw apiError('Forbidden', `this host is no member of the cluster (${standing})`);
+  if (peer === undefined)
+    throw apiError('Forbidden', `this host is not a member of the cluster (${standing})`);
   // Each new id changes Raft's configuration, which the removal waits for: a member could keep itself in by asking.
   if (isLeaving(deps, peer))
     throw apiError('Forbidden', `member ${peer.name} is being removed from the cluster`);
-  logger.info({ member: peer.name, standing }, 'a member asks for the database');
+  logger.info({ member: peer.name, standing }, 'a member requested the database');
   const fresh = await takeBack(deps, peer, standing === 'member', exchange.signal);
   const answer: RejoinAnswer = { id: fresh.id, epoch: epochOf(store), peers: membership.peers.list() };
   return jsonAnswer(200, answer);
@@ -111,8 +112,8 @@ async function readAsker(
 ): Promise<Pick<Peer, 'id' | 'publicKeySha256'>> {
   const request = parseStandingRequest(await readPosted(exchange));
   const publicKeySha256 = provenKeyOf(exchange);
-  if (publicKeySha256 === undefined) throw apiError('Unauthorized', 'a member asks with its certificate');
-  if (request === undefined) throw apiError('BadRequest', 'clusterId and id are needed');
+  if (publicKeySha256 === undefined) throw apiError('Unauthorized', 'a member certificate is required');
+  if (request === undefined) throw apiError('BadRequest', 'clusterId and id are required');
   if (request.clusterId !== clusterId) throw apiError('Conflict', `this is the cluster ${clusterId}`);
   return { id: request.id, publicKeySha256 };
 }

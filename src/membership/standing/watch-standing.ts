@@ -59,7 +59,7 @@ async function lookWhileLeaderless(
       return new ExpelledError(verdict.because, adviseReset(dataDir.root), verdict.isReleased);
     if (verdict.kind === 'start anew') {
       return new OperatorError(
-        `${verdict.because}: start it again, and it gets the database from the others`,
+        `${verdict.because}: restart it, and it will copy the database from the others`,
       );
     }
   }

@@ -48,7 +48,7 @@ async function answerTrust(deps: TrustRouteDeps, attempts: Attempts, exchange: E
       exchange.signal,
     );
     const answer: TrustAnswer = { token: encodeJoinToken(token) };
-    deps.logger.info({ member: name, from: exchange.log.address }, 'a host has got a token for the password');
+    deps.logger.info({ member: name, from: exchange.log.address }, 'issued a token for the trust password');
     return jsonAnswer(200, answer);
   } catch (error) {
     if (error instanceof JoinTokenError) throw apiError('Conflict', error.message);
@@ -70,7 +70,7 @@ async function checkPassword(
     throw apiError('TooManyRequests', message, { retryAfterSeconds });
   }
   if (attempts.isLooking) {
-    throw apiError('TooManyRequests', 'another password is being looked at', { retryAfterSeconds: 1 });
+    throw apiError('TooManyRequests', 'another password is being checked', { retryAfterSeconds: 1 });
   }
   attempts.isLooking = true;
   try {
@@ -83,13 +83,13 @@ async function checkPassword(
     attempts.isLooking = false;
   }
   limit.failed(address);
-  logger.warn({ from: address }, 'a host has sent a wrong trust password');
+  logger.warn({ from: address }, 'a host sent a wrong trust password');
   // The same words where no password is set: who guesses learns nothing.
-  throw apiError('Forbidden', 'the cluster does not take this password');
+  throw apiError('Forbidden', 'the cluster rejected this password');
 }
 
 function parseTrustRequest(body: unknown): TrustRequest {
   const { name, password } = (body ?? {}) as Readonly<Record<string, unknown>>; // checked here
   if (typeof name === 'string' && typeof password === 'string') return { name, password };
-  throw apiError('BadRequest', 'the body has to be {name, password}');
+  throw apiError('BadRequest', 'the body must be {name, password}');
 }

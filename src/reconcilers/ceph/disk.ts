@@ -24,14 +24,14 @@ export const diskReady: Step<Draft<CephDisk>, CephDeps> = {
     const { cluster, report, osd, member, part } = look(draft, deps);
     if (osd !== undefined && osd.state !== 'New') draft.status.osd = osd.id;
     if (isDeleting(draft.metadata)) return findKeeping(draft, deps) ?? blocked('Deleting', 'it is gone');
-    if (cluster === undefined) return blocked('NoCeph', 'there is no CephCluster "ceph"', true);
+    if (cluster === undefined) return blocked('NoCeph', 'CephCluster "ceph" not found', true);
     if (member === undefined)
       return blocked('NoMember', `member "${draft.spec.member}" does not exist`, true);
     if (osd?.state === 'Up') return { kind: 'settled', message: '' };
     if (!isOnline(member)) return blocked('MemberOffline', `${draft.spec.member} is offline`);
     const failure = part?.message ?? findFailure(member, draft.status.osd);
     if (failure !== undefined) return blocked('Failed', failure, true);
-    if (report === undefined) return blocked('NoAnswer', 'waits for the monitors of Ceph');
+    if (report === undefined) return blocked('NoAnswer', 'waiting for the Ceph monitors');
     return draft.status.osd === undefined
       ? blocked('Preparing', 'it is being formatted')
       : blocked('Down', 'its OSD is down');
@@ -58,13 +58,13 @@ function findKeeping(disk: CephDisk, deps: CephDeps): Outcome | undefined {
   const isForced = isGivenUp(disk.metadata);
   if (osd !== undefined) {
     const lack = findLackOfPlaces(cluster, deps.listDisks());
-    return blocked('Draining', `Deleting: ${lack ?? 'its data is on its way to other disks'}`);
+    return blocked('Draining', `Deleting: ${lack ?? 'its data is moving to other disks'}`);
   }
   if (report === undefined && disk.status?.osd !== undefined && !isForced)
-    return blocked('NoAnswer', 'Deleting: waits for the monitors of Ceph');
+    return blocked('NoAnswer', 'Deleting: waiting for the Ceph monitors');
   if (member === undefined || part?.state === 'Released') return undefined;
   // Otherwise a member that leaves and its disk would wait for each other.
   if (!isOnline(member) && isDeleting(member.metadata)) return undefined;
   if (isForced && (!isOnline(member) || part?.state === 'Failed')) return undefined;
-  return blocked('CleaningUp', `Deleting: ${part?.message ?? `waits for ${disk.spec.member} to empty it`}`);
+  return blocked('CleaningUp', `Deleting: ${part?.message ?? `waiting for ${disk.spec.member} to wipe it`}`);
 }

@@ -14,14 +14,14 @@ export const redundant: CephStep = {
   isBookkeeping: true,
   run({ status: { report: { copies = 0, failureDomain, monitors = [] } = {} } }) {
     if (copies < 3 || failureDomain !== 'Member') {
-      const message = `it keeps ${copies} of the 3 copies on as many members that it takes to lose one and go on safely`;
+      const message = `it keeps ${copies} of the 3 copies on different members that are needed to survive the loss of one`;
       return no(
         'FewCopies',
         failureDomain === 'Member' ? message : 'all copies of some data may be on one member',
       );
     }
     if (monitors.length < 3) return no('FewMonitors', `it has ${monitors.length} of 3 monitors`);
-    return { kind: 'settled', message: `${copies} copies on as many members, and 3 monitors` };
+    return { kind: 'settled', message: `${copies} copies on different members, and 3 monitors` };
   },
 };
 
@@ -41,7 +41,7 @@ export const healthy: CephStep = {
       ...listMembers().filter(isOnline).flatMap(listTroubles),
     ];
     if (all.length > 0) return no('Warning', all.slice(0, warningsShown).join('; '));
-    if (data !== 'Clean') return no('Moving', 'data is on its way between disks');
+    if (data !== 'Clean') return no('Moving', 'data is moving between disks');
     // Ceph notices only after some seconds that one is away.
     const daemons = listMembers()
       .filter(isOnline)
@@ -61,11 +61,10 @@ export const ready: CephStep = {
     if (report === undefined) return blocked('NoAnswer', explainSilence(draft, listMembers()));
     const { osds = [], quorum = [], copies, data, fileSystem } = report;
     const up = osds.filter(({ state }) => state === 'Up').length;
-    if (up === 0 || copies === undefined) return blocked('NoDisks', 'waits for a CephDisk to be up');
-    if (data === 'Inactive')
-      return blocked('Inactive', 'some of its data is not served yet, or not any more');
+    if (up === 0 || copies === undefined) return blocked('NoDisks', 'waiting for a CephDisk to be up');
+    if (data === 'Inactive') return blocked('Inactive', 'some of its data is unavailable');
     if (draft.spec.fileSystem === true && fileSystem !== true)
-      return blocked('NoFileSystem', 'waits for a metadata server');
+      return blocked('NoFileSystem', 'waiting for a metadata server');
     return { kind: 'settled', message: `monitors: ${quorum.length}, disks: ${up}` };
   },
 };
@@ -85,7 +84,7 @@ function listTroubles({ metadata: { name }, status }: Member): readonly string[]
 
 function explainSilence({ status }: Draft<CephCluster>, members: readonly Member[]): string {
   const [trouble] = members.filter(isOnline).flatMap(listTroubles);
-  if (status.founded !== true) return trouble ?? 'waits for its first monitor';
+  if (status.founded !== true) return trouble ?? 'waiting for its first monitor';
   if (status.keeper === undefined) return 'no member with a monitor is online';
-  return status.report?.problem ?? `waits for ${status.keeper} to look at it`;
+  return status.report?.problem ?? `waiting for a report from ${status.keeper}`;
 }

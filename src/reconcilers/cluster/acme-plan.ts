@@ -89,7 +89,7 @@ function planAttempt(
     saying: {
       status: 'False',
       reason: 'Ordering',
-      message: `asking ${directoryURL} for ${domains.join(', ')}`,
+      message: `requesting a certificate from ${directoryURL} for ${domains.join(', ')}`,
     },
   };
 }
@@ -117,7 +117,7 @@ export function reportFailure(
   const ownMs = Date.parse(status.nextAttemptAt ?? '');
   const nextAttemptAt = formatTimestamp(Math.max(ownMs, nowMs + Math.min(retryAfterMs ?? 0, longestLimitMs)));
   const left =
-    status.expiresAt === undefined ? '' : `; the certificate that there is ends at ${status.expiresAt}`;
+    status.expiresAt === undefined ? '' : `; the current certificate expires at ${status.expiresAt}`;
   const isLimited = retryAfterMs !== undefined;
   return {
     status: { ...status, nextAttemptAt, ...(isLimited ? { limitedBy: directoryURL } : {}) },

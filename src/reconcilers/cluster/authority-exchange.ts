@@ -102,8 +102,8 @@ function describeExchange(view: ExchangeView, { missing, away }: ExchangeVerdict
   const isKept = step === 'Returning' || step === 'Canceled';
   if (finishedAt !== undefined) {
     const message = isKept
-      ? `the exchange of the authority was cancelled; the new one (SHA-256 ${id}) does not count`
-      : `every member has the new authority (SHA-256 ${id}) since ${finishedAt}, and the former one does not count`;
+      ? `the CA rotation was cancelled; the new CA (SHA-256 ${id}) is not trusted`
+      : `all members have used the new CA (SHA-256 ${id}) since ${finishedAt}, and the old one is no longer trusted`;
     return {
       kind: 'settled',
       status: isKept ? 'False' : 'True',
@@ -113,7 +113,7 @@ function describeExchange(view: ExchangeView, { missing, away }: ExchangeVerdict
   }
   const waiting = [
     ...(missing.length === 0 ? [] : [`waiting for ${missing.join(', ')}`]),
-    ...(away.length === 0 ? [] : [`${away.join(', ')} follows when it is back`]),
+    ...(away.length === 0 ? [] : [`${away.join(', ')} will be updated when it is back`]),
   ];
   const message = [tellStep(step, id, endsAt), ...waiting].join('; ');
   return { kind: 'settled', status: 'False', reason: step, message };
@@ -122,14 +122,14 @@ function describeExchange(view: ExchangeView, { missing, away }: ExchangeVerdict
 function tellStep(step: ExchangeStep, id: string, endsAt: string): string {
   switch (step) {
     case 'Trusted':
-      return `step 1 of 3: members take the new authority (SHA-256 ${id}) besides the former one, which counts until ${endsAt}`;
+      return `step 1 of 3: members add the new CA (SHA-256 ${id}); the old one is trusted until ${endsAt}`;
     case 'Signing':
-      return `step 2 of 3: members sign with the new authority (SHA-256 ${id}); the former one counts until ${endsAt}: renew kubeconfigs and tokens before`;
+      return `step 2 of 3: members sign with the new CA (SHA-256 ${id}); the old one is trusted until ${endsAt}: renew kubeconfigs and tokens before then`;
     case 'Ended':
-      return `step 3 of 3: only the new authority (SHA-256 ${id}) counts`;
+      return `step 3 of 3: only the new CA (SHA-256 ${id}) is trusted`;
     case 'Returning':
-      return `cancelled: members sign with the former authority again; the new one (SHA-256 ${id}) still counts`;
+      return `cancelled: members sign with the old CA again; the new one (SHA-256 ${id}) is still trusted`;
     case 'Canceled':
-      return `cancelled: the new authority (SHA-256 ${id}) does not count any more`;
+      return `cancelled: the new CA (SHA-256 ${id}) is no longer trusted`;
   }
 }

@@ -52,7 +52,7 @@ export function planUpgrade({ spec, status }: Cluster, world: UpgradeWorld, nowM
     status: {
       ...plan.status,
       state: 'Paused',
-      message: `gave up after ${limit} minutes: ${plan.status.message}`,
+      message: `timed out after ${limit} minutes: ${plan.status.message}`,
     },
   };
 }
@@ -92,7 +92,8 @@ function chooseNext(
   const refusal = findUpgradeRefusal(world.members, allowDowntime);
   if (refusal !== undefined) return { ...before, state: 'Paused', message: refusal };
   const isSettling = done.length > 0 && nowMs - Date.parse(before.since) < settleMs;
-  const obstacle = findUpgradeObstacle(world) ?? (isSettling ? 'the cluster settles' : undefined);
+  const obstacle =
+    findUpgradeObstacle(world) ?? (isSettling ? 'waiting for the cluster to settle' : undefined);
   if (obstacle !== undefined) return { ...before, message: `${member} waits: ${obstacle}` };
   return { ...before, member, step: 'Evacuating', since, message: `${member}: evacuating` };
 }
@@ -146,12 +147,12 @@ function followHost(
   { request }: ClusterUpgrade,
   step: 'Rebooting' | 'Updating',
 ): Move {
-  if (spec.evacuated !== true) return { failure: 'somebody has put it back into service' };
+  if (spec.evacuated !== true) return { failure: 'it was put back into service by another client' };
   const doing = step.toLowerCase();
   if (spec.update !== request) return { wait: doing, spec: { update: request } };
   if (status?.update?.request !== request) return { wait: doing };
   const { state, message } = status.update;
-  if (state === 'Failed') return { failure: `${message ?? 'its update has failed'}; it stays evacuated` };
+  if (state === 'Failed') return { failure: `${message ?? 'its update failed'}; it stays evacuated` };
   if (state === 'Done') return isTrue(status, 'Online') ? { next: 'Restoring' } : { wait: doing };
   return state === step ? { wait: message ?? doing } : { next: state };
 }

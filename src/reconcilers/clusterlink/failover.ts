@@ -54,7 +54,7 @@ export function judgeFailover(link: ClusterLink, facts: FailoverFacts): Failover
   if (namespaces.length === 0 || members.length === 0)
     return unarmed(
       'NothingToTakeOver',
-      'no standby here has a leader there that names this cluster as its heir',
+      'no local standby namespace has a leader in the other cluster that names this cluster as its heir',
     );
   const devices = new Map(members.map((member) => [member, listDevices(link, member, facts)]));
   const bare = members.find((member) => devices.get(member)?.length === 0);
@@ -66,10 +66,10 @@ export function judgeFailover(link: ClusterLink, facts: FailoverFacts): Failover
   // Once hosts may be off, an old copy is better than none.
   const stale = isFencing(link) ? undefined : findStale(namespaces, maxAgeSeconds, facts);
   if (stale !== undefined) return unarmed('ReplicasTooOld', stale);
-  const what = `namespace ${namespaces.map((one) => one.metadata.name).join(', ')} when cluster ${metadata.name} has been silent for ${afterSeconds} s`;
+  const what = `namespace ${namespaces.map((one) => one.metadata.name).join(', ')} when cluster ${metadata.name} has been unreachable for ${afterSeconds} s`;
   if (findSilence(link) === undefined) return armed('Armed', `takes over ${what}`);
   if (facts.silentMs < afterSeconds * 1_000) return armed('Waiting', `takes over ${what}`);
-  return { ...armed(fencingReason, `switches off ${members.join(', ')}`), takeover: { namespaces, devices } };
+  return { ...armed(fencingReason, `powers off ${members.join(', ')}`), takeover: { namespaces, devices } };
 }
 
 function describeGroups(member: string, { devices }: FailoverFacts): string {
@@ -96,7 +96,7 @@ function findStale(
     const { name } = namespace.metadata;
     const { since } = readReplicaState(namespace);
     const all = instancesIn(name).filter(({ spec }) => spec.hold === undefined);
-    if (all.length === 0) return `namespace ${name} has no whole replica`;
+    if (all.length === 0) return `namespace ${name} has no complete replica`;
     const isFresh = (one: KubernetesObject): boolean =>
       isMereReplica(one, since) &&
       nowMs - Date.parse(one.metadata.annotations?.[replicatedAtAnnotation] ?? '') <= maxAgeSeconds * 1_000;

@@ -123,7 +123,7 @@ function judgeMembers(count: number, failing: readonly RemoteMember[]): Saying {
     ? {
         status: 'False',
         reason: 'Unauthenticated',
-        message: `${named}: the link was deleted there, or somebody else answers`,
+        message: `${named}: the link was deleted there, or another server is at that address`,
       }
     : { status: 'False', reason: 'Unreachable', message: `no member of the other cluster answers: ${named}` };
 }

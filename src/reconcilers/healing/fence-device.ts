@@ -21,7 +21,7 @@ const recheckMs = 30_000;
 const good: Outcome = {
   kind: 'settled',
   reason: 'Confirmed',
-  message: 'says that its member is on while it is',
+  message: 'reports the correct power state of its member',
 };
 
 /** Tries a device while its member lives, so that a wrong password or a dead controller is known before it matters. */
@@ -36,11 +36,14 @@ export const confirmed: Step<Draft<FenceDevice>, ConfirmedDeps> = {
     if (missing !== undefined) return missing;
     const untried = isConfirmed(device)
       ? good
-      : (findStranger(device, deps) ?? wait('MemberOffline', `it is tried when member ${member} is online`));
+      : (findStranger(device, deps) ??
+        wait('MemberOffline', `it will be tested when member ${member} is online`));
     if (!isAlive()) return untried;
     const outcome = await readPower(device, signal).then(
       (power) =>
-        power === 'on' ? good : wait('WrongHost', `says that member ${member} is off, and it is not`),
+        power === 'on'
+          ? good
+          : wait('WrongHost', `reports that member ${member} is off, but the member is online`),
       (error: unknown) => wait('AgentFailed', describeError(error)),
     );
     // The member may have failed during the try, and that is when the device is needed.

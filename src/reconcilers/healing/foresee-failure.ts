@@ -56,20 +56,20 @@ function judgeLoss(name: string, members: readonly Member[]): string | undefined
   ).length;
   const needed = quorumOf(voters.length);
   return left < needed
-    ? `the database has no majority without ${name}: votes left ${left}, needed ${needed}`
+    ? `the database has no quorum without ${name}: votes left ${left}, needed ${needed}`
     : undefined;
 }
 
 function findFate(instance: Instance, trusts: 'Guard' | 'Watchdog', findPlace: FindPlace): Fate {
   const healable = findCondition(instance.status, healableCondition);
-  if (healable?.status !== 'True') return down(healable?.message ?? 'it does not ask for healing');
+  if (healable?.status !== 'True') return down(healable?.message ?? 'healing is not enabled for it');
   const lease = findRunLease(instance);
   const revoked = lease && { ...lease, revocation: 'supposed' };
   if (revoked && judgeTakeover(revoked, { revokedMs: Infinity, trusts, isOff: false }) === 'Unproven')
-    return down('nothing would prove that it has stopped, until somebody says that its host is off');
+    return down('the cluster could not verify that it has stopped until you confirm that its host is off');
   const place = findRescue(instance, healable, findPlace);
   return place.kind === 'none'
-    ? down(`it has nowhere to go: ${place.message}`)
+    ? down(`no member can take it: ${place.message}`)
     : { action: 'Heal', to: place.member, message: healable.message };
 }
 

@@ -41,29 +41,32 @@ function findObstacle(
   if (!isHealingOn) return no('HealingOff', 'healingThresholdSeconds of the Cluster is 0');
   if (evacuation.endsWith('stop'))
     return no('StaysOnMember', `its evacuation mode is ${evacuation}, which keeps it on its member`);
-  if (status?.renamedTo !== undefined) return no('Renaming', 'its disk is being given to another instance');
+  if (status?.renamedTo !== undefined)
+    return no('Renaming', 'its disk is being handed over to another instance');
   // Without a disk it would take that of whichever instance has the former name by then.
   if (spec.renamedFrom !== undefined)
-    return no('Renaming', 'remove spec.renamedFrom, once it is renamed, to have it healed');
+    return no('Renaming', 'after the rename, remove spec.renamedFrom to allow healing');
   const [local] = [...devices].find(([, device]) => !isPortable(device, freeVolumes)) ?? [];
-  return local === undefined ? undefined : no('LocalDevice', `device ${local} is on its member alone`);
+  return local === undefined ? undefined : no('LocalDevice', `device ${local} exists only on its member`);
 }
 
 function judgeDisk(instance: Instance, facts: HealableFacts): Saying {
   const { spec, status = {} } = instance;
   if (status.sharedPool !== undefined)
     return yes('SharedDisk', 'starts elsewhere with its disk when its member fails');
-  if (facts.isPoolShared && status.imageDigest === undefined) return no('NoDisk', 'its disk is not made yet');
+  if (facts.isPoolShared && status.imageDigest === undefined)
+    return no('NoDisk', 'its disk has not been created yet');
   if (spec.standby !== undefined) return judgeStandby(instance, facts);
   // A new disk would have the name of one that another member is about to delete.
   if (facts.isPoolShared && status.spareDisk !== undefined)
     return no('SpareDisk', `a move has a copy of its disk in pool ${status.spareDisk.pool}`);
-  if (spec.from !== undefined) return no('NoImage', 'it began as a copy, so no image can make it anew');
-  if (spec.image === undefined) return no('NoImage', 'it was made without an image');
-  if (!facts.hasImage) return no('NoImage', `image ${spec.image} does not exist any more`);
+  if (spec.from !== undefined)
+    return no('NoImage', 'it was created as a copy, so it cannot be recreated from an image');
+  if (spec.image === undefined) return no('NoImage', 'it was created without an image');
+  if (!facts.hasImage) return no('NoImage', `image ${spec.image} no longer exists`);
   if (facts.hasSnapshots)
-    return no('HasSnapshots', 'its snapshots would be lost with its disk: delete them to have it healed');
-  return yes('Recreatable', 'is made anew elsewhere when its member fails');
+    return no('HasSnapshots', 'its snapshots would be lost with its disk: delete them to allow healing');
+  return yes('Recreatable', 'is recreated elsewhere when its member fails');
 }
 
 function judgeStandby(instance: Instance, { isCopySuperseded = false, lastHeardMs }: HealableFacts): Saying {
@@ -71,7 +74,7 @@ function judgeStandby(instance: Instance, { isCopySuperseded = false, lastHeardM
   if (untilMs !== undefined && lastHeardMs <= untilMs && !isCopySuperseded)
     return yes('HasStandby', 'starts from its standby copy when its member fails');
   if (isHandedOver(instance.status?.move))
-    return yes('Moving', 'goes back to the source of its move when its member fails');
+    return yes('Moving', 'returns to the source of its move when its member fails');
   if (isCopySuperseded) return no('StandbySuperseded', 'its copy is from before a restore or a rebuild');
   return untilMs === undefined
     ? no('NoStandby', 'no other member has a copy of its disk yet')

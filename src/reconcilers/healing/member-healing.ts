@@ -41,7 +41,10 @@ function judgePresent({ status }: Member): Healing {
   if (state === 'Watched' || state === 'Waiting' || reconciled) {
     return { state: 'Watched', message: 'its healable instances start elsewhere if it fails' };
   }
-  return { state: 'Quarantined', message: 'gets no instances until it has removed those that were healed' };
+  return {
+    state: 'Quarantined',
+    message: 'accepts no instances until it has removed those that were healed',
+  };
 }
 
 function judgeAway(member: Member, facts: MemberFacts): Healing {
@@ -51,8 +54,8 @@ function judgeAway(member: Member, facts: MemberFacts): Healing {
   if (delay !== undefined) return { state: state === 'Quarantined' ? state : 'Waiting', message: delay };
   const proof = switchedOffBy === undefined ? {} : { switchedOffBy };
   return facts.areLeasesOver
-    ? { ...proof, state: 'Fenced', message: 'its run leases have ended' }
-    : { ...proof, state: 'Fencing', message: 'its run leases are revoked, and are being waited out' };
+    ? { ...proof, state: 'Fenced', message: 'its run leases have expired' }
+    : { ...proof, state: 'Fencing', message: 'its run leases are revoked; waiting for them to expire' };
 }
 
 function findDelay(
@@ -62,21 +65,21 @@ function findDelay(
   if (!hasHealables) return 'it has no healable instances';
   if (member.status?.shutDownAt !== undefined) return `it was shut down on purpose; ${adviseFencing(member)}`;
   if (silentMs < settings.thresholdMs)
-    return `healing begins after ${settings.thresholdMs / 1_000} s of silence`;
+    return `healing begins after ${settings.thresholdMs / 1_000} s without a heartbeat`;
   const others = listOthers();
   const failed =
     1 + others.filter((other) => isUnheard(other) && other.status?.shutDownAt === undefined).length;
   if (2 * failed > others.length + 1) {
-    return `most members are silent, so the fault may be the leader's; ${adviseFencing(member)}`;
+    return `most members are unreachable, so the fault may be on the leader; ${adviseFencing(member)}`;
   }
   const busy = others.filter(
     ({ metadata, status }) => status?.healing?.state === 'Fencing' && fencingMsOf(metadata.name) < turnMs,
   ).length;
   return busy < settings.maxMembers
     ? undefined
-    : `healing.maxMembers is ${settings.maxMembers}, and others come first`;
+    : `healing.maxMembers is ${settings.maxMembers}, and other members are being healed first`;
 }
 
 export function adviseFencing({ metadata: { name } }: Member): string {
-  return `if its host is off, "muster cluster fenced ${name}" has its instances healed`;
+  return `if its host is off, run "muster cluster fenced ${name}" to heal its instances`;
 }

@@ -58,7 +58,7 @@ export function healOn(
   for (const field of ['pid', 'runsWith', 'startedAt', 'addresses'] as const) status[field] = undefined;
   // A member that finds no word of a disk makes one.
   if (disk === 'Image') status.imageDigest = undefined;
-  const message = `member ${from} has failed; on ${member} it is ${describeHealed(status.healed)}`;
+  const message = `member ${from} failed; on ${member} it is ${describeHealed(status.healed)}`;
   for (const type of ['Prepared', 'Running', 'Ready']) {
     reportCondition(metadata, status, type, { status: 'False', reason: 'Healing', message }, nowMs);
   }

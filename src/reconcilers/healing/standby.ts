@@ -66,8 +66,8 @@ export function sayStandby(
   const untilMs = findFreshUntilMs(instance);
   const why = problem ?? standby?.message;
   if (untilMs === undefined)
-    return { status: 'False', reason: 'NoCopy', message: why ?? 'its first copy is being made' };
-  const told = `member ${member} has its disk as of ${copy?.at ?? ''}${why === undefined ? '' : `; ${why}`}`;
+    return { status: 'False', reason: 'NoCopy', message: why ?? 'its first copy is being created' };
+  const told = `member ${member} has a copy of its disk from ${copy?.at ?? ''}${why === undefined ? '' : `; ${why}`}`;
   if (isSuperseded(copy, instance, volumes))
     return { status: 'False', reason: 'Superseded', message: `from before a restore or a rebuild: ${told}` };
   return nowMs <= untilMs

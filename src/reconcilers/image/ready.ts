@@ -27,13 +27,13 @@ export const ready: Step<Draft<Image>, ReadyDeps> = {
       return { kind: 'blocked', reason: 'ImportFailed', message: trouble, isStalled: true };
     const importer = importerOf(draft);
     if (importer !== undefined && !hasMember(importer)) {
-      const message = `member ${importer}, which is to import ${nameSource(draft)}, does not exist`;
+      const message = `member ${importer}, which should import ${nameSource(draft)}, does not exist`;
       return { kind: 'blocked', reason: 'MemberNotFound', message, isStalled: true };
     }
     const arriving = status.members?.find(({ name, state }) => name === importer && state === 'Fetching');
     const message =
       importer === undefined
-        ? `${nameSource(draft)} is not there yet`
+        ? `${nameSource(draft)} does not exist yet`
         : `member ${importer} has not imported ${nameSource(draft)} yet`;
     return { kind: 'blocked', reason: 'NotImported', message: arriving?.message ?? message };
   },

@@ -45,7 +45,7 @@ export const replicas: Step<Draft<Image>, ReplicasDeps> = {
     return {
       kind: 'blocked',
       reason: 'Replicating',
-      message: `${message}; on its way to ${enumerate(waitingFor)}`,
+      message: `${message}; being copied to ${enumerate(waitingFor)}`,
     };
   },
 };

@@ -29,7 +29,7 @@ export const deletion: Step<Draft<Instance>, DeletionDeps> = {
     const { member: name, move } = status;
     const member = name === undefined ? undefined : getMember(name);
     if (member === undefined) {
-      return underWay('Forgetting', 'no member has anything of the instance');
+      return underWay('Forgetting', 'the instance has no data on any member');
     }
     const source = isHandedOver(move) && move?.from !== name ? getMember(move?.from ?? '') : undefined;
     // No source is left that could end it.

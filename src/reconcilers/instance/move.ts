@@ -123,7 +123,7 @@ function beginAgain(draft: Draft<Instance>, current: Move, deps: MoveDeps): void
     end(
       draft,
       current,
-      { result: 'Failed', message: 'its volumes or its pool were changed on the way' },
+      { result: 'Failed', message: 'its volumes or its pool were changed during the move' },
       deps,
     );
 }
@@ -181,13 +181,13 @@ function findEnding(draft: Draft<Instance>, current: Move, deps: MoveDeps): Endi
   const { status } = draft;
   const { from = status.member, to, phase, reason, message } = current;
   if (status.member !== (isHandedOver(current) ? to : from) || to === from) {
-    return { result: 'Cancelled', message: 'it was given to another member meanwhile' };
+    return { result: 'Cancelled', message: 'it was assigned to another member during the move' };
   }
   if (phase === 'Failed') return { result: 'Failed', message };
   if (isHandedOver(current)) return findArrival(draft, deps);
   const isWithdrawn = reason === 'Requested' && !isWished(draft, to, deps.getMember);
   return isWithdrawn
-    ? { result: 'Cancelled', message: `spec.placement does not ask for ${to} any more` }
+    ? { result: 'Cancelled', message: `spec.placement no longer requests ${to}` }
     : undefined;
 }
 
@@ -202,7 +202,7 @@ function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined
   // One that cannot start there has to be able to move on, or back.
   const next = isWished(draft, status.member ?? '', deps.getMember) ? undefined : findTarget(draft, deps);
   if (typeof next !== 'string') return undefined;
-  return { result: 'Failed', message: `it was sent on to ${next} before it had started` };
+  return { result: 'Failed', message: `it was redirected to ${next} before it had started` };
 }
 
 /** What is left of the target's time to start it. Sent on without a start, it leaves a stray on its source. */
@@ -225,7 +225,7 @@ function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
     (status.state === 'Running' || status.state === 'Frozen') &&
     movesLive(draft);
   if (isLive && burden !== undefined) {
-    const message = `${burden} cannot go with its memory; without migration.stateful it moves by a restart`;
+    const message = `${burden} cannot be moved live; unset migration.stateful to move it with a restart`;
     end(draft, asked, { result: 'Failed', message }, deps);
     return;
   }
@@ -291,7 +291,7 @@ function findTarget(draft: Draft<Instance>, deps: MoveDeps): Obstacle | string |
   const { member = '', lastMove } = draft.status;
   // Its owner has had a try, and could name one target after the other.
   if (lastMove?.from === member && isAwaited(draft, deps))
-    return { kind: 'unavailable', message: `the evacuation of member ${member} comes first` };
+    return { kind: 'unavailable', message: `the evacuation of member ${member} takes precedence` };
   if (!wish.startsWith('@')) return findObstacle(draft, wish, deps) ?? wish;
   const place = deps.findPlace(draft, { reason: 'move' });
   if (place.kind === 'none') return { kind: 'unfit', message: place.message };
@@ -311,7 +311,7 @@ function findObstacle(draft: Draft<Instance>, to: string, deps: MoveDeps): Obsta
   if (ofTarget !== undefined || deps.isResolvable(draft)) return ofTarget;
   return {
     kind: 'unfit',
-    message: 'something that it refers to is missing; the condition Resolved says what',
+    message: 'something that it refers to is missing; see the Resolved condition',
   };
 }
 
@@ -355,7 +355,7 @@ function sayMove(draft: Draft<Instance>, deps: MoveDeps): Outcome | undefined {
       ? target
       : {
           kind: 'unfit',
-          message: `${lastMove?.message ?? ''}; it is tried again every ${retryMs / 60_000} minutes`,
+          message: `${lastMove?.message ?? ''}; retrying every ${retryMs / 60_000} minutes`,
         };
   return kind === 'unfit'
     ? say(cannotMoveReason, `stays on member ${member}, and cannot move to ${to}: ${message}`)

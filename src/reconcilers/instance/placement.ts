@@ -57,7 +57,7 @@ function choose(draft: Instance, { findPlace, memberOfSnapshot }: PlacementDeps)
     return {
       kind: 'none',
       reason: 'SnapshotNotReady',
-      message: `snapshot "${from.name}" is on no member yet`,
+      message: `snapshot "${from.name}" is not on any member yet`,
     };
   return findPlace(draft, { reason: 'new', member });
 }
@@ -65,8 +65,8 @@ function choose(draft: Instance, { findPlace, memberOfSnapshot }: PlacementDeps)
 /** As after a recovery, when manifests bring back by name what still runs: a second one would begin without its data. */
 function sayLost(member: string): Outcome {
   const message =
-    `member ${member} has an instance of this name that the cluster has lost: "muster stray adopt" takes it up in ` +
-    'the place of this one, "muster stray discard" removes it';
+    `member ${member} has a stray instance with this name: "muster stray adopt" adopts it in place ` +
+    'of this one, and "muster stray discard" removes it';
   return { kind: 'waiting', reason: 'NameTaken', message, recheckMs: strayRecheckMs };
 }
 
@@ -94,5 +94,5 @@ export function summarizeUnplaced(
 ): Saying | undefined {
   if (stored.status?.member !== undefined) return undefined;
   if (unsettled !== undefined) return { ...unsettled, status: 'False' };
-  return { status: 'False', reason: 'Placed', message: `member ${draft.status?.member ?? ''} has it now` };
+  return { status: 'False', reason: 'Placed', message: `it is now on member ${draft.status?.member ?? ''}` };
 }

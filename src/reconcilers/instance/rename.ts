@@ -21,12 +21,12 @@ export const takeOver: Step<Draft<Instance>, TakeOverDeps> = {
     if (renamedFrom === undefined || status.imageDigest !== undefined) return settled;
     const former = getInstance(renamedFrom);
     if (former === undefined || isDeleting(former.metadata) || renamedFrom === metadata.name) {
-      const message = `there is no other instance "${renamedFrom}" to rename; without spec.renamedFrom this one begins with its image`;
+      const message = `there is no other instance "${renamedFrom}" to rename; remove spec.renamedFrom to create this one from its image`;
       return blocked('InstanceNotFound', message, true);
     }
     const { member, renamedTo } = former.status ?? {};
     if (renamedTo === undefined || renamedTo.uid !== metadata.uid) {
-      const message = `waits until ${renamedFrom} has a disk and is neither moving nor being renamed; its Events tell of other obstacles`;
+      const message = `waiting until ${renamedFrom} has a disk and is neither moving nor being renamed; see its Events for other obstacles`;
       return { kind: 'waiting', reason: 'Renaming', message, recheckMs };
     }
     if (status.member !== member)

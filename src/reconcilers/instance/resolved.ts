@@ -99,7 +99,7 @@ function checkImage(draft: Instance, { images, snapshots }: ResolvedDeps): Block
   if (missing !== undefined || image === undefined) return missing;
   const made = imageType(image);
   if (made !== type) {
-    return blocked('ImageTypeMismatch', `image "${name}" is for a ${made}, the instance is a ${type}`);
+    return blocked('ImageTypeMismatch', `image "${name}" is for a ${made}, but the instance is a ${type}`);
   }
   // A placed instance has its root file system already.
   if (draft.status?.member !== undefined || hasCopy(image)) return undefined;
@@ -150,8 +150,7 @@ function checkExpanded(
       'no disk has the path "/": add one to the instance or to one of its profiles',
     );
   }
-  if (root.pool === undefined)
-    return blocked('NoRootDisk', 'the disk with the path "/" names no storage pool');
+  if (root.pool === undefined) return blocked('NoRootDisk', 'the disk with the path "/" has no storage pool');
   const unfit = sayNoRootPool(pools.get(root.pool));
   if (unfit !== undefined) return blocked('NotServed', unfit);
   return (
@@ -180,13 +179,10 @@ function checkAcls(
     if (nic?.acls === undefined) continue;
     const type = deps.networks.get(nic.network)?.spec.type;
     if (type !== 'bridge' && type !== 'ovn')
-      return blocked(
-        'NotServed',
-        `card ${name} has acls, which hold only on a Network of type bridge or ovn`,
-      );
+      return blocked('NotServed', `NIC ${name} has acls, which work only on a Network of type bridge or ovn`);
     const missing = firstMissing(instance, 'network ACL', nic.acls, deps.acls);
     if (missing !== undefined)
-      return { ...missing, message: `nothing passes card ${name}: ${missing.message}` };
+      return { ...missing, message: `NIC ${name} drops all traffic: ${missing.message}` };
   }
   return undefined;
 }
@@ -201,7 +197,7 @@ function checkAddresses(
   const { address, network } = taken;
   return blocked(
     'AddressTaken',
-    `address ${address} on network ${network} is another instance’s; choose another`,
+    `address ${address} on network ${network} belongs to another instance; choose another`,
   );
 }
 

@@ -29,6 +29,6 @@ export function summarizeUnknown(instance: Instance, getMember: GetMember): Sayi
 }
 
 function describeUnknown({ status }: Instance): Saying {
-  const message = `member ${status?.member ?? ''} is offline; whether the instance runs is known when it is back`;
+  const message = `member ${status?.member ?? ''} is offline; the instance's state is unknown until it is back`;
   return { status: 'Unknown', reason: 'MemberOffline', message };
 }

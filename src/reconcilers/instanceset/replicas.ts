@@ -76,7 +76,7 @@ function planScaling(
   const taken = missing.find(exists);
   const outcome =
     taken === undefined
-      ? waiting('Scaling', `has ${owned.length} instances, and wants ${wanted.size}`)
+      ? waiting('Scaling', `has ${owned.length} of ${wanted.size} desired instances`)
       : waiting('NameTaken', `instance ${taken} does not belong to this set: rename or delete it`);
   return { create: missing.filter((name) => !exists(name)), remove, outcome };
 }

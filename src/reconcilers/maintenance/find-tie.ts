@@ -6,7 +6,7 @@ import type { Devices } from '../instance/devices.ts';
 export function findTie(mode: EvacuationMode, devices: Devices): string | undefined {
   if (isStopMode(mode)) return `its evacuation mode is ${mode}`;
   const local = mode === 'auto' ? [...devices].find(([, device]) => !isPortable(device)) : undefined;
-  return local && `its device ${local[0]} belongs to the member`;
+  return local && `its device ${local[0]} is local to the member`;
 }
 
 export function isStopMode(mode: EvacuationMode | undefined): boolean {

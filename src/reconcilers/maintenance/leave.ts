@@ -67,7 +67,7 @@ function findRefuge(
 }
 
 export function waitForTurn(instance: Instance): Entry {
-  return { instance, action: 'Move', stage: 'waiting', message: 'waits for its turn' };
+  return { instance, action: 'Move', stage: 'waiting', message: 'waiting for its turn' };
 }
 
 /** Nobody waits for a move that may never end: it is deleted, it cannot start on its target, or the target that its spec names is offline. */

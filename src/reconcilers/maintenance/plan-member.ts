@@ -36,9 +36,9 @@ export function planMember(
     const defer = (message: string): Entry => ({ ...entry, stage: 'waiting', change: undefined, message });
     if (to !== undefined) round.planned.set(keyOf(instance), to);
     const first = findPredecessor(entry, { concerned, decided, isToStop }, deps);
-    if (first !== undefined) return defer(`waits for ${first.metadata.name}, by their boot priorities`);
+    if (first !== undefined) return defer(`waiting for ${first.metadata.name}, in boot order`);
     const spent = member.spec.evacuation?.ignoreBudgets === true ? undefined : round.charge(instance);
-    if (spent !== undefined) return defer(`waits for disruption budget ${spent}`);
+    if (spent !== undefined) return defer(`waiting for disruption budget ${spent}`);
     if (to !== undefined) moving.push(instance);
     return entry;
   };

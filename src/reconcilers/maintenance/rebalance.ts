@@ -94,7 +94,7 @@ export function judgeHold(
 export function describeBalance(deps: RebalanceDeps): string {
   const [fullest, ...others] = measureLoads(deps);
   const emptiest = others.at(-1);
-  return fullest && emptiest ? describeLoads(fullest, emptiest) : 'fewer than two members take instances';
+  return fullest && emptiest ? describeLoads(fullest, emptiest) : 'fewer than two members accept instances';
 }
 
 function describeLoads(source: Load, target: Load): string {

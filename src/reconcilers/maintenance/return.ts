@@ -39,7 +39,7 @@ function findHindrance(
 ): string | undefined {
   if (home.spec.evacuation?.skipReturn === true) return 'the member was restored without its instances';
   const host = getMember(status?.member ?? '');
-  if (host === undefined || !isOnline(host)) return 'the member that it is on is offline';
+  if (host === undefined || !isOnline(host)) return 'its current member is offline';
   const unavailable = unavailability(home);
   return unavailable && `member ${home.metadata.name} ${unavailable}`;
 }

@@ -73,14 +73,14 @@ function reviewMember(
   return {
     instances: entries.map(describeEntry),
     quorumProblem: evacuated ? judgeQuorum(name, deps.listMembers()).problem : undefined,
-    message: `instances concerned: ${entries.length}`,
+    message: `instances affected: ${entries.length}`,
   };
 }
 
 function reviewFailure(name: string, deps: FailureDeps): Plan {
   const { instances, quorumProblem } = foreseeFailure(name, deps);
   const healed = instances.filter(({ action }) => action === 'Heal').length;
-  const quorum = quorumProblem === undefined ? 'the quorum holds' : 'the quorum is lost';
+  const quorum = quorumProblem === undefined ? 'quorum is kept' : 'quorum is lost';
   return {
     instances,
     quorumProblem,
@@ -96,6 +96,6 @@ function reviewRemoval(name: string, facts: RemovalFacts): Plan {
     instances,
     quorumProblem,
     obstacles,
-    message: quorumProblem ?? obstacles[0] ?? 'it can leave at once',
+    message: quorumProblem ?? obstacles[0] ?? 'it can leave immediately',
   };
 }

@@ -17,9 +17,9 @@ export const joined: Step<Draft<Member>, JoinedDeps> = {
   isBookkeeping: true,
   async run({ metadata: { name }, status }, { isInDatabase, offerToken }, signal): Promise<Outcome> {
     const isIn = isInDatabase(name);
-    if (isIn === true) return { kind: 'settled', message: 'it belongs to the database' };
+    if (isIn === true) return { kind: 'settled', message: 'it is a member of the database' };
     if (isIn === undefined || status.id !== undefined) {
-      const message = 'the database has not been asked yet';
+      const message = 'the database has not been checked yet';
       return { kind: 'waiting', reason: 'Unknown', message, recheckMs: lookAgainMs };
     }
     const secret = await offerToken(name, signal);

@@ -91,16 +91,16 @@ export function judgeVotes(name: string, deps: RemovalFacts): Outcome | undefine
   const voters = deps.countOtherVoters(name);
   const needed = quorumOf(voters.all);
   if (voters.online >= needed) return undefined;
-  const message = `it leaves when the others can decide without it: votes online ${voters.online}, needed ${needed}`;
+  const message = `it will leave when the others have a quorum without it: votes online ${voters.online}, needed ${needed}`;
   return { kind: 'waiting', reason: 'VoteNeeded', message, recheckMs: votesRecheckMs };
 }
 
 /** What only it has. */
 export function listObstacles(name: string, deps: RemovalFacts): readonly Outcome[] {
   const all = [
-    ['HasInstances', 'it leaves when its instances are gone:', deps.instancesOn(name)],
-    ['HasVolumes', 'it leaves when its volumes are gone:', deps.volumesOnlyOn(name)],
-    ['HasCeph', 'it leaves when Ceph does without', deps.cephPartsOn(name)],
+    ['HasInstances', 'it will leave when its instances are gone:', deps.instancesOn(name)],
+    ['HasVolumes', 'it will leave when its volumes are gone:', deps.volumesOnlyOn(name)],
+    ['HasCeph', 'it will leave when Ceph no longer needs', deps.cephPartsOn(name)],
     ['HasImages', 'no other member has the images', deps.imagesOnlyOn(name)],
   ] as const;
   return all.flatMap(([reason, text, keys]) =>

@@ -117,7 +117,7 @@ function dropLeavingVoter(view: RoleView): RoleChange | undefined {
   const leaving = voters.find((voter) => voter.isLeaving && !voter.isLeader && isOnline(voter));
   if (leaving === undefined) return undefined;
   const hasRoom = onlineStandbys.length < standbyTarget && isEligible(leaving);
-  return assign(leaving, hasRoom ? 'stand-by' : 'spare', `voter ${leaving.name} stops`);
+  return assign(leaving, hasRoom ? 'stand-by' : 'spare', `voter ${leaving.name} is stopping`);
 }
 
 /**
@@ -145,7 +145,7 @@ function dropSurplusVoter(view: RoleView): RoleChange | undefined {
   if (onlineVoters.length <= voterTarget) return undefined;
   const [first] = onlineVoters.filter(mayLoseVote(view)).toSorted(demotionOrder(view, onlineVoters));
   // A stand-by on its way out: dqlite stops replicating to a voter only by that step.
-  return assign(first, 'stand-by', `${onlineVoters.length} voters are online, ${voterTarget} are wanted`);
+  return assign(first, 'stand-by', `${onlineVoters.length} voters are online, the target is ${voterTarget}`);
 }
 
 function dropEvacuatedVoter(view: RoleView): RoleChange | undefined {
@@ -169,7 +169,11 @@ function dropSurplusStandby(view: RoleView): RoleChange | undefined {
   const { onlineStandbys, standbyTarget } = view;
   if (onlineStandbys.length <= standbyTarget) return undefined;
   const [first] = onlineStandbys.toSorted(demotionOrder(view, onlineStandbys));
-  return assign(first, 'spare', `${onlineStandbys.length} stand-bys are online, ${standbyTarget} are wanted`);
+  return assign(
+    first,
+    'spare',
+    `${onlineStandbys.length} stand-bys are online, the target is ${standbyTarget}`,
+  );
 }
 
 function dropIneligibleStandby({ standbys, onlineStandbys, isEligible }: RoleView): RoleChange | undefined {

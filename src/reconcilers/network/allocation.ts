@@ -70,7 +70,7 @@ function chooseIpv6(draft: Draft<Network>): string {
 const exhausted: Outcome = {
   kind: 'blocked',
   reason: 'NoFreeSubnet',
-  message: 'no subnet of 10.0.0.0/8 is free; name one in spec.ipv4.address',
+  message: 'no subnet of 10.0.0.0/8 is free; set one in spec.ipv4.address',
   isStalled: true,
 };
 
@@ -95,7 +95,7 @@ function refuse(
   }
   const member = findMemberIn(subnet, deps);
   if (member === undefined) return undefined;
-  const message = `members live in the subnet ${subnet}: one has the address ${member}; ${advice}`;
+  const message = `the subnet ${subnet} contains the member address ${member}; ${advice}`;
   return { kind: 'blocked', reason: 'SubnetOfMembers', message, isStalled: true };
 }
 

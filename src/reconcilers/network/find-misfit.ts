@@ -16,7 +16,7 @@ export function findMisfit({ spec }: Network, subnet: string): string | undefine
       return first > last || first < usable.first - 1 || last > usable.last + 1;
     });
     if (stray !== undefined)
-      return `${stray} of spec.${field} is no range within the subnet ${subnet}; write FIRST-LAST, both of it`;
+      return `${stray} of spec.${field} is not a range within the subnet ${subnet}; write FIRST-LAST, both in the subnet`;
   }
   return undefined;
 }

@@ -50,7 +50,7 @@ function chooseTunnelId(network: Draft<Network>, claims: Claims): number | undef
 function findTunnelProblem(network: Draft<Network>): Outcome | undefined {
   const wish = networkSettings(network).bridge.tunnelId;
   if (wish === undefined || wish === network.status.tunnelId) return undefined;
-  const message = 'another network has this spec.bridge.tunnelId; choose another, or leave it out';
+  const message = 'another network has this spec.bridge.tunnelId; choose another, or omit it';
   return blocked('TunnelIdTaken', message, true);
 }
 

@@ -91,7 +91,7 @@ function chooseIpv4({ port, network, isFree }: Asking, seen: readonly string[]):
     walkRanges(ranges, port.metadata.name).find(isFree) ??
     blocked(
       'NoFreeAddress',
-      `all ${countRanges(ranges)} addresses of network ${name} are taken; a larger subnet has more`,
+      `all ${countRanges(ranges)} addresses of network ${name} are in use; use a larger subnet`,
     )
   );
 }
@@ -106,7 +106,7 @@ function chooseIpv6({ port, network, isFree }: Asking): Choice {
   if (isDerivedIpv6(wish))
     return blocked(
       'AddressTaken',
-      `address ${wish} has ff:fe in it, as those that cards make for themselves; choose another`,
+      `address ${wish} contains ff:fe, which is reserved for SLAAC addresses; choose another`,
     );
   return isFree(wish) ? wish : taken(wish, name);
 }
@@ -138,13 +138,13 @@ function findLostRoute({ spec, status }: Draft<NetworkPort>): Outcome | undefine
 function taken(address: string, network: string): Outcome {
   return blocked(
     'AddressTaken',
-    `address ${address} on network ${network} is somebody else’s; choose another`,
+    `address ${address} on network ${network} is already in use; choose another`,
   );
 }
 
 function outside(address: string, network: string, subnet: string): Outcome {
   return blocked(
     'AddressOutside',
-    `address ${address} is none that network ${network} has for instances in ${subnet}`,
+    `address ${address} is not available for instances on network ${network} in ${subnet}`,
   );
 }

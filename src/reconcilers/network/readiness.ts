@@ -12,7 +12,7 @@ export const readiness: Step<Draft<Network>, ReadyDeps> = {
     const { members = [] } = draft.status;
     const online = listOnlineMembers();
     if (online.length > 0 && online.every((member) => lacksParent(draft, member))) {
-      const message = 'it has no parent on any member that is online; name an interface in spec.parent';
+      const message = 'it has no parent on any online member; set an interface in spec.parent';
       return blocked('NoParent', message, true);
     }
     const outcome = createdOnMembers(members, online, draft.metadata.generation);
@@ -20,7 +20,7 @@ export const readiness: Step<Draft<Network>, ReadyDeps> = {
     if (outcome.kind !== 'settled' || walled.length === 0) return outcome;
     return {
       kind: 'settled',
-      message: `a firewall on ${enumerate(walled)} is in its way; "muster doctor" says what to do`,
+      message: `a firewall on ${enumerate(walled)} blocks its traffic; "muster doctor" shows what to do`,
     };
   },
 };

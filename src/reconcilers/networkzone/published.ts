@@ -24,7 +24,7 @@ export const published: Step<Draft<NetworkZone>, PublishedDeps> = {
       const network = getNetwork(name);
       if (network === undefined) return blocked('NetworkNotFound', `network "${name}" does not exist`, true);
       if (!spansMembers(network)) {
-        const message = `the cluster does not give out the addresses of network ${name}; it does for OVN, and for a bridge in a mode such as vxlan`;
+        const message = `the cluster does not allocate the addresses of network ${name}; it does so only for OVN, and for a bridge in a mode such as vxlan`;
         return blocked('NetworkNotServed', message, true);
       }
     }

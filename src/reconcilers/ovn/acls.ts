@@ -82,7 +82,7 @@ function listRules(group: CardGroup, direction: Direction, problems: string[]): 
   if (tiers.reduce((product, tier) => product * tier.length, 1) <= mostRules) return flattenTiers(tiers);
   const origin = tiers.at(-1)?.at(-1)?.origin ?? '';
   problems.push(
-    `the rules of the network times those up to ${origin} are more than ${mostRules}, so nothing passes those cards`,
+    `the network's rules multiplied by those up to ${origin} exceed ${mostRules}, so those NICs drop all traffic`,
   );
   return [{ action: 'Drop', isLogged: false, origin: 'too many rules', matches: [] }];
 }

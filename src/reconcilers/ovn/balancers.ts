@@ -25,7 +25,7 @@ export function renderBalancers(logical: LogicalNetwork, problems: string[]): re
     const entries = count * Math.max(1, targets.length);
     if (entries > mostEntries) {
       problems.push(
-        `NetworkForward ${key} is left out: its ports times its targets are more than ${mostEntries}; forward all ports instead`,
+        `NetworkForward ${key} is skipped: its ports multiplied by its targets exceed ${mostEntries}; forward all ports instead`,
       );
       return [];
     }
@@ -33,7 +33,7 @@ export function renderBalancers(logical: LogicalNetwork, problems: string[]): re
     const total = (spent.get(namespace) ?? 0) + entries;
     if (total > mostOfNamespace) {
       problems.push(
-        `NetworkForward ${key} is left out: ports times targets are more than ${mostOfNamespace} in its namespace; forward all ports instead`,
+        `NetworkForward ${key} is skipped: ports multiplied by targets exceed ${mostOfNamespace} in its namespace; forward all ports instead`,
       );
       return [];
     }

@@ -63,9 +63,9 @@ export function describeWay({ uplink, legs, gateways }: Way): NetworkStatusOvn {
 
 function findUnfitness(uplink: Network): string | undefined {
   // There the gateway has another MAC address on each member, which a router that changes members would not learn.
-  if (isJoinedBridge(uplink)) return 'spans the members; take a bridge in the mode standard';
+  if (isJoinedBridge(uplink)) return 'spans the members; use a bridge in the mode standard';
   return uplink.spec.uplink === undefined
-    ? 'has no spec.uplink, which says what routers may have of it'
+    ? 'has no spec.uplink, which defines the addresses for routers'
     : undefined;
 }
 
@@ -96,7 +96,7 @@ function planWay(
     legs.unshift({ own: ipv4Gateway.replace(/^[^/]*/, own), next: ipv4Gateway });
   }
   if (legs.length === 0)
-    return 'has no address for it; IPv4 takes a gateway and spec.uplink.ovnRanges, IPv6 a gateway in a /64';
+    return 'has no address for it; IPv4 needs a gateway and spec.uplink.ovnRanges, IPv6 a gateway in a /64';
   return {
     uplink: name,
     vlan: uplink.spec.vlan,

@@ -51,7 +51,7 @@ export function unfitness(member: Member, need: Need, partsOf: PartsOf): string 
 function restrictionTrouble(member: Member, { allowedGroups }: Need): string | undefined {
   return isInGroups(member, allowedGroups)
     ? undefined
-    : 'is in none of the clusterGroups that the Restriction of the namespace allows';
+    : "is not in any of the clusterGroups that the namespace's Restriction allows";
 }
 
 function schedulingTrouble(
@@ -60,11 +60,11 @@ function schedulingTrouble(
 ): string | undefined {
   if (isNamed) return undefined;
   const { scheduling, groups } = memberSettings(spec);
-  if (scheduling === 'manual') return 'takes instances only by name';
+  if (scheduling === 'manual') return 'accepts only instances that target it by name';
   if (clusterGroup !== undefined)
     return groups.includes(clusterGroup) ? undefined : `is not in group ${clusterGroup}`;
   return scheduling === 'group' && allowedGroups === undefined
-    ? 'takes instances only by its groups'
+    ? 'accepts only instances that target its groups'
     : undefined;
 }
 
@@ -77,7 +77,7 @@ function architectureTrouble({ status }: Member, { architectures }: Need): strin
 
 function machineTrouble({ status }: Member, { isMachine }: Need): string | undefined {
   return isMachine === true && status?.virtualMachines === undefined
-    ? 'runs no virtual machines (they need x86_64, qemu-system-x86, qemu-utils, ovmf and genisoimage)'
+    ? 'does not support virtual machines (they need x86_64, qemu-system-x86, qemu-utils, ovmf and genisoimage)'
     : undefined;
 }
 

@@ -97,7 +97,7 @@ function refusePoolChange(
   // A shared pool has one name for the disk, so one member at a time may have a spare copy.
   const spare = instance.status?.spareDisk;
   if (spare === undefined || spare.member === member) return undefined;
-  return `member ${spare.member} has yet to delete what an earlier move has left in pool ${spare.pool}`;
+  return `member ${spare.member} has not yet deleted the leftovers of an earlier move in pool ${spare.pool}`;
 }
 
 function checkNamed(instance: Instance, wish: PlaceWish, member: string, situation: Situation): Place {
@@ -181,7 +181,7 @@ function listRoomFilters(
 
 function listWishFilters({ status }: Instance, { reason, among }: PlaceWish): readonly Filter[] {
   const allowed = new Set(among);
-  const elsewhere: Filter = ({ name }) => (name === status?.member ? 'is the one that it leaves' : undefined);
+  const elsewhere: Filter = ({ name }) => (name === status?.member ? 'is the source of the move' : undefined);
   const asked: Filter = ({ name }) => (allowed.has(name) ? undefined : 'was not considered');
   return [...(reason === 'new' ? [] : [elsewhere]), ...(among === undefined ? [] : [asked])];
 }
@@ -190,7 +190,7 @@ function listWishFilters({ status }: Instance, { reason, among }: PlaceWish): re
 function drawLots(instance: Instance): Score {
   const seed = crc32(instance.metadata.uid ?? keyOf(instance)) | 0;
   return {
-    against: 'is as good, and lost the draw',
+    against: 'has the same score',
     cost({ hash }) {
       const mixed = Math.imul(hash ^ seed, 0x9e3779b1);
       return Math.imul(mixed ^ (mixed >>> 15), 0x85ebca6b);

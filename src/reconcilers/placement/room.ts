@@ -16,9 +16,9 @@ export function buildRoomFilter(
   reservedByAllBytes?: number,
 ): Filter {
   const { cpuPercent, memoryPercent, diskPercent } = bookingSettings(settings);
-  const lacksCpus = `has no room for ${cpus} more ${cpus === 1 ? 'CPU' : 'CPUs'}`;
-  const lacksMemory = `has no room for ${formatBytes(memoryBytes)} more of memory`;
-  const lacksDisk = `has no room for ${formatBytes(diskBytes)} more in storage pool ${pool}`;
+  const lacksCpus = `lacks capacity for ${cpus} more ${cpus === 1 ? 'CPU' : 'CPUs'}`;
+  const lacksMemory = `does not have enough memory (needs ${formatBytes(memoryBytes)})`;
+  const lacksDisk = `does not have enough space (needs ${formatBytes(diskBytes)}) in storage pool ${pool}`;
   const mebibytes = toMebibytes(memoryBytes);
   const parts = partsOf('pool', pool);
   return (host) => {
@@ -65,7 +65,7 @@ export function buildLuggageFilters(
       );
     const totalBytes = partsOf('pool', pool).get(name)?.totalBytes ?? 0;
     return exceeds(wanted, reserved.diskBytes.get(pool) ?? 0, totalBytes, diskPercent)
-      ? `has no room for volume ${volume.metadata.name} in storage pool ${pool}`
+      ? `does not have enough space for volume ${volume.metadata.name} in storage pool ${pool}`
       : undefined;
   });
 }

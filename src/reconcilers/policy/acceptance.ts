@@ -45,16 +45,17 @@ function findRefusal(forward: NetworkForward, deps: AcceptanceDeps): Outcome | u
   const network = deps.listNetworks().find(({ metadata }) => metadata.name === name);
   if (network === undefined) return refuse('NetworkNotFound', `network "${name}" does not exist`);
   const { type } = network.spec;
-  if (!hasPolicies(network)) return refuse('NotServed', `a network of type ${type} has no forwards`);
+  if (!hasPolicies(network))
+    return refuse('NotServed', `a network of type ${type} does not support forwards`);
   if (type !== 'ovn' && healthCheck !== undefined)
     return refuse(
       'NotServed',
-      'only networks of type ovn check health; on a bridge, give the instances spec.readiness',
+      'only networks of type ovn support health checks; on a bridge, set spec.readiness on the instances',
     );
   if (!admitsNamespace(network, namespace)) return refuse('NotAllowed', sayNotAdmitted(network, namespace));
   if (!isGranted(forward, network)) {
-    const remedy = 'who may change the Network can, in listenAddresses of its spec.grants';
-    return refuse('NotAllowed', `network ${name} does not allow it the address ${listenAddress}; ${remedy}`);
+    const remedy = 'an administrator can add it to spec.grants[].listenAddresses of the Network';
+    return refuse('NotAllowed', `network ${name} does not grant it the address ${listenAddress}; ${remedy}`);
   }
   const ports = listForwardedPorts(forward) ?? [];
   if (ports.some((one, index) => ports.slice(index + 1).some((other) => overlap(one, other))))
@@ -95,7 +96,7 @@ function findHolder(forward: NetworkForward, own: Network, deps: AcceptanceDeps)
   const sparesThem = listForwardedPorts(forward)?.every((one) => !kept.some((port) => overlap(one, port)));
   return isMeant === true && sparesThem === true
     ? undefined
-    : `is the cluster's own: it has to be granted by itself, and the forward to name ports other than ${kept.map(({ first, protocol }) => `${first}/${protocol}`).join(', ')}`;
+    : `is the cluster's own address: it must be granted individually, and the forward must list ports other than ${kept.map(({ first, protocol }) => `${first}/${protocol}`).join(', ')}`;
 }
 
 function findApiPort({ spec }: NetworkForward, deps: AcceptanceDeps): number | undefined {
@@ -121,7 +122,7 @@ function findRival(forward: NetworkForward, deps: AcceptanceDeps): Outcome | und
   if (rival === undefined) return undefined;
   const isOwn = rival.metadata.namespace === forward.metadata.namespace;
   const whose = isOwn
-    ? `forward ${rival.metadata.name}; on one network they can share it by ports`
+    ? `forward ${rival.metadata.name}; forwards on one network can share an address with different ports`
     : 'another namespace';
   return refuse('AddressTaken', `${forward.spec.listenAddress} is taken by ${whose}`);
 }

@@ -27,7 +27,7 @@ export const aclReady: Step<Draft<NetworkACL>, AclDeps> = {
   run(draft, { getAddressSet }) {
     const large = directions.find((direction) => countMatches([draft], direction) > mostMatches);
     if (large !== undefined) {
-      const message = `its ${large} has more than ${mostMatches} pairs of peers and ports, so nothing passes; address sets take fewer`;
+      const message = `its ${large} has more than ${mostMatches} pairs of peers and ports, so all traffic is dropped; use address sets to need fewer`;
       return blocked('TooManyRules', message, true);
     }
     const rules = directions.flatMap((direction) => listRules(draft, direction));
@@ -39,7 +39,7 @@ export const aclReady: Step<Draft<NetworkACL>, AclDeps> = {
       return set === undefined || findBadEntry(set) !== undefined;
     });
     if (missing.length > 0) {
-      const meaning = 'it holds nobody for rules that allow, and everybody for those that forbid';
+      const meaning = 'it matches nothing in rules that allow, and everything in rules that deny';
       return blocked(
         'AddressSetNotFound',
         `address set ${enumerate(missing)} is missing or not ready: ${meaning}`,
@@ -55,7 +55,7 @@ export const aclReady: Step<Draft<NetworkACL>, AclDeps> = {
     });
     return {
       kind: 'settled',
-      message: told.join('; ') || 'it says nothing: it has neither ingress nor egress',
+      message: told.join('; ') || 'it has no effect: it has neither ingress nor egress',
     };
   },
 };
@@ -68,7 +68,7 @@ export const addressSetReady: Step<Draft<NetworkAddressSet>, unknown> = {
       ? { kind: 'settled', message: `${draft.spec.addresses?.length ?? 0} entries` }
       : blocked(
           'InvalidAddress',
-          `"${bad}" is neither an address nor a subnet, so the set counts as missing`,
+          `"${bad}" is neither an address nor a subnet, so the set is treated as missing`,
           true,
         );
   },
@@ -79,7 +79,7 @@ export const guarded: Step<Draft<Network>, GuardedDeps> = {
   run({ spec: { acls = [] } }, { hasAcl }) {
     const missing = acls.filter((name) => !hasAcl(name));
     if (missing.length === 0) return settled;
-    const message = `NetworkACL ${enumerate(missing)} does not exist in namespace ${systemNamespace}; until it does, nothing passes`;
+    const message = `NetworkACL ${enumerate(missing)} does not exist in namespace ${systemNamespace}; until it does, all traffic is dropped`;
     return blocked('NetworkACLNotFound', message, true);
   },
 };

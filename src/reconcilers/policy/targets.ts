@@ -36,10 +36,10 @@ export const targets: Step<Draft<NetworkForward>, TargetsDeps> = {
     if (found.length > 0)
       return {
         kind: 'settled',
-        message: `leads to ${enumerate(draft.status.targets.map(({ instance }) => instance))}`,
+        message: `forwards to ${enumerate(draft.status.targets.map(({ instance }) => instance))}`,
       };
     const family = draft.spec.listenAddress.includes(':') ? 'IPv6' : 'IPv4';
-    const message = `none of its targets is an instance of this namespace that is ready and has an ${family} address on network ${draft.spec.network}`;
+    const message = `none of its targets is a ready instance in this namespace with an ${family} address on network ${draft.spec.network}`;
     return blocked('NoTargets', message);
   },
 };

@@ -49,5 +49,5 @@ function judgePlace(object: KubernetesObject, { allowed, getMember }: Judge): re
   const member = (object as Partial<Instance>).status?.member; // a volume says it in the same way
   return member === undefined || isInGroups(getMember(member), allowed.clusterGroups)
     ? []
-    : [{ rule: 'clusterGroups', asked: `its place on member ${member}` }];
+    : [{ rule: 'clusterGroups', asked: `its placement on member ${member}` }];
 }

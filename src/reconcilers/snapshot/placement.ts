@@ -40,7 +40,7 @@ export const placement: Step<Draft<Snapshot>, PlacementDeps> = {
     }
     // What a host has, it must hear of again.
     if (findSource(draft) === undefined) {
-      const message = 'waiting until it is tied to what it is of';
+      const message = 'waiting for its owner reference';
       return { kind: 'waiting', reason: 'NotHeldYet', message, recheckMs: heldRecheckMs };
     }
     const member = source.status?.member;

@@ -75,7 +75,7 @@ function findObstacle(
   if (userName !== undefined) return `instance ${userName} uses it; move that instance, or detach the volume`;
   if (deps.sharedPool !== undefined) return `all members share pool ${spec.pool}`;
   if (isDeleting(metadata)) return 'it is being deleted';
-  if (spec.hold !== undefined) return 'a transfer holds it';
+  if (spec.hold !== undefined) return 'a transfer has it on hold';
   if (status.path === undefined) return 'it has not been created yet';
   const { featureLevel = movingLevel } = deps;
   if (featureLevel < movingLevel)

@@ -35,7 +35,7 @@ export const placement: Step<Draft<StorageVolume>, MovingDeps & VolumeDeps> = {
     const { status } = draft;
     if (status.member !== undefined) return moveVolume(draft, status.member, deps);
     if (status.scope === 'Cluster' && (draft.spec.contentType ?? 'filesystem') !== 'filesystem') {
-      const message = `pool ${draft.spec.pool} is on CephFS and holds only files; take a pool with the driver ceph`;
+      const message = `pool ${draft.spec.pool} is on CephFS and supports only filesystem volumes; use a pool with the driver ceph`;
       return { kind: 'blocked', reason: 'WrongContentType', message, isStalled: true };
     }
     const member = draft.spec.member ?? chooseMember(draft, deps);
@@ -62,7 +62,7 @@ function chooseMember(
   if (from?.kind === 'Snapshot') {
     return (
       memberOfSnapshot(from.name) ??
-      blocked('SnapshotNotReady', `snapshot "${from.name}" is on no member yet`)
+      blocked('SnapshotNotReady', `snapshot "${from.name}" is not on any member yet`)
     );
   }
   const user = listInstances().find((instance) => instance.status?.member !== undefined);
@@ -71,6 +71,6 @@ function chooseMember(
   return (
     user?.status?.member ??
     keeper ??
-    blocked('Unused', 'it is made on the member of the first instance that uses it')
+    blocked('Unused', 'it will be created on the member of the first instance that uses it')
   );
 }

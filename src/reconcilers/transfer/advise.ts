@@ -6,5 +6,5 @@ export function adviseOnRights(message: string, namespace: string): string | und
   const [, user, link] = refusedLink.exec(message) ?? [];
   if (user === undefined || link === undefined) return undefined;
   const command = `kubectl create rolebinding ${link} -n ${namespace} --clusterrole=muster:link-peer --user=${user}`;
-  return `the cluster that knows the other as ${link} lets it in with "${command}"; to be copied from, muster:link-source is enough`;
+  return `in the cluster that knows the other as ${link}, grant access with "${command}"; for a source of copies, muster:link-source is enough`;
 }

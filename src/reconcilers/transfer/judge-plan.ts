@@ -57,12 +57,12 @@ export function judgeOriginal(
   if (!isMade(original)) return `${what} has no disk yet`;
   if (mode !== 'Move') return undefined;
   const [owner] = original.metadata.ownerReferences ?? [];
-  if (owner !== undefined) return `${what} belongs to ${owner.kind} ${owner.name}, which would make it anew`;
+  if (owner !== undefined) return `${what} belongs to ${owner.kind} ${owner.name}, which would recreate it`;
   if (isInstance(original)) return judgeLeaving(original, origin);
   const other = mapUsers(origin)
     .get(original.metadata.name)
     ?.find((user) => of.kind !== 'Instance' || user !== of.name);
-  return other && `${what} is also used by instance ${other}, which stays`;
+  return other && `${what} is also used by instance ${other}, which is not being moved`;
 }
 
 function judgeLeaving(original: Instance, { getProfile }: Origin): string | undefined {
@@ -70,7 +70,7 @@ function judgeLeaving(original: Instance, { getProfile }: Origin): string | unde
   if (expandPresent(original, getProfile).security.protectedFromDeletion === true)
     return `${what} is protected from deletion; set its spec.security.protectedFromDeletion to false first`;
   return original.spec.statefulStop === true
-    ? `${what} keeps its memory when it stops, which does not travel between clusters; take spec.statefulStop away`
+    ? `${what} saves its memory state when it stops, which cannot be transferred between clusters; unset spec.statefulStop`
     : undefined;
 }
 
@@ -82,17 +82,17 @@ export function judgeExisting(
 ): string | undefined {
   const what = sayDisk(existing);
   if (existing.metadata.deletionTimestamp !== undefined)
-    return `${what} is being deleted there; try again when it is gone`;
+    return `${what} is being deleted on the target; try again when it is gone`;
   if (mode !== 'Refresh' && mode !== 'Replicate') {
     return existing.kind === of.kind
-      ? `${what} exists there already; choose another name, or refresh it`
-      : `${what} exists there already, and keeps its name when it goes along; delete it there, or refresh the instance`;
+      ? `${what} already exists on the target; choose another name, or refresh it`
+      : `${what} already exists on the target, and an attached volume cannot be renamed; delete it there, or refresh the instance`;
   }
   if (typeOf(existing) !== typeOf(original))
-    return `${what} is of type ${typeOf(existing)} there, not ${typeOf(original)}`;
-  if (existing.spec.hold !== undefined) return `${what} is held by another transfer there`;
+    return `${what} is of type ${typeOf(existing)} on the target, not ${typeOf(original)}`;
+  if (existing.spec.hold !== undefined) return `${what} is held by another transfer on the target`;
   return mode === 'Refresh' && isInstance(existing) && !isAtRest(existing)
-    ? `${what} runs there; stop it first`
+    ? `${what} is running on the target; stop it first`
     : undefined;
 }
 

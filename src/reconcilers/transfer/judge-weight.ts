@@ -26,7 +26,7 @@ export function judgeShape(object: unknown): string | undefined {
   const { labels, annotations } = open(metadata);
   const parts = [...layered, 'standby'].map((key) => open(spec)[key]);
   return [object, metadata, labels, annotations, spec, ...parts].some((one) => typeof one === 'string')
-    ? 'an object has a text in place of a map'
+    ? 'an object has a string where a map is expected'
     : undefined;
 }
 

@@ -8,7 +8,7 @@ import { sayDisk, type Origin } from './judge-plan.ts';
 
 type GetProfile = Origin['getProfile'];
 
-const restart = 'without --live it is shut down, and boots there';
+const restart = 'without --live it is shut down, and started on the target';
 
 /** Why it cannot move live. */
 export function judgeLive(original: Instance, getProfile: GetProfile): string | undefined {
@@ -16,9 +16,9 @@ export function judgeLive(original: Instance, getProfile: GetProfile): string | 
   if (instanceType(original.spec) !== 'virtual-machine')
     return `${what} is a container, and only virtual machines move live; ${restart}`;
   if (original.status?.state !== 'Running')
-    return `${what} does not run, and so cannot move live; move it without --live`;
+    return `${what} is not running, so it cannot move live; move it without --live`;
   const burden = findBurden(original, volumesOf(expandPresent(original, getProfile).devices));
-  return burden && `${what} cannot move live: ${burden} cannot go with its memory; ${restart}`;
+  return burden && `${what} cannot move live: ${burden} cannot be transferred with its memory; ${restart}`;
 }
 
 /** A guest that runs on keeps its MAC addresses, and those that nobody has set follow from a uid that stays behind. */

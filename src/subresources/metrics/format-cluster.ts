@@ -28,33 +28,33 @@ export function formatCluster({ list }: Pick<StoreView, 'list'>, nowMs: number):
   const voters = all.filter(({ status }) => status?.databaseRole === 'voter');
   return formatMetrics([
     ...describe('muster_cluster', list(clusters), undefined, [
-      ['voters', 'Members that have a vote.', () => voters.length],
-      ['voters_online', 'Those of them that are heard from.', () => voters.filter(holds('Online')).length],
+      ['voters', 'Number of voters.', () => voters.length],
+      ['voters_online', 'Number of voters that are online.', () => voters.filter(holds('Online')).length],
       [
         'certificates_expiring',
-        'Whether a certificate of a member ends within 30 days.',
+        'Whether a member certificate expires within 30 days.',
         ({ status }) => findCondition(status, 'CertificatesValid')?.status === 'False',
       ],
       [
         'upgrade_paused',
-        'Whether an upgrade of the hosts has paused.',
+        'Whether a host upgrade is paused.',
         ({ status }) => status?.upgrade?.state === 'Paused',
       ],
     ]),
     ...describe('muster_cluster_member', all, 'member', [
-      ['online', 'Whether it is heard from.', holds('Online')],
-      ['evacuated', 'Whether it is taken out of service.', ({ spec }) => spec.evacuated === true],
-      ['needs_reboot', 'Whether its host needs a reboot.', holds(needsRebootCondition)],
+      ['online', 'Whether the member is online.', holds('Online')],
+      ['evacuated', 'Whether the member is evacuated.', ({ spec }) => spec.evacuated === true],
+      ['needs_reboot', "Whether the member's host needs a reboot.", holds(needsRebootCondition)],
     ]),
     ...describe('muster_cluster_pool', list(storagePools), 'pool', [
-      ['healthy', 'Whether no member warns of it.', holds('Healthy')],
+      ['healthy', 'Whether no member reports a warning for it.', holds('Healthy')],
     ]),
     ...describe('muster_ceph', list(cephClusters), 'name', [
-      ['ready', 'Whether it serves all data.', holds('Ready')],
-      ['healthy', 'Whether nothing warns of it.', holds('Healthy')],
+      ['ready', 'Whether all its data is available.', holds('Ready')],
+      ['healthy', 'Whether it has no warnings.', holds('Healthy')],
     ]),
     ...describe('muster_instance', list(instances), 'name', [
-      ['ready', 'Whether it is as its spec wants it.', holds('Ready')],
+      ['ready', 'Whether the instance matches its spec.', holds('Ready')],
     ]),
     ...describe('muster_backup', list(backupSchedules), 'schedule', listBackupReadings(nowMs)),
   ]);
@@ -64,21 +64,21 @@ function listBackupReadings(nowMs: number): readonly Reading<BackupSchedule>[] {
   return [
     [
       'failed',
-      'Whether its last run has made no complete backup.',
+      "Whether the schedule's last run produced no complete backup.",
       ({ status }) => (status?.lastRun?.state ?? 'Complete') !== 'Complete',
     ],
     [
       'overdue',
-      'Whether two runs were due since its newest complete backup.',
+      'Whether two scheduled runs have passed since the newest complete backup.',
       (schedule) => isOverdue(schedule, nowMs),
     ],
     [
       'age_seconds',
-      'How old its newest complete backup is.',
+      'Age of the newest complete backup.',
       ({ status }) =>
         status?.lastComplete && Math.round((nowMs - Date.parse(status.lastComplete.startedAt)) / 1_000),
     ],
-    ['size_bytes', 'How large that is.', ({ status }) => status?.lastComplete?.sizeBytes],
+    ['size_bytes', 'Size of the newest complete backup.', ({ status }) => status?.lastComplete?.sizeBytes],
   ];
 }
 

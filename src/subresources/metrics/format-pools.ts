@@ -5,13 +5,13 @@ type Gauge = readonly [help: string, read: (part: StoragePoolStatusMember) => nu
 
 const gauges: Readonly<Record<string, Gauge>> = {
   up: ['Whether the member can use the pool.', ({ state }) => Number(state === 'Created')],
-  size_bytes: ['The size of what it lies on.', ({ totalBytes }) => totalBytes],
-  used_bytes: ['How much of that is taken, to a hundredth of the size.', ({ usedBytes }) => usedBytes],
+  size_bytes: ["Size of the pool's underlying storage.", ({ totalBytes }) => totalBytes],
+  used_bytes: ['Used space, rounded to one percent of the size.', ({ usedBytes }) => usedBytes],
   metadata_used_ratio: [
-    "How much of a thin pool's metadata is taken.",
+    "Used share of a thin pool's metadata.",
     ({ metadataPercent }) => (metadataPercent === undefined ? undefined : metadataPercent / 100),
   ],
-  warnings: ['How many warnings its status has.', ({ warnings = [] }) => warnings.length],
+  warnings: ["Number of warnings in the pool's status.", ({ warnings = [] }) => warnings.length],
 };
 
 /** One member's parts of the pools, as it has last told them, in Prometheus' form. A scrape asks no disk. */

@@ -6,15 +6,15 @@ type Gauge = readonly [help: string, read: (status: ReplicatorStatus, nowMs: num
 
 const gauges: Readonly<Record<string, Gauge>> = {
   lag_seconds: [
-    'How old the oldest copy is. Absent while something has none.',
+    'Age of the oldest copy. Absent while something has no copy.',
     ({ copiedAt }, nowMs) =>
       copiedAt === undefined ? undefined : Math.round((nowMs - Date.parse(copiedAt)) / 1_000),
   ],
   lagging: [
-    'Whether a copy is older than it may be.',
+    'Whether a copy is older than allowed.',
     (status) => Number(findCondition(status, 'Fresh')?.status === 'False'),
   ],
-  failed: ['Whether its last run has failed.', ({ lastRunStatus }) => Number(lastRunStatus === 'Failed')],
+  failed: ['Whether the last run failed.', ({ lastRunStatus }) => Number(lastRunStatus === 'Failed')],
 };
 
 /** In Prometheus' form. Every member says the same. */

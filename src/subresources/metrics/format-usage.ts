@@ -24,11 +24,11 @@ const families: readonly Family[] = [
     samples: ({ cpuSeconds }) => [[cpuSeconds]],
   },
   {
-    ...{ name: 'memory_MemTotal_bytes', type: 'gauge', help: 'Memory that it may have.' },
+    ...{ name: 'memory_MemTotal_bytes', type: 'gauge', help: 'Memory limit.' },
     samples: (instance) => [[memoryOf(instance)]],
   },
   {
-    ...{ name: 'memory_MemAvailable_bytes', type: 'gauge', help: 'Memory that it may still take.' },
+    ...{ name: 'memory_MemAvailable_bytes', type: 'gauge', help: 'Memory still available.' },
     samples: (instance) => [[memoryOf(instance) - instance.memoryBytes]],
   },
   {
@@ -57,9 +57,9 @@ const families: readonly Family[] = [
 ];
 
 const spaceGauges: Readonly<Record<string, readonly [help: string, read: (space: DiskSpace) => number]>> = {
-  size: ['What its root disk may hold.', ({ sizeBytes }) => sizeBytes],
-  free: ['What of that is not used.', ({ sizeBytes, usedBytes }) => Math.max(0, sizeBytes - usedBytes)],
-  avail: ['What it can still write there.', ({ availableBytes }) => availableBytes],
+  size: ['Size of the root disk.', ({ sizeBytes }) => sizeBytes],
+  free: ['Free space on the root disk.', ({ sizeBytes, usedBytes }) => Math.max(0, sizeBytes - usedBytes)],
+  avail: ['Space on the root disk that is available for writes.', ({ availableBytes }) => availableBytes],
 };
 
 function memoryOf({ memoryLimitBytes = Infinity }: InstanceUsage): number {

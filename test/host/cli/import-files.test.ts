@@ -54,16 +54,16 @@ describe('what an import makes of archives that tar has written', () => {
   const pack = 'seq 99999 >in/a; seq 9 >in/b; tar -cf archive -C in a b';
   const overwrite = 'dd of=archive bs=1 conv=notrunc status=none';
   for (const [what, script, why] of [
-    ['a way up', 'touch in/a; tar -cPf archive -C in ../in/a', /\.\.\/in\/a leads out of it/],
+    ['a way up', 'touch in/a; tar -cPf archive -C in ../in/a', /\.\.\/in\/a points outside the archive/],
     ['a file twice', `${pack}; tar -rf archive -C in ./a`, /has a twice/],
-    ['a way through a link', 'ln -s /etc in/a; tar -cf archive -C in a a/passwd', /a\/passwd lies below a/],
+    ['a way through a link', 'ln -s /etc in/a; tar -cf archive -C in a a/passwd', /a\/passwd is below a/],
     [
       'a link to nothing',
       'touch in/a; ln in/a in/b; tar -cf archive -C in a b; tar --delete -f archive a',
       /hard link to a/,
     ],
-    ['a cut in a file', `${pack}; truncate -s 100000 archive`, /cut off/],
-    ['a cut between files', 'touch in/a; tar -cf archive -C in a; truncate -s 512 archive', /cut off/],
+    ['a cut in a file', `${pack}; truncate -s 100000 archive`, /truncated/],
+    ['a cut between files', 'touch in/a; tar -cf archive -C in a; truncate -s 512 archive', /truncated/],
     [
       'a wrong header',
       `touch in/0; tar -cf archive -C in 0 .; echo x | ${overwrite} seek=515`,

@@ -95,7 +95,7 @@ describe('host: hostagent: volumes that are disks', function () {
   it('refuses a size of which the empty tables alone could fill the pool', async () => {
     const sizeBytes = 900 * 1024 ** 4;
     const volume = { name: sent, from: { kind: 'nothing' } } as const;
-    const refusal = /NoSpace.*ask for at most/;
+    const refusal = /NoSpace.*request at most/;
     await assert.rejects(
       apply(disks(), { action: 'createVolume', volume: { ...volume, sizeBytes } }),
       refusal,

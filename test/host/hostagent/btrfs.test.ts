@@ -151,7 +151,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     run('mkfs.ext4', '-q', '-m', '0', `${below}.disk`, '800M');
     run('mount', '-o', 'loop', `${below}.disk`, below);
     const pool = { ...build('fed', join(below, 'fed.img')), settings: { btrfs: { preallocate: true } } };
-    const tooMuch = /taking \S+ for pool fed at \S+: \d+ MiB are free/;
+    const tooMuch = /allocating \S+ for pool fed at \S+: \d+ MiB are free/;
     await assert.rejects(apply(pool, { ...create, sizeBytes: 3 * sizeBytes }), tooMuch);
     run('fallocate', `--length=${sizeBytes}`, `${pool.source}.new-${pool.uid}`); // as a kill leaves it
     await apply(pool, create, createVolume('default_web_1'));

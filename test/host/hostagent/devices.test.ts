@@ -324,7 +324,7 @@ describe('host: devices', function () {
     tenants.within(full, 'dd', 'if=/dev/zero', 'of=/ballast/a', 'bs=1M', 'count=48');
     await patch('full', { resources: { memory: '32Mi' } });
     if (isRefusing)
-      assert.match(await untilRefused('Failed', 'full'), /memory to 32MiB: more than that is in use/);
+      assert.match(await untilRefused('Failed', 'full'), /memory to 32MiB: the instance uses more than that/);
     await patch('full', { running: false });
     await tenants.until('blue', 'full', ({ status }) => status?.state === 'Stopped');
     await patch('full', { running: true });
@@ -508,13 +508,16 @@ describe('host: devices', function () {
 
   it('an instance is ready when something in it listens, and a command in it says so', async () => {
     await tenants.createInstance('blue', 'server', { readiness: { port: 8_080 } });
-    assert.match(await untilRefused('NotListening', 'server'), /nothing inside listens at port 8080 yet/);
+    assert.match(
+      await untilRefused('NotListening', 'server'),
+      /nothing in the instance is listening on port 8080 yet/,
+    );
     const server = { hostName: 'blue_server' };
     tenants.within(server, 'sh', '-c', '/bin/busybox httpd -p 8080');
     await tenants.until('blue', 'server', ({ status }) => isTrue(status, 'Ready'));
     const command = ['/bin/busybox', 'test', '-e', '/run/done'];
     await patch('server', { readiness: { command } });
-    assert.match(await untilRefused('NotReady', 'server'), /busybox inside has not ended with 0 yet/);
+    assert.match(await untilRefused('NotReady', 'server'), /busybox has not exited with 0 yet/);
     tenants.within(server, 'touch', '/run/done');
     await tenants.until('blue', 'server', ({ status }) => isTrue(status, 'Ready'));
   });

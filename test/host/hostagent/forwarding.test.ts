@@ -112,14 +112,14 @@ describe('host: what is forwarded to an instance', function () {
   });
 
   for (const [what, nic, refusal] of [
-    ['a route that is not granted', { ipv4Routes: ['192.0.2.0/23'] }, /not allow it the route 192.0.2.0\/23/],
+    ['a route that is not granted', { ipv4Routes: ['192.0.2.0/23'] }, /not grant it the route 192.0.2.0\/23/],
     ['a part of another’s route', { ipv4Routes: ['192.0.2.4/30'] }, /has a route to 192.0.2.0\/28 already/],
     [
       'a part of the host’s subnets',
       { ipv4Routes: ['10.91.173.128/26'] },
       /has a route to 10.91.173.0\/24 already/,
     ],
-    ['a priority that is not granted', { priority: 1 }, /not allow it the priority 1/],
+    ['a priority that is not granted', { priority: 1 }, /not grant it the priority 1/],
     ['another’s name', { hostName: 'veth-web' }, /another interface of this member is called veth-web/],
   ] as const) {
     it(`refuses ${what}`, async () => {
@@ -158,7 +158,7 @@ describe('host: what is forwarded to an instance', function () {
     [
       'nat to another’s address',
       proxy('tcp:0.0.0.0:8500', `tcp:${address}:80`, true),
-      /one of its network cards/,
+      /one of the instance's NICs/,
     ],
     [
       'a port that another has by nat',

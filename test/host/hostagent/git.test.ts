@@ -84,7 +84,7 @@ describe('hostagent/git', () => {
       isBuilt: false,
     });
     assert.deepEqual((await fetch({ path: 'gone' }))?.files, []);
-    await refuses(fetch({ path: 'a/x.yaml' }), 'CommitRefused', /a\/x.yaml is no folder/);
+    await refuses(fetch({ path: 'a/x.yaml' }), 'CommitRefused', /a\/x.yaml is not a directory/);
   });
 
   it('fetches through a proxy from a server that only the proxy can resolve', async () => {
@@ -155,7 +155,7 @@ describe('hostagent/git', () => {
     const trust = { 'ca.crt': pki.caPem };
     assert.equal((await ask({ ...trust, username: 'ann', password: 'right\n' }))?.commit.id, id);
     await refuses(ask({ username: 'ann', password: 'right' }), 'FetchFailed', /certificate/);
-    await refuses(ask(trust), 'FetchFailed', /wants another username or password/);
+    await refuses(ask(trust), 'FetchFailed', /rejected the username or password/);
     await refuses(
       ask({ ...trust, username: 'ann', password: 'wrong' }),
       'FetchFailed',
@@ -302,7 +302,7 @@ describe('hostagent/git', () => {
     const commitTree = async (tree: string) =>
       repository.git(['update-ref', 'HEAD', await repository.git(['commit-tree', '-m', 'Grow', tree])]);
     await repository.commit({ 'a.yaml': Buffer.alloc(5 * 2 ** 20, '#') });
-    await refuses(fetch(), 'CommitRefused', /more than 4 MiB/);
+    await refuses(fetch(), 'CommitRefused', /exceeds 4 MiB/);
     // Ten objects that stand for a billion files.
     let entry = `100644 blob ${await repository.git(['hash-object', '-w', '--stdin'], 'a')}`;
     for (let depth = 0; depth < 9; depth += 1) {
@@ -310,14 +310,14 @@ describe('hostagent/git', () => {
       entry = `040000 tree ${await repository.git(['mktree'], lines.join(''))}`;
     }
     await commitTree(entry.slice(-40));
-    await refuses(fetch(), 'CommitRefused', /listing its files: .* more than 4 MiB/);
+    await refuses(fetch(), 'CommitRefused', /listing its files: .* exceeds 4 MiB/);
     await commitTree(
       await repository.git(['mktree'], `040000 tree ${await repository.git(['mktree'])}\t..\n`),
     );
     await refuses(fetch(), 'FetchFailed', /hasDotdot/);
     await repository.git(['config', 'core.compression', '0']);
     await repository.commit({ noise: randomBytes(65 * 2 ** 20) });
-    await refuses(fetch(), 'FetchFailed', /more than 64 MiB/);
+    await refuses(fetch(), 'FetchFailed', /larger than 64 MiB/);
   });
 
   it('asks no server that is neither public nor named', async () => {
@@ -342,7 +342,7 @@ describe('hostagent/git', () => {
       );
     }
     for (const url of [`file://${repository.directory}`, 'ext::id', '--upload-pack=id']) {
-      await refuses(fetch({ url }), 'Misconfigured', /is no url/);
+      await refuses(fetch({ url }), 'Misconfigured', /is not an https, http or ssh URL/);
     }
     await refuses(fetch({}, { servers: [], secret: { password: 'a' } }), 'Misconfigured', /over http:/);
     assert.deepEqual(server.requests, []);
@@ -351,7 +351,7 @@ describe('hostagent/git', () => {
   it('follows no redirection', async () => {
     server.intercept = (_, response) =>
       Boolean(response.writeHead(302, { location: `${server.url}elsewhere` }).end());
-    await refuses(fetch(), 'FetchFailed', /answers with a redirect/);
+    await refuses(fetch(), 'FetchFailed', /sent a redirect/);
     assert.equal(server.requests.length, 1);
   });
 

@@ -230,7 +230,7 @@ describe('host: what becomes of instances', function () {
       'cut',
       (seen) => findCondition(seen?.status, 'Ready')?.reason === 'RootDiskGone',
     );
-    assert.match(findCondition(missing?.status, 'Ready')?.message ?? '', /is not in pool default now/);
+    assert.match(findCondition(missing?.status, 'Ready')?.message ?? '', /is missing from pool default/);
     assert.deepEqual(volumesOf('cut'), []);
     renameSync(aside, volume);
     await untilReady('cut');

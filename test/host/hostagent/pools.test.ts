@@ -169,7 +169,10 @@ describe('host: hostagent: pools whose disks are in trouble', function () {
 
     agent = await host.startAgent();
     const part = await untilPool('mounted', 'Unavailable');
-    assert.match(part?.message ?? '', /was made at .*\/disks\/mounted, .*: is its disk mounted\?/);
+    assert.match(
+      part?.message ?? '',
+      /was created at .*\/disks\/mounted, .*: check that its disk is mounted\. The pool/,
+    );
     await setRunning('kept', true);
     await proveOthersWork('beside-missing');
     assert.deepEqual(readdirSync(source), []);
@@ -210,7 +213,7 @@ describe('host: hostagent: pools whose disks are in trouble', function () {
       await proveOthersWork('beside-hanging');
       assert(performance.now() - beforeMs < 40_000);
       const part = await untilPool('hanging', 'Unavailable');
-      assert.match(part?.message ?? '', /the disk at .*\/disks\/hanging does not answer/);
+      assert.match(part?.message ?? '', /the disk at .*\/disks\/hanging does not respond/);
     });
 
     it('lets an instance go whose disk hangs, and removes that disk when it answers again', async () => {

@@ -303,12 +303,12 @@ describe('host: images of a registry', () => {
         layers: [[{ name: 'zeros', content: Buffer.alloc(40 << 20) }]],
         form: 'zstd',
       });
-      await assert.rejects(bring('bomb', { mostBytes: 32 << 20 }), /file too large|takes more than/);
+      await assert.rejects(bring('bomb', { mostBytes: 32 << 20 }), /file too large|needs more than/);
     });
 
     it('refuses a config that is none, and owners that no container has', async () => {
       registry.push('odd:latest', { layers: [small], config: { Cmd: ['a\0b'] } });
-      await assert.rejects(bring('odd'), /its Cmd is no list of texts/);
+      await assert.rejects(bring('odd'), /its Cmd is not a list of strings/);
       registry.push('odd:latest', { layers: [[{ name: 'far', owner: 70_000 }]] });
       await assert.rejects(bring('odd'), /\[NotSupported\] unpacking .*far.*owners above 65535/);
     });

@@ -194,7 +194,7 @@ describe('apiserver access over HTTPS', () => {
     const again = await api.send('GET', '/readyz');
     await api.close();
     assert.deepEqual([code, again.code], [500, 200]);
-    assert.match(text, /\[-\]leader failed: the store has no leader that this member knows of/);
+    assert.match(text, /\[-\]leader failed: this member knows of no store leader/);
   });
 });
 

@@ -26,7 +26,7 @@ describe('apiserver: a member that is blocked', () => {
       assert.deepEqual(await ask(), [200, 200, 200, 200]);
       state.problem = 'it is too old';
       assert.deepEqual(await ask(), [503, 200, 200, 200]);
-      assert.match((await admin.send('GET', path)).text, /ask another one: it is too old/);
+      assert.match((await admin.send('GET', path)).text, /use another one: it is too old/);
       delete state.problem;
       assert.deepEqual(await ask(), [200, 200, 200, 200]);
     } finally {

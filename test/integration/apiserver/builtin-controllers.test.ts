@@ -37,7 +37,7 @@ describe('apiserver: controllers of the built-in kinds', () => {
     const ended = { metadata: { name: 'early' }, spec: { finalizers: [] } };
     const { code, body } = await api.send('PUT', `${path}/finalize`, ended);
     assert.equal(code, 403);
-    assert.match(body.message, /"kubernetes" goes by itself/);
+    assert.match(body.message, /"kubernetes" is removed automatically/);
     const more = { ...ended, spec: { finalizers: ['kubernetes', 'x.io/mine'] } };
     assert.equal((await api.send('PUT', `${path}/finalize`, more)).code, 200);
   });

@@ -41,7 +41,7 @@ describe('apiserver and clients that do not wait', () => {
   async function expectNoFuss(): Promise<void> {
     await eventually('line about the client', 20_000, async () => {
       await Promise.resolve();
-      assert.ok(lines.some(({ msg }) => msg === 'a client did not wait'));
+      assert.ok(lines.some(({ msg }) => msg === 'a client disconnected before the response'));
     });
     assert.deepEqual(
       lines.filter(({ level }) => level >= 40),

@@ -74,7 +74,7 @@ describe('apiserver identities and muster auth', function () {
     assert.match((await muster('auth', 'list')).stdout, /^rita +team /m);
     assert.equal((await muster('auth', 'add', 'rita')).code, 2);
     const { code, stderr } = await muster('auth', 'revoke', 'rita');
-    assert.deepEqual([code, stderr], [0, 'Every certificate of rita is void.\n']);
+    assert.deepEqual([code, stderr], [0, 'All certificates of rita are revoked.\n']);
     const refused = await kubectl.run(['get', 'configmaps', '-n', 'default']);
     assert.match(refused.stderr, /You must be logged in|Unauthorized/);
     const again = await muster('auth', 'add', 'rita', '--group', 'team');
@@ -144,7 +144,7 @@ describe('apiserver identities and muster auth', function () {
       spec: { publicKey },
     });
     assert.equal(code, 422);
-    assert.match(text, /spec\.publicKey.*has to be a public key on the curve P-256/);
+    assert.match(text, /spec\.publicKey.*must be a P-256 public key/);
     assert.doesNotMatch(text, /MIGH/);
   });
 });

@@ -140,7 +140,7 @@ describe('apiserver with kubectl', function () {
     assert.match(await refuse('get sprockets'), /the server doesn't have a resource type "sprockets"/);
     assert.match(
       await refuse('patch instance web --type merge -p {"spec":{"devices":{"card":{"type":"infiniband"}}}}'),
-      /not served by this release/,
+      /not supported by this release/,
     );
   });
 

@@ -116,11 +116,11 @@ describe('apiserver: a tenant at its limits', function () {
       succeed(await create(tenant, 'Instance', 'shop', { image: 'i', renamedFrom: 'web' }));
       succeed(await create(controller, 'Snapshot', 'web.b', { ...ofWeb, renamedFrom }));
       const again = await create(tenant, 'Instance', 'mall', { image: 'i', renamedFrom: 'shop' });
-      assert.match(again.text, /more than quota team allows/);
+      assert.match(again.text, /which would exceed quota team; delete some first/);
       // Nor by heirs that were made while there was room.
       const status = { renamedTo: { name: 'early', uid: renamedFrom.uid } };
       const promise = await controller.send('PATCH', `${path('Instance')}/shop/status`, { status }, merge);
-      assert.match(promise.text, /more than quota team allows/);
+      assert.match(promise.text, /which would exceed quota team; delete some first/);
     });
     it('has a case for each resource', () => {
       const names = cases.map(([name]) => name.replace(/^count\/.*/, 'count/PLURAL.GROUP'));
@@ -163,7 +163,7 @@ describe('apiserver: a tenant at its limits', function () {
         succeed(await create(admin, 'ResourceQuota', 'team', { hard: { secrets: '0' } }, onLimit));
         return (await create(tenant, 'Secret', 'one')).body.message.split('; ask ')[1];
       };
-      assert.equal(await ask({}, {}), 'an administrator of the cluster');
+      assert.equal(await ask({}, {}), 'a cluster administrator');
       const cluster = { kind: 'Cluster', metadata: { name: 'cluster', ...contact('c') }, spec: {} };
       succeed(
         await admin.send('POST', `${root}/clusters`, { apiVersion: 'muster.dev/v1alpha1', ...cluster }),
@@ -185,29 +185,29 @@ describe('apiserver: a tenant at its limits', function () {
   const settings: readonly Case[] = [
     [
       { security: { privileged: true } },
-      'spec.security.privileged (takes privileged: true)',
+      'spec.security.privileged (requires privileged: true)',
       { privileged: true },
     ],
-    [{ security: { nesting: true } }, 'spec.security.nesting (takes nesting: true)', { nesting: true }],
+    [{ security: { nesting: true } }, 'spec.security.nesting (requires nesting: true)', { nesting: true }],
     [
       { resources: { hugePages: true } },
-      'spec.resources.hugePages (takes lowLevel: true)',
+      'spec.resources.hugePages (requires lowLevel: true)',
       { lowLevel: true },
     ],
     [
       { security: { idmapSize: 300_000 } },
-      'spec.security.idmapSize (takes lowLevel: true)',
+      'spec.security.idmapSize (requires lowLevel: true)',
       { lowLevel: true },
     ],
-    [{ boot: { stopSeconds: 0 } }, 'spec.boot.stopSeconds (takes lowLevel: true)', { lowLevel: true }],
+    [{ boot: { stopSeconds: 0 } }, 'spec.boot.stopSeconds (requires lowLevel: true)', { lowLevel: true }],
     [
       disk({ source: '/srv' }),
-      'a folder of the member in device d (takes hostPaths: true)',
+      'a host directory in device d (requires hostPaths: true)',
       { hostPaths: true },
     ],
     [
       disk({ source: '/srv', shifted: true }),
-      'shifted ids in device d (takes lowLevel: true)',
+      'shifted ids in device d (requires lowLevel: true)',
       { lowLevel: true },
       { hostPaths: true },
     ],
@@ -236,20 +236,28 @@ describe('apiserver: a tenant at its limits', function () {
   const [targets, inBlue] = [{ targets: true }, { targets: true, clusterGroups: ['blue'] }];
   const daily: Case = [
     { snapshots: { schedule: '@daily' } },
-    'spec.snapshots.schedule (takes snapshots: true)',
+    'spec.snapshots.schedule (requires snapshots: true)',
     { snapshots: true },
   ];
   const anyMember = [{ labelSelector: { matchLabels: { 'kubernetes.io/hostname': 'n1' } } }];
   const ofInstances: readonly Case[] = [
     daily,
-    [{ placement: { member: 'n1' } }, 'spec.placement.member (takes targets: true)', targets],
-    [{ placement: { clusterGroup: 'blue' } }, 'spec.placement.clusterGroup (takes targets: true)', targets],
+    [{ placement: { member: 'n1' } }, 'spec.placement.member (requires targets: true)', targets],
     [
-      { placement: { memberAffinity: anyMember } },
-      'spec.placement.memberAffinity (takes targets: true)',
+      { placement: { clusterGroup: 'blue' } },
+      'spec.placement.clusterGroup (requires targets: true)',
       targets,
     ],
-    [{ standby: { everySeconds: 60, member: 'n1' } }, 'spec.standby.member (takes targets: true)', targets],
+    [
+      { placement: { memberAffinity: anyMember } },
+      'spec.placement.memberAffinity (requires targets: true)',
+      targets,
+    ],
+    [
+      { standby: { everySeconds: 60, member: 'n1' } },
+      'spec.standby.member (requires targets: true)',
+      targets,
+    ],
     [
       { placement: { member: 'n2' } },
       'member n2 in spec.placement.member (allowed clusterGroups: blue)',
@@ -265,14 +273,14 @@ describe('apiserver: a tenant at its limits', function () {
   ];
   const volume = ([asked, ...rest]: Case): Case => [{ pool: 'fast', ...asked }, ...rest];
   const others: readonly (readonly [kind: string, Case])[] = [
-    ['Snapshot', [ofWeb, 'a snapshot (takes snapshots: true)', { snapshots: true }]],
+    ['Snapshot', [ofWeb, 'a snapshot (requires snapshots: true)', { snapshots: true }]],
     [
       'Image',
-      [{ source: { snapshot: 's' } }, 'spec.source.snapshot (takes backups: true)', { backups: true }],
+      [{ source: { snapshot: 's' } }, 'spec.source.snapshot (requires backups: true)', { backups: true }],
     ],
     ['StorageVolume', volume(daily)],
     ['StorageVolume', volume([{}, 'pool fast (allowed pools: none)', { pools: ['fast'] }, { pools: [] }])],
-    ['StorageVolume', volume([{ member: 'n1' }, 'spec.member (takes targets: true)', targets])],
+    ['StorageVolume', volume([{ member: 'n1' }, 'spec.member (requires targets: true)', targets])],
     [
       'StorageVolume',
       volume([
@@ -348,7 +356,7 @@ describe('apiserver: a tenant at its limits', function () {
       await restrict({});
       succeed(await create(admin, 'Snapshot', 'web.one', ofWeb));
       const fetch = (who: TestClient) => who.send('GET', `${path('Snapshot')}/web.one/content`);
-      refuse(await fetch(tenant), 'the content of a snapshot (takes backups: true); ask ops@example.org');
+      refuse(await fetch(tenant), 'the content of a snapshot (requires backups: true); ask ops@example.org');
       assert.equal((await fetch(admin)).text, 'disk');
       const transfer = `${path('Snapshot')}/web.one/transfer`;
       refuse(await tenant.send('PUT', transfer), 'takes backups: true');
@@ -365,7 +373,7 @@ describe('apiserver: a tenant at its limits', function () {
     it("keeps the snapshots of the cluster's backup from the tenant", async () => {
       const { path, create, patch } = await openNamespace();
       const ofBackup = { labels: { 'muster.dev/backup': 'nightly' } };
-      const [one, why] = [`${path('Snapshot')}/web.one`, "for the snapshots of the cluster's backup"];
+      const [one, why] = [`${path('Snapshot')}/web.one`, 'for the temporary snapshots of cluster backups'];
       refuse(await create(tenant, 'Snapshot', 'web.one', ofWeb, ofBackup), why);
       succeed(await create(controller, 'Snapshot', 'web.one', ofWeb, ofBackup));
       refuse(await patch(tenant, 'Snapshot', 'web.one', { expiresAt: '2099-01-01T00:00:00Z' }), why);
@@ -454,7 +462,7 @@ describe('apiserver: a tenant at its limits', function () {
       succeed(await create(tenant, 'Instance', 'plain', { image: 'i' }));
       await restrict({});
       for (const running of [false, true]) succeed(await patch(tenant, 'Instance', 'old', { running }));
-      refuse(await patch(tenant, 'Instance', 'old', disk({ source: '/etc' })), 'a folder of the member');
+      refuse(await patch(tenant, 'Instance', 'old', disk({ source: '/etc' })), 'a host directory');
       const hidden = { profiles: ['deep'], security: { nesting: false } };
       refuse(await patch(tenant, 'Instance', 'plain', hidden), 'spec.security.nesting from profile deep');
       const copy = { ...spec, from: { kind: 'Snapshot', name: 'old.one' } };

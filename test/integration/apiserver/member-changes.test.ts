@@ -66,7 +66,7 @@ describe('apiserver: what the right to change a Member does not give', () => {
     });
     assert.match(
       await change({ metadata: { annotations: { [renameAnnotation]: 'h2' } } }),
-      /^403 .*knows that by this name/,
+      /^403 .*which tracks it by this name/,
     );
   });
 });

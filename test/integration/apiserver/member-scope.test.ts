@@ -123,7 +123,12 @@ describe('apiserver: who may change what', () => {
   }
 
   const refused: readonly [string, string, object, RegExp][] = [
-    ['another Member', `${root}/members/n2/status`, { status: { version: '1' } }, /it is another member's/],
+    [
+      'another Member',
+      `${root}/members/n2/status`,
+      { status: { version: '1' } },
+      /it belongs to another member/,
+    ],
     [
       'the wishes about itself',
       `${root}/members/n1`,
@@ -146,13 +151,13 @@ describe('apiserver: who may change what', () => {
       'the wishes about an instance',
       `${instances}/mine`,
       { spec: { running: false } },
-      /finalizers of instances and nothing else/,
+      /finalizers of instances/,
     ],
     [
       'the labels of an instance',
       `${instances}/mine`,
       { metadata: { labels: { a: 'b' } } },
-      /finalizers of instances and nothing else/,
+      /finalizers of instances/,
     ],
     [
       'the part of another member of a pool',

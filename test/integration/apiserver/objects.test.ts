@@ -92,8 +92,8 @@ describe('apiserver objects over HTTPS', () => {
       want: [
         403,
         'Forbidden',
-        'clusters.muster.dev "cluster" is forbidden: the cluster\'s settings may not be deleted; a field that is removed ' +
-          'from them goes back to its default',
+        'clusters.muster.dev "cluster" is forbidden: the Cluster object cannot be deleted; remove a ' +
+          'field to reset it to its default',
       ],
     },
     {

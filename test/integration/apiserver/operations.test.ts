@@ -174,6 +174,6 @@ describe('apiserver operations: metrics, health, audit', function () {
     assert.equal((await admin.send('GET', `${configMaps}?timeout=5s`)).code, 200);
     const { code, body } = await admin.send('GET', `${configMaps}?timeout=soon`);
     assert.equal(code, 400);
-    assert.match(body.message, /invalid timeout .*"soon"; a duration such as 30s/);
+    assert.match(body.message, /invalid timeout .*"soon"; use a duration such as 30s/);
   });
 });

@@ -105,7 +105,7 @@ describe('apiserver/subresources/peer', function () {
   it('tells the others an address when the spec has it', async () => {
     assert.match(
       await patch('n2', { address: 'n2:9' }),
-      /^Conflict: .* its spec has the address n2:8443 by now$/,
+      /^Conflict: .* its spec now has the address n2:8443$/,
     );
     const speaker = await world.speaker('n2');
     await speaker.mergePatch(members, { name: 'n2' }, { spec: { address: 'n2:9' } }, {}, signal);
@@ -126,7 +126,7 @@ describe('apiserver/subresources/peer', function () {
   it('is for the member itself, whoever else may do everything', async () => {
     assert.match(
       await patch('n2', { name: 'west' }, {}, 'n1'),
-      /^Forbidden: .* a member changes its name and address itself/,
+      /^Forbidden: .* only the member itself changes its name and address/,
     );
     const agent = await world.api.tlsFor('system:member:n2', ['system:members']);
     for (const tls of [world.api.adminTls, agent]) {
@@ -144,8 +144,8 @@ describe('apiserver/subresources/peer', function () {
   });
 
   const wrong: readonly (readonly [object, RegExp])[] = [
-    [{ name: 'West!' }, /^BadRequest: "West!" is no name for a member/],
-    [{ name: null }, /^BadRequest: a patch of a peer sets name and address/],
+    [{ name: 'West!' }, /^BadRequest: "West!" is not a valid member/],
+    [{ name: null }, /^BadRequest: a patch of a peer may only set name and address/],
     [{ address: 7 }, /^BadRequest: a patch of a peer/],
     [{ publicKeySha256: 'mine' }, /^BadRequest: a patch of a peer/],
     [{ formerName: 'n1' }, /^BadRequest: a patch of a peer/],

@@ -58,7 +58,7 @@ describe('apiserver: instances that are protected from deletion', () => {
     await send('POST', path, build('late', {}), 201);
     assert.match(
       await send('PATCH', `${path}/late`, { spec: heir.spec }, 422),
-      /given when the instance is made/,
+      /can be set only when the instance is created/,
     );
 
     const apiGroup = 'rbac.authorization.k8s.io';

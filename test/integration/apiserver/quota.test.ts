@@ -457,7 +457,7 @@ describe('quotas and limit ranges', () => {
       metadata: { name: 'slip' },
       spec: { hard: { 'count/instance.muster.dev': 1 } },
     });
-    assert.match(body.message, /hard\[count\/instance.muster.dev\]: .*no kind with a namespace is served/);
+    assert.match(body.message, /hard\[count\/instance.muster.dev\]: .*no namespaced resource has/);
   });
 
   it('count a limit that was lowered for as long as the instance runs with it', async () => {

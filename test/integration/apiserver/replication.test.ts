@@ -87,12 +87,12 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     const spec = { image: 'a', hold: 'x', live: { step: 'Receive', cluster: 'rome' } };
     const ask = (headers = {}) => create(admin, 'instances', 'live', spec, { headers });
     const link = { apiVersion: 'muster.dev/v1alpha1', kind: 'ClusterLink', metadata: { name: 'paris' } };
-    assert.match(await ask(asLink('paris')), /^403 .*takes spec.liveMoves in the ClusterLink paris/);
+    assert.match(await ask(asLink('paris')), /^403 .*requires spec.liveMoves in the ClusterLink paris/);
     await admin.send('POST', '/apis/muster.dev/v1alpha1/clusterlinks', {
       ...link,
       spec: { liveMoves: true },
     });
-    assert.match(await ask(), /^403 .*by a Transfer alone/);
+    assert.match(await ask(), /^403 .*by a Transfer/);
     assert.match(await ask(asLink('paris')), /^201 .*"cluster":"paris"/);
   });
 
@@ -101,8 +101,8 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
       patch(`${root}/instances/live`, { spec: { hold: run } }, headers);
     assert.match(await hold(null, asLink('paris')), /^200/);
     await patch('/apis/muster.dev/v1alpha1/clusterlinks/paris', { spec: { liveMoves: false } });
-    assert.match(await hold('y', asLink('paris')), /^403 .*takes spec.liveMoves/);
-    assert.match(await hold('y'), /^403 .*by a Transfer alone/);
+    assert.match(await hold('y', asLink('paris')), /^403 .*requires spec.liveMoves/);
+    assert.match(await hold('y'), /^403 .*by a Transfer/);
     await admin.send('DELETE', `${root}/instances/live`);
   });
 
@@ -147,7 +147,7 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
   it('takes one replicator for each link, with a schedule and keys that make sense', async () => {
     assert.match(
       await create(admin, 'replicators', 'd', { cluster: 'paris' }),
-      /^422 .*replicator b .* goes there already/,
+      /^422 .*replicator b .* already uses that link/,
     );
     assert.match(
       await create(admin, 'replicators', 'd', { cluster: 'rome', schedule: 'often' }),
@@ -237,7 +237,10 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
       await create(admin, 'instances', 'web', spec, { annotations, headers: asLink('paris') }),
       /^201/,
     );
-    assert.match(await patch(`${root}/instances/web`, { spec: { running: true } }), /^403 .*starts nothing/);
+    assert.match(
+      await patch(`${root}/instances/web`, { spec: { running: true } }),
+      /^403 .*so its instances cannot start/,
+    );
     assert.match(await patch(`${root}/instances/web`, { spec: { description: 'edited' } }), /^200/);
     const replicate = (at: string) =>
       patch(
@@ -247,8 +250,8 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
       );
     assert.match(await replicate('1'), /^200/);
     await setMode('leader');
-    assert.match(await replicate('2'), /^403 .*promoted since/);
+    assert.match(await replicate('2'), /^403 .*promoted, and no longer accepts this replica/);
     await setMode('standby');
-    assert.match(await replicate('3'), /^403 .*promoted since/);
+    assert.match(await replicate('3'), /^403 .*promoted, and no longer accepts this replica/);
   });
 });

@@ -57,7 +57,7 @@ describe('an object that the cluster has lost', () => {
     const wrong = { ...build('other'), status: { member: 7 } };
     assert.equal((await admin.send('POST', tenant.path('instances'), wrong)).code, 422);
     const answer = await admin.send('POST', tenant.path('instances'), build('other', { uid: '../etc' }));
-    assert.match(answer.text, /metadata\.uid has to be the uid that it had/);
+    assert.match(answer.text, /metadata\.uid must be its original uid/);
   });
 
   it('is not brought back by whoever has all rights in its namespace', async () => {

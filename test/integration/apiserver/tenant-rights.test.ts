@@ -38,7 +38,7 @@ describe('a tenant who wants more rights', () => {
       answers.map(({ code }) => code),
       [404, 404],
     );
-    assert.match(answers[0]?.text ?? '', /takes the right to \\"bind\\" it/);
+    assert.match(answers[0]?.text ?? '', /requires permission to \\"bind\\" it/);
   });
 
   it('binds a role that is not there yet once it may "bind" it', async () => {
@@ -256,6 +256,6 @@ describe('a tenant who wants more rights', () => {
     await victim.close();
     const { code, text } = await leech([{ ...wide, blockOwnerDeletion: true }]);
     assert.equal(code, 403, text);
-    assert.match(text, /take the right to update namespaces\/finalizers/);
+    assert.match(text, /require permission to update namespaces\/finalizers/);
   });
 });

@@ -98,7 +98,7 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
   it('describes them', async () => {
     assert.match(await run('describe pod web'), /^Node: +n1/m);
     assert.match(await run('describe node n1'), /^Non-terminated Pods: +\(1 in total\)/m);
-    assert.match(await run('explain pod.status.phase'), /stopped as wished/);
+    assert.match(await run('explain pod.status.phase'), /stopped on request\)/);
   });
 
   it('shows no annotations, and another uid', async () => {
@@ -146,12 +146,15 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
       assert.equal(code, 1, line);
       return stderr;
     };
-    assert.match(await refuse('label node n1 a=b'), /only shows the Member n1/);
+    assert.match(await refuse('label node n1 a=b'), /only a view of the Member n1/);
     assert.match(
       await refuse('delete pod web'),
-      /only shows the Instance of its name.*"muster restart", or deleted with its disk: kubectl delete instance/,
+      /only a view of the Instance with the same name.*"muster restart", or deleted with its disk: kubectl delete instance/,
     );
-    assert.match(await refuse('run new --image=debian'), /only shows the Instance.*kubectl explain instance/);
+    assert.match(
+      await refuse('run new --image=debian'),
+      /only a view of the Instance.*kubectl explain instance/,
+    );
     assert.equal((await api.send('GET', `${instances}/web`)).code, 200);
   });
 

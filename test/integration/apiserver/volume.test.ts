@@ -37,7 +37,7 @@ describe('apiserver: the size of a block volume', () => {
     try {
       const named = { apiVersion: 'muster.dev/v1alpha1', kind: 'StorageVolume', metadata: { name: 'data' } };
       await admin.send('POST', volumes, { ...named, ...sized('8TiB') });
-      assert.match((await change('', sized('8'))).text, /these are bytes; write 8MiB or 8GiB/);
+      assert.match((await change('', sized('8'))).text, /is in bytes; write 8MiB or 8GiB/);
       assert.equal((await change('', sized('8GiB'))).code, 200);
       const conditions = [{ ...ready, lastTransitionTime: '2026-01-01T00:00:00Z' }];
       assert.equal((await change('/status', { status: { conditions } })).code, 200);

@@ -119,7 +119,10 @@ describe('apiserver: sessions of the web page', function () {
       (await bench.browser.send('POST', '/ui/session', { code: await bench.issueCode() }, form)).code,
       400,
     );
-    assert.match((await bench.signIn({ token: 'a.b.c' })).body.message, /no token of this cluster/);
+    assert.match(
+      (await bench.signIn({ token: 'a.b.c' })).body.message,
+      /the token is expired or not valid for this cluster/,
+    );
   });
 
   it('gives no code to a stranger, a cookie, a member, or for somebody else', async () => {

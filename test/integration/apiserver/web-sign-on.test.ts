@@ -104,14 +104,17 @@ describe('apiserver: single sign-on to the web page', function () {
     const used = await begin();
     await finish(used);
     for (const [back, want] of [
-      [{ ...other, cookie: '' }, /not begun in this browser/],
-      [{ ...other, cookie: own.cookie }, /not begun in this browser/],
-      [{ ...own, code: other.code }, /has failed/],
-      [used, /has failed/],
-      [{ cookie: own.cookie, state: own.state, error: 'access_denied' }, /has refused: access_denied/],
-      [await begin('/ui/', { nonce: 'other' }), /has failed/],
-      [await begin('/ui/', { aud: 'other' }), /has failed/],
-      [await begin('/ui/', { groups: ['system:masters'] }), /has failed/],
+      [{ ...other, cookie: '' }, /started in another browser/],
+      [{ ...other, cookie: own.cookie }, /started in another browser/],
+      [{ ...own, code: other.code }, /sign-on failed/],
+      [used, /sign-on failed/],
+      [
+        { cookie: own.cookie, state: own.state, error: 'access_denied' },
+        /refused the sign-in: access_denied/,
+      ],
+      [await begin('/ui/', { nonce: 'other' }), /sign-on failed/],
+      [await begin('/ui/', { aud: 'other' }), /sign-on failed/],
+      [await begin('/ui/', { groups: ['system:masters'] }), /sign-on failed/],
     ] as const) {
       const { answer, location } = await finish(back);
       assert.match(location, /^\/ui\/login#error=/);
@@ -130,7 +133,7 @@ describe('apiserver: single sign-on to the web page', function () {
       );
     const signOn = async (): Promise<string> => (await finish(await begin('/ui/'))).location;
     await name('idp');
-    assert.match(await signOn(), /has failed/, 'the Secret is missing');
+    assert.match(await signOn(), /sign-on failed/, 'the Secret is missing');
     const secret = { metadata: { name: 'idp' }, stringData: { clientSecret: 'hunter2\n' } };
     const { code, text: said } = await bench.admin.send(
       'POST',
@@ -141,7 +144,7 @@ describe('apiserver: single sign-on to the web page', function () {
     client.secret = 'hunter2';
     assert.equal(await signOn(), '/ui/');
     await name(null);
-    assert.match(await signOn(), /has failed/);
+    assert.match(await signOn(), /sign-on failed/);
     client.secret = null;
   });
 

@@ -28,7 +28,7 @@ describe('backup: a disk that its member fails to unpack', () => {
   it('is given up at the third failure, with its reason', () =>
     assert.rejects(
       bring('unpacks', 'fails', 'unpacks', 'fails', 'unpacks', 'fails'),
-      /n1 .*File name too long/,
+      /n1: .*File name too long/,
     ));
 
   it('is waited for after one, however often that is seen', () =>

@@ -52,7 +52,7 @@ describe('cli/export/archive', () => {
     const cut = path.join(directory, 'cut.tar');
     for (const length of [700, 1_536, 100]) {
       writeFileSync(cut, readFileSync(archive).subarray(0, length));
-      await assert.rejects(openArchive(cut), /is cut off/);
+      await assert.rejects(openArchive(cut), /is truncated/);
     }
     writeFileSync(cut, 'x'.repeat(2_000));
     await assert.rejects(openArchive(cut), /not a tar archive/);

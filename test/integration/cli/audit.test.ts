@@ -150,10 +150,7 @@ describe('cli: muster audit', function () {
   for (const form of ['table', 'json']) {
     it(`lets nothing of a hostile log reach the terminal as ${form}`, async () => {
       const { code, stdout, stderr } = await admin(`audit -o ${form}`);
-      assert.deepEqual(
-        [code, stderr],
-        [0, 'muster: member member-1 has 4 line(s) in its log that cannot be read\n'],
-      );
+      assert.deepEqual([code, stderr], [0, 'muster: member member-1 has 4 unreadable line(s) in its log\n']);
       assert.match(stdout, /^[\n -~]+$/);
       assert.match(stdout, form === 'table' ? /eve\\u001b\S+10\.0\.0\.1 / : /"user":"eve\\u001b/);
       assert.doesNotMatch(stdout, /never told/);

@@ -81,11 +81,11 @@ describe('cli: roles, groups, and who may do what', function () {
     await run(admin, 'auth grant serviceaccount:red/ci viewer -n red');
     await run(ann, 'auth grant https://idp#bob operator -n blue --instance web');
     await refuse(ann, 'auth grant ann viewer --cluster-wide', /forbidden/);
-    await refuse(admin, 'auth grant ann viewer', /say where/);
+    await refuse(admin, 'auth grant ann viewer', /specify a scope/);
     await refuse(
       admin,
       'auth grant ann admin -n blue',
-      /no role "admin" of namespace blue; there are viewer, operator, manager/,
+      /no role "admin" for namespace blue; use one of viewer, operator, manager/,
     );
   });
 
@@ -149,7 +149,7 @@ describe('cli: roles, groups, and who may do what', function () {
       rights.includes('operator | instance blue/web | patch | instances/state named web'),
       rights.join('\n'),
     );
-    await refuse(admin, 'auth who-can delete instanse', /no kind is called "instanse"/);
+    await refuse(admin, 'auth who-can delete instanse', /unknown kind "instanse"/);
   });
 
   it('answers as requests are decided', async () => {
@@ -231,7 +231,7 @@ describe('cli: roles, groups, and who may do what', function () {
       subjects,
       roleRef: { kind: 'ClusterRole', name: 'admin' },
     });
-    await refuse(admin, 'auth revoke ann -n blue', /say which role/);
+    await refuse(admin, 'auth revoke ann -n blue', /specify the role/);
     await run(admin, 'auth revoke ann manager -n blue');
     await refuse(admin, 'auth revoke ann manager -n blue', /no binding makes ann manager of namespace blue/);
     const codeOf = async (user: string) => (await api.send('GET', bindings, undefined, as(user))).code;

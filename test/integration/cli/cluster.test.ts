@@ -93,7 +93,7 @@ describe('cli: muster cluster', function () {
     assert.deepEqual(Object.keys(shown.items[0] ?? {}), ['apiVersion', 'kind', 'metadata', 'status']);
     await run('cluster', 'revoke-token', 'n9');
     assert.doesNotMatch(await run('cluster', 'list-tokens'), /n9/);
-    await refuse(['cluster', 'revoke-token', 'n9'], /there is no join token for a member named n9/);
+    await refuse(['cluster', 'revoke-token', 'n9'], /no join token found for member n9/);
     await refuse(['cluster', 'add', 'n1'], /already has a member named n1/);
   });
 
@@ -134,7 +134,7 @@ describe('cli: muster cluster', function () {
     assert.equal(await run('cluster', 'get', 'cluster.max_voters'), '3\n');
     await refuse(['cluster', 'get', 'cluster.nonsense'], /the cluster has no setting "cluster\.nonsense"/);
     await refuse(['cluster', 'get', 'n1', 'nonsense'], /a member has no setting "nonsense"/);
-    await refuse(['cluster', 'set', 'n1'], /say what to set: n1 KEY=VALUE/);
+    await refuse(['cluster', 'set', 'n1'], /specify what to set: n1 KEY=VALUE/);
   });
 
   it('keeps groups', async () => {
@@ -144,7 +144,7 @@ describe('cli: muster cluster', function () {
     assert.match(await run('cluster', 'group', 'list'), /gpu +with cards +n2\n/);
     await refuse(['cluster', 'group', 'delete', 'gpu'], /still has the members n2/);
     await run('cluster', 'group', 'remove', 'n2', 'gpu');
-    await refuse(['cluster', 'group', 'remove', 'n2', 'default'], /is the only one of member "n2"/);
+    await refuse(['cluster', 'group', 'remove', 'n2', 'default'], /is the only group of member "n2"/);
     await refuse(
       ['cluster', 'group', 'assign', 'n2', 'default,nope'],
       /group "nope" does not exist; the groups are/,
@@ -160,7 +160,7 @@ describe('cli: muster cluster', function () {
     );
     assert.equal(code, 0, stderr);
     assert.equal((await clusterApi.get(members, { name: 'n2' }, signal))?.spec.description, 'back');
-    await refuse(['cluster', 'edit', 'n2'], /this is no YAML/, 'a: [1\n');
+    await refuse(['cluster', 'edit', 'n2'], /invalid YAML/, 'a: [1\n');
     const wrong = await muster(['cluster', 'edit', 'n2'], 'address: 192.0.2.2:8443\nscheduling: never\n');
     assert.equal(wrong.code, 1);
     assert.match(wrong.stderr, /spec\.scheduling: Unsupported value: "never"/);
@@ -182,7 +182,7 @@ describe('cli: muster cluster', function () {
     await tellStrays('web');
     assert.match(await run('stray', 'list'), /^ID .*\ndefault_web_1 +default +web +n2 +Running +Unknown/);
     await refuse(['stray', 'adopt', 'nope'], /no host has a stray "nope"/);
-    await refuse(['stray', 'discard', 'web'], /nobody is there to confirm this: pass --yes/);
+    await refuse(['stray', 'discard', 'web'], /stdin is not a terminal; pass --yes to confirm/);
   });
 
   it('takes up again what only a host knows', async () => {
@@ -216,7 +216,7 @@ describe('cli: muster cluster', function () {
     await clusterApi.mergePatch(members, { name: 'n2' }, patch, { subresource: 'status' }, signal);
     const { code, stderr } = await discarding;
     assert.equal(code, 0, stderr);
-    assert.match(stderr, /default_web_1 is removed from n2/);
+    assert.match(stderr, /default_web_1 removed from n2/);
     await clusterApi.delete(instances, { namespace: 'default', name: 'web' }, {}, signal);
   });
 
@@ -239,12 +239,15 @@ describe('cli: muster cluster', function () {
     ] as const;
     assert.match((await muster(['config', ...scratch])).stderr, /a tmpfs needs a size/);
     await run('config', ...scratch, 'size=1GiB');
-    await refuse(['config', ...scratch], /devices has a device scratch; "muster config device remove"/);
+    await refuse(
+      ['config', ...scratch],
+      /devices already has a device scratch; "muster config device remove"/,
+    );
     assert.match(await run('config', 'device', 'show', 'devices'), /^scratch:\n {2}type: disk\n/);
     await run('config', 'device', 'remove', 'devices', 'scratch');
     await refuse(
       ['config', 'device', 'remove', 'devices', 'eth0'],
-      /has no device eth0; one of a profile is left out/,
+      /has no device eth0; to mask a profile's device/,
     );
     await clusterApi.delete(instances, name, {}, signal);
   });
@@ -261,7 +264,7 @@ describe('cli: muster cluster', function () {
   });
 
   it('removes nothing by force that nobody has confirmed', async () => {
-    await refuse(['cluster', 'remove', 'n2', '--force'], /nobody is there to confirm this: pass --yes/);
+    await refuse(['cluster', 'remove', 'n2', '--force'], /stdin is not a terminal; pass --yes to confirm/);
     assert(await clusterApi.get(members, { name: 'n2' }, signal));
   });
 

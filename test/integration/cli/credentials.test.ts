@@ -247,7 +247,7 @@ describe('cli: credentials in a kubeconfig', function () {
     const exited = once(child, 'exit');
     try {
       const [line = ''] = (await once(createInterface(child.stdout), 'line')) as string[];
-      assert.match(line, /^Signs in once as ann,/);
+      assert.match(line, /^Single-use link that signs in as ann,/);
       const { host, port, hash } = new URL(line.split(' ').at(-1) ?? '');
       const ask = async (method: string, path: string, body?: object, cookie = '') => {
         const headers = { host, cookie, 'content-type': 'application/json' };

@@ -88,7 +88,7 @@ describe('cli: discovery on a local network', function () {
       join(2, passphrase, 'refused'),
     ]);
     assert.match(outputs[0], /wrong passphrase: first shows another one/);
-    assert.match(outputs[1], /first does not let this host in: the person there has said no/);
+    assert.match(outputs[1], /first refused this host: the operator declined/);
   });
 
   it('ends the session when somebody guesses', async () => {

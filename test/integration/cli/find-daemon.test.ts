@@ -35,6 +35,9 @@ describe('cli/adopt/find-daemon', function () {
   });
 
   it('does not choose between LXD and Incus', async () => {
-    assert.match(await find('/var/lib/lxd', '/run/incus'), /--from .*lxd\/unix.socket or \/run\/incus\/unix/);
+    assert.match(
+      await find('/var/lib/lxd', '/run/incus'),
+      /--from: .*lxd\/unix.socket or \/run\/incus\/unix/,
+    );
   });
 });

@@ -26,7 +26,7 @@ describe('cli: muster project', function () {
 
   it('makes a namespace, takes --project for it, and deletes its instances only by force', async () => {
     assert.equal((await muster('project create blue')).code, 0);
-    assert.match((await muster('project create blue')).stderr, /"blue" exists already/);
+    assert.match((await muster('project create blue')).stderr, /"blue" already exists/);
     const rows = readRows(await muster('project list'));
     assert(rows.includes('blue | Active') && rows.includes('default | yes | Active'), rows.join('\n'));
 

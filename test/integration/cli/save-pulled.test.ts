@@ -27,7 +27,7 @@ describe('cli/instances/save-pulled', () => {
 
   it('writes through no link', async () => {
     await symlink(at('mine'), at('link'));
-    await assert.rejects(save('link'), /is a link/);
+    await assert.rejects(save('link'), /is a symbolic link/);
     assert.equal(await readFile(at('mine'), 'utf8'), 'old');
   });
 

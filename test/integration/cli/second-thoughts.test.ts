@@ -44,10 +44,10 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     for (const line of ['move web rome:', 'rename web shop --no-wait'])
       assert.match(
         (await muster(`${line} -n blue`)).stderr,
-        /^warning: web comes from GitRepository shop: .* anew/,
+        /^warning: web comes from GitRepository shop: .* recreated/,
       );
     assert.deepEqual((await api.send('GET', `${instances}/shop`)).body.metadata.labels, { app: 'web' });
-    assert.match((await muster('delete web --no-wait -n blue')).stderr, /^warning: .* made anew/);
+    assert.match((await muster('delete web --no-wait -n blue')).stderr, /^warning: .* recreated/);
   });
 
   async function make(kind: string, name: string, spec: object, status: object = {}): Promise<string> {
@@ -118,7 +118,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
       { image: 'i' },
       { state: 'Running', conditions: [refusal] },
     );
-    assert.match((await muster('restart denied -n blue')).stderr, /may not start again: no port 80/);
+    assert.match((await muster('restart denied -n blue')).stderr, /might not start again: no port 80/);
     assert.equal((await api.send('GET', path)).body.metadata.generation, 1);
     const forced = muster('restart denied --force -n blue');
     await eventually('the stop', 20_000, async () =>
@@ -132,7 +132,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     await make('Instance', 'db', withVolume('data'));
     assert.match((await muster('info db -n blue')).stdout, /^Volume: data at \/srv$/m);
     assert.match((await muster('copy db trial -n blue')).stderr, /data at \/srv is not copied: trial uses/);
-    assert.match((await muster('export db -n blue')).stderr, /data at \/srv is left out/);
+    assert.match((await muster('export db -n blue')).stderr, /data at \/srv is not included/);
   });
 
   it('names the volumes that a restore leaves as they are', async () => {
@@ -144,7 +144,10 @@ describe('cli: commands that do more, or less, than they seem to', function () {
       assert.ok((await api.send('GET', path)).body.spec.restore),
     );
     await remove(path);
-    assert.match((await restoring).stderr, /spool at \/srv stays as it is/);
+    assert.match(
+      (await restoring).stderr,
+      /spool at \/srv is not restored; use "muster volume restore" for it/,
+    );
   });
 
   it('shows that a volume was deleted, and does not let a detach take its files', async () => {

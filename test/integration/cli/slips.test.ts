@@ -71,12 +71,15 @@ describe('cli: slips of somebody who is new', function () {
   });
 
   it('does not name an instance after the member that it was to move to', () =>
-    refuse('move web n2', /^muster: n2 is a member: "muster move web --target n2" moves it there/));
+    refuse(
+      'move web n2',
+      /^muster: n2 is a member name: to move the instance there, run "muster move web --target n2"; to rename it/,
+    ));
 
   it('says what a name is like, and leaves no volume behind', async () => {
     await refuse(
       'launch small My_Box -v data:/data',
-      /^muster: Instance "My_Box" is invalid: for its name, take lower-case [^\n]* last\n$/,
+      /^muster: Instance "My_Box" is invalid: its name must consist of lower-case [^\n]* last\n$/,
     );
     assert.equal((await api.send('GET', `${inBlue}/storagevolumes/data`)).code, 404);
   });
@@ -85,7 +88,7 @@ describe('cli: slips of somebody who is new', function () {
     const quotas = '/api/v1/namespaces/blue/resourcequotas';
     const spec = { hard: { 'count/storagevolumes.muster.dev': '1' } };
     assert.equal((await api.send('POST', quotas, { metadata: { name: 'one' }, spec })).code, 201);
-    await refuse('launch small greedy -v a:/a -v b:/b', /Made volume a .*exceeded quota: one/s);
+    await refuse('launch small greedy -v a:/a -v b:/b', /Volume a .*exceeded quota: one/s);
     await api.send('DELETE', `${quotas}/one`);
     assert.equal((await api.send('GET', `${inBlue}/storagevolumes/a`)).code, 200);
   });
@@ -121,7 +124,7 @@ describe('cli: slips of somebody who is new', function () {
   });
 
   it('says how an image of a remote is written', () =>
-    refuse('launch nginx', /is written as .*docker:nginx/));
+    refuse('launch nginx', /for a remote image, write .*docker:nginx/));
 
   it('says what copies files', () => refuse('cp ./note web:/root', /"muster file push /));
 });

@@ -18,8 +18,8 @@ function noteAttachments(attachments: Attachment[], at = ''): Logger {
   return {
     ...silentLogger,
     debug(fields: { readonly member?: string }, message: string) {
-      const isHub = message === 'a member follows through this one';
-      if (!isHub && message !== 'a member follows') return;
+      const isHub = message === 'a member is following through this hub';
+      if (!isHub && message !== 'a member is following') return;
       attachments.push({ at, member: fields.member ?? '', isHub });
     },
     child: (fields: { readonly member?: string }) => noteAttachments(attachments, fields.member ?? at),

@@ -79,7 +79,7 @@ describe('controllers', function () {
         1,
         'container',
         `True Placed: on member ${member}`,
-        `False Placed: member ${member} has it now`,
+        `False Placed: it is now on member ${member}`,
       ],
     );
     await waitUntil(async () => {
@@ -255,7 +255,7 @@ describe('controllers', function () {
       assert.deepEqual([status?.wantedMembers, status?.type], [[...memberNames], 'container']);
       assert.equal(
         told({ status }, 'Replicated'),
-        'False Replicating: 1 of 3 members have it; on its way to b, c',
+        'False Replicating: 1 of 3 members have it; being copied to b, c',
       );
       assert.equal(told({ status }, 'Ready'), 'True Ready: 1 member has it');
     });
@@ -299,7 +299,7 @@ describe('controllers', function () {
     await waitUntil(async () => {
       assert.equal(
         told(await cluster.get(instances, 'second'), 'Ready'),
-        'False AddressTaken: address fd42::a on network lan is another instance’s; choose another',
+        'False AddressTaken: address fd42::a on network lan belongs to another instance; choose another',
       );
     });
     await cluster.delete(instances, 'first');

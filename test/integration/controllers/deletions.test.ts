@@ -34,7 +34,7 @@ describe('controllers: what is deleted and still needed', function () {
   after(() => cluster.close());
 
   const cases: readonly [Resource<KubernetesObject>, string, string][] = [
-    [members, 'b', 'it leaves when its instances are gone: default/web'],
+    [members, 'b', 'it will leave when its instances are gone: default/web'],
     [storagePools, 'local', 'Deleting: used by instance default/web, profile default/default'],
     [networks, 'lan', 'Deleting: used by instance default/web, profile default/default'],
     [images, 'busybox', 'Deleting: used by instance default/web'],
@@ -122,7 +122,7 @@ describe('controllers: the only voter', function () {
     await waitUntil(async () => {
       const row = await cluster.getRow(members, 'a');
       assert(
-        row.includes('it leaves when the others can decide without it: votes online 0, needed 1'),
+        row.includes('it will leave when the others have a quorum without it: votes online 0, needed 1'),
         row.join(' | '),
       );
     });

@@ -75,7 +75,7 @@ describe('controllers: a Restriction', function () {
       const { status } = (await cluster.get(instances, 'new')) ?? {};
       assert.match(
         findCondition(status, 'Placed')?.message ?? '',
-        /none of the clusterGroups that the Restriction/,
+        /any of the clusterGroups that the namespace's Restriction/,
       );
     });
     await cluster.patch(restrictions, 'default', { spec: { clusterGroups: ['blue'] } });

@@ -25,7 +25,7 @@ describe('crds: settings', () => {
       const settings = listSettings(kind.schema.properties?.['spec'] ?? {}, `${kind.kind}.spec`);
       assert.ok(settings.length > 0);
       const ignored = settings.filter(({ name, schema }) => {
-        const isNote = name.endsWith('.description') && schema.description === 'A note for people.';
+        const isNote = name.endsWith('.description') && schema.description === 'A free-form description.';
         return !isNote && !isRefused(schema) && !isRead(name);
       });
       assert.deepEqual(
@@ -59,7 +59,7 @@ function isRefused(schema: OpenApiSchema): boolean {
   const others = known.filter((value) => !served.includes(value));
   return others.every((value) =>
     checkValueRules(additionalProperties === undefined ? value : { other: 'x' }, schema).some(({ message }) =>
-      message.includes('not served by this release'),
+      message.includes('not supported by this release'),
     ),
   );
 }

@@ -78,7 +78,7 @@ describe('daemon: a disk that runs full', function () {
       const result = await create(`new-${Math.random()}`);
       return result.code === 0 ? undefined : result;
     });
-    assert.match(refused.stderr, /the store has no room: .*the disk of n1 is nearly full/);
+    assert.match(refused.stderr, /the store is out of space: .*the disk of n1 is nearly full/);
     // The look at the disk that the first refusal comes from may be of a moment at which it was still being filled.
     await waitUntilFound('a refusal by the full disk', async () => {
       const metadata = { name: `new-${Math.random()}`, namespace: 'default' };
@@ -88,8 +88,8 @@ describe('daemon: a disk that runs full', function () {
         const { kind, status, reason, code, message = '' } = error.status;
         const told = [kind, status, reason, code];
         assert.deepEqual(told, ['Status', 'Failure', 'InsufficientStorage', 507]);
-        assert.match(message, /n1: 0 MiB left where the database needs \d+ MiB, and \d+ MiB set aside/);
-        assert.match(message, /deleting is still possible, and makes room$/);
+        assert.match(message, /n1: 0 MiB left where the database needs \d+ MiB, and \d+ MiB reserved/);
+        assert.match(message, /deletions are still accepted, and free space$/);
         return true;
       });
       return true;

@@ -60,7 +60,7 @@ describe('daemon: asking to join', () => {
   it('says why it is refused, also where the clock of the host calls its token expired', async () => {
     const refused = { code: 409, body: { message: 'the cluster already has a member named b' } };
     await assert.rejects(join([refused], 0), /refused: the cluster already has a member named b/);
-    const forgotten = { code: 403, body: { message: 'the join token for b is not good: it was used' } };
-    await assert.rejects(join([forgotten], 0), /is not good: it expired at 1970/);
+    const forgotten = { code: 403, body: { message: 'the join token for b is not valid: it was used' } };
+    await assert.rejects(join([forgotten], 0), /is not valid: it expired at 1970/);
   });
 });

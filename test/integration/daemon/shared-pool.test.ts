@@ -105,7 +105,8 @@ describe('daemon: a pool that all members share', function () {
     await sim.until(
       instances,
       'web',
-      ({ status }) => findCondition(status, 'Placed')?.message.includes('n2 has yet to delete') === true,
+      ({ status }) =>
+        findCondition(status, 'Placed')?.message.includes('n2 has not yet deleted the leftovers of') === true,
     );
     await sim.revive('n2');
     await assertAllOn('n3');

@@ -89,14 +89,14 @@ describe('daemon: starts that meet trouble', function () {
     await copyFile(fileOf('other', 'cluster.crt'), fileOf('n1', 'cluster.crt'));
     const { code, stderr } = await run('n1');
     assert.equal(code, 1);
-    assert.match(stderr, /^musterd: the keys in .* cannot be used: .*they are of different clusters\n$/);
+    assert.match(stderr, /^musterd: the keys in .* cannot be used: .*they belong to different clusters\n$/);
   });
 
   it('refuses a config file that makes no sense', async () => {
     await writeFile(fileOf('n1', 'config.json'), '{"name": "n1"}');
     const { code, stderr } = await run('n1');
     assert.equal(code, 1);
-    assert.match(stderr, /config\.json cannot be understood/);
+    assert.match(stderr, /config\.json is invalid/);
   });
 
   it('answers everybody whether it is ready', async () => {

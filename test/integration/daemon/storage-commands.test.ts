@@ -48,7 +48,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
   });
 
   it('makes a pool and shows what members have of it', async () => {
-    assert.match(await succeed('storage create fast btrfs size=5GiB'), /pool fast is there on every member/);
+    assert.match(await succeed('storage create fast btrfs size=5GiB'), /pool fast is ready on all/);
     assert.match(await succeed('storage list'), /^fast +btrfs +True +\w+ +False/m);
     assert.match(await succeed('storage info fast'), /^n1 +Created .*GiB/m);
     const [code, , complaint] = await muster('storage create other btrfs speed=high');
@@ -83,15 +83,15 @@ describe('daemon: pools and volumes in the words of lxc', function () {
 
   it('refuses memory without a unit, and a filter that would silently match nothing', async () => {
     for (const line of ['config set web', 'profile create tiny'])
-      assert.match((await muster(`${line} limits.memory=512`))[2], /give it a unit/);
+      assert.match((await muster(`${line} limits.memory=512`))[2], /add a unit/);
     await succeed('config set web limits.memory=536870912');
-    assert.match((await muster('list mood=glad'))[2], /no filter "mood"/);
+    assert.match((await muster('list mood=glad'))[2], /unknown filter "mood"/);
   });
 
   it('shows and filters by what a profile adds, also after renaming it', async () => {
     await succeed('profile create team user.team=blue');
     await succeed('launch busybox db -p default -p team');
-    assert.match((await muster('profile rename team default'))[2], /exists already/);
+    assert.match((await muster('profile rename team default'))[2], /already exists/);
     await succeed('profile rename team crew');
     const shown = await succeed('config show db --expanded');
     for (const part of [/- crew/, /user.team: blue/, /pool: local/]) assert.match(shown, part);
@@ -111,7 +111,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
 
   it('does not wait on for an instance that no member can take', async () => {
     const [, , complaint] = await muster('launch busybox huge -c limits.memory=900TiB');
-    assert.match(complaint, /memory.*once a member can take it, "muster delete huge" gives up/);
+    assert.match(complaint, /memory.*once a member can take it, or cancel with "muster delete huge"/);
     await succeed('delete -f huge db');
   });
 
@@ -120,7 +120,10 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     await succeed('storage volume snapshot fast data before');
     assert.match((await muster('volume restore fast data before'))[2], /is in use.*"muster stop web"/);
     await succeed('storage volume detach fast data web');
-    assert.match(await succeed('storage volume restore fast data before'), /as it was when data\/before/);
+    assert.match(
+      await succeed('storage volume restore fast data before'),
+      /restored from snapshot data\/before/,
+    );
     await succeed('storage volume copy fast/data/before local/past');
     await succeed('storage volume copy fast/data local/now');
     assert.match(await succeed('volume list local'), /^local +now .*\n^local +past /m);
@@ -149,20 +152,20 @@ describe('daemon: pools and volumes in the words of lxc', function () {
       .api('n1')
       .create(storagePools, { apiVersion, kind, metadata: { name: 'files' }, spec }, signal);
     const [code, , complaint] = await muster('launch busybox rootless --storage files');
-    assert.deepEqual([code === 0, complaint.includes('holds no root disks')], [false, true], complaint);
+    assert.deepEqual([code === 0, complaint.includes('cannot hold root disks')], [false, true], complaint);
     assert.doesNotMatch(await succeed('list'), /rootless/);
   });
 
   it('says that a root disk stays in its pool when another one is named', async () => {
     await succeed('storage create second btrfs');
-    assert.match(await succeed('launch busybox stay --no-start'), /stay is made on n1/);
+    assert.match(await succeed('launch busybox stay --no-start'), /stay created on n1/);
     await succeed('device override stay root pool=second');
     await waitUntilFound(
       'a word about the pool',
       async () => {
         assert.match(
           await succeed('info stay'),
-          /^Changed: its root disk is in pool local, and comes to pool second only by a move/m,
+          /^Changed: its root disk is in pool local; to move it to pool second, run "muster move NAME --storage /m,
         );
         return true;
       },

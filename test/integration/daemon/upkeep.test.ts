@@ -98,7 +98,7 @@ describe('daemon: backups, upgrades and support bundles', function () {
   it('refuses to update a host that does not run the package, whoever asks', async () => {
     assert.match(
       (await muster('cluster', 'upgrade', '--yes')).stderr,
-      /nothing is upgraded: member a was not installed from the package/,
+      /cannot upgrade: member a was not installed from the package/,
     );
     const api = cluster.api('a');
     await api.mergePatch(members, { name: 'a' }, { spec: { update: 'now' } }, {}, signal);
@@ -165,7 +165,7 @@ describe('daemon: backups, upgrades and support bundles', function () {
       ['events.json', /refused \(withheld\), \(withheld\) and/],
       ['musterd.log', /"msg":"it failed","error":"bad \(withheld\)"/],
       ['metrics.txt', /^muster_backup_failed\{schedule="yearly"\} 0$/m],
-      ['doctor.txt', /^ok +backup yearly +the newest complete one/m],
+      ['doctor.txt', /^ok +backup yearly +the newest complete backup/m],
       ['about.json', /"problems": \[\]/],
     ] as const)
       assert.match(files.get(file) ?? '', want);

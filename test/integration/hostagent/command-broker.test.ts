@@ -137,11 +137,14 @@ describe('hostagent/exec/command-broker', () => {
       // Long enough for the file system to take the request, also on a busy machine: before that it can be killed.
       await assert.rejects(read('letter', 3_000), (error) => {
         assert(isHostError(error, 'Timeout'));
-        assert.match(error.message, /took longer than 3000 ms, and cannot be killed: it waits for a disk/);
+        assert.match(
+          error.message,
+          /took longer than 3000 ms, and cannot be killed: it is waiting for a disk/,
+        );
         return true;
       });
       const beforeMs = performance.now();
-      await assert.rejects(read('letter', 60_000), /an earlier try still hangs/);
+      await assert.rejects(read('letter', 60_000), /an earlier attempt is still hung/);
       assert(performance.now() - beforeMs < 5_000);
       assert.equal(await broker.run(sh('echo others go on'), signal), 'others go on\n');
     });

@@ -135,8 +135,8 @@ describe('hostagent/image', () => {
       execFileSync('tar', ['-C', tree, '-cf', `${tree}.tar`, '.']);
       return openStore('t').add(fromFile(`${tree}.tar`), undefined, signal);
     };
-    await assert.rejects(add('link.tpl'), /has to be a plain file/);
-    await assert.rejects(add('../metadata.yaml'), /has to name a file in templates/);
+    await assert.rejects(add('link.tpl'), /must be a regular file/);
+    await assert.rejects(add('../metadata.yaml'), /must name a file in templates/);
     const { architecture, templates } = await add('file.tpl');
     assert.deepEqual([architecture, templates?.[0]?.text], ['x86_64', 'text']);
   });
@@ -414,7 +414,10 @@ describe('hostagent/image', () => {
       for (const file of ['any', 'link', '..']) {
         const agent = build('m1', noPeer, {}, { source: { ...source, file }, digest }, theirs);
         const status = await agent.run();
-        assert.match(status?.members?.[0]?.message ?? '', /its digest is|it is a link|not a plain name/);
+        assert.match(
+          status?.members?.[0]?.message ?? '',
+          /its digest is|it is a symbolic link|not a plain name/,
+        );
         assert.deepEqual([status?.digest, status?.members?.[0]?.state], [undefined, 'Failed']);
       }
     });

@@ -82,7 +82,7 @@ describe('hostagent: snapshots that a tenant misuses', () => {
       openRemoteSource: () => assert.fail('it is fetched'),
     };
     const fetching = fetchCopy(deps, buildInstance('web', { uid: 'uid-web' }), { at, serial: 1 }, signal);
-    await assert.rejects(fetching, /is not one of Instance web/);
+    await assert.rejects(fetching, /does not belong to Instance web/);
   });
 
   it('does not count on the limit of a volume after a restore has failed', async () => {

@@ -132,7 +132,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     const world = await open(at('closed', 'pool'));
     const part = await world.run();
     assert.equal(part?.state, 'Errored');
-    assert.match(part.message ?? '', /may not pass .*closed; "chmod o\+x/);
+    assert.match(part.message ?? '', /cannot traverse .*closed; run "chmod o\+x/);
     assert.deepEqual(await world.records.list(), [name]);
     await world.forget();
     assert.deepEqual([readdirSync(at('closed')), await world.records.list()], [[], []]);

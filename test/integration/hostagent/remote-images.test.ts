@@ -124,7 +124,7 @@ describe('hostagent/image: what comes over the network', () => {
     };
     server.cutAfterBytes = 50_000;
     await assert.rejects(bring(small), (error: Error) =>
-      /cut off after 50000 bytes/.test(describeError(error)),
+      /the connection closed after 50000 bytes/.test(describeError(error)),
     );
   });
 

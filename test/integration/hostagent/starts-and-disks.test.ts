@@ -134,7 +134,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       member.starting.end();
       await member.snapshot();
       await member.work.begun;
-      assert.equal(await member.start(), 'waits for the end of taking snapshot one');
+      assert.equal(await member.start(), 'waiting for this to finish: taking snapshot one');
       member.work.end();
       await member.jobs.ended();
       await member.start();
@@ -185,7 +185,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
     member.starting.end();
     await member.restore();
     await member.work.begun;
-    assert.equal(await member.start(), 'waits for the end of going back to snapshot one');
+    assert.equal(await member.start(), 'waiting for this to finish: restoring snapshot one');
     member.work.end();
     await member.jobs.ended();
     assert.deepEqual(member.told, ['restoreSnapshot']);

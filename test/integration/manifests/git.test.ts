@@ -162,7 +162,7 @@ describe('daemon: a Git repository', function () {
     ] as const;
     for (const [content, message] of cases) {
       const said = await push({ 'z.yaml': content });
-      assert.match(said, /^CommitRefused: .* is kept applied$/);
+      assert.match(said, /^CommitRefused: .* stays applied$/);
       assert.match(said, message);
       assert.deepEqual([await valueOf('a'), await valueOf('b')], ['1', '1']);
     }
@@ -240,7 +240,7 @@ describe('daemon: a Git repository', function () {
       },
       { path: 'x' },
     );
-    assert.match(await push({ x: undefined }), /^CommitRefused: .* x: the folder has no objects/);
+    assert.match(await push({ x: undefined }), /^CommitRefused: .* x: the directory has no objects/);
     assert.equal(await valueOf('a'), '1');
     await change({ allowEmpty: true });
     assert.deepEqual(
@@ -276,7 +276,7 @@ describe('daemon: a Git repository', function () {
     await waitForValue('b', '1');
     await waitForValue('c', '1');
     await waitForEvent(
-      /DriftHealed: ConfigMap t\d+\/a had \.data\.value changed by kubectl-edit; GitRepository .* has put it back/,
+      /DriftHealed: ConfigMap t\d+\/a had \.data\.value changed by kubectl-edit; GitRepository .*it was put back/,
     );
   });
 
@@ -305,7 +305,7 @@ describe('daemon: a Git repository', function () {
       { path: 'x', prune: 'Nothing' },
     );
     const said = await add({ 'y/a.yaml': buildConfigMap('a', '2') }, { path: 'y' }, 'other');
-    assert.match(said, /^CommitRefused: .* kept applied by GitRepository t\d+\/main/);
+    assert.match(said, /^CommitRefused: .* managed by GitRepository t\d+\/main/);
     await push({ 'x/a.yaml': undefined });
     await waitForValue('a', '2');
     await change({ prune: 'All' });
@@ -338,7 +338,8 @@ describe('daemon: a Git repository', function () {
     const eve = createClusterApi({ ...readAdmin(), extraHeaders: { 'Impersonate-User': 'eve' } });
     try {
       const patch = (spec: object) => eve.mergePatch(gitRepositories, at('main'), { spec }, {}, signal);
-      const lacking = /the right to create a token for the ServiceAccount "git", which user "eve" lacks/;
+      const lacking =
+        /requires permission to create a token for the ServiceAccount "git", which user "eve" lacks/;
       await assert.rejects(
         eve.create(gitRepositories, buildRepository(at('own'), { url: server.url }), signal),
         lacking,
@@ -361,7 +362,7 @@ describe('daemon: a Git repository', function () {
         signal,
       );
       await patch({ branch: 'eve' });
-      await assert.rejects(patch({ secretName: 'key' }), /the right to read the Secret "key"/);
+      await assert.rejects(patch({ secretName: 'key' }), /require permission to read the Secret "key"/);
     } finally {
       await eve.close();
     }
@@ -421,6 +422,6 @@ describe('daemon: a Git repository', function () {
     api = cluster.api('n1');
     await eventually('change', 20_000, () => editByHand('a'));
     await waitForValue('a', '1');
-    assert.match(await sync(), /^FetchFailed: .*not found; \w{10} is kept applied$/);
+    assert.match(await sync(), /^FetchFailed: .*not found; \w{10} stays applied$/);
   });
 });

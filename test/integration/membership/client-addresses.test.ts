@@ -108,7 +108,7 @@ describe('daemon: addresses for clients', function () {
     const { reason, message } = await conditionOf('False');
     assert.equal(reason, 'CannotListen');
     assert.match(message, /192\.0\.2\.77:\d+: no interface of this host has this address/);
-    assert.match(message, /127\.0\.0\.7:\d+: another program listens there/);
+    assert.match(message, /127\.0\.0\.7:\d+: the address is in use/);
     assert.equal(await listAt(good), 1);
     await new Promise((resolve) => taken.close(resolve));
     await setAddresses([`127.0.0.7:${port}`]);

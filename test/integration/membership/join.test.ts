@@ -53,13 +53,13 @@ describe('daemon: init, token, join', function () {
   it('refuses a second init, and says what to do', async () => {
     const { code, stderr } = await cluster.init('n1');
     assert.equal(code, 1);
-    assert.match(stderr, /^musterd: .*already holds the member n1 .*musterd run --data-dir/);
+    assert.match(stderr, /^musterd: .*already contains the member n1 .*musterd run --data-dir/);
   });
 
   it('refuses to run where no member is', async () => {
     const { code, stderr } = await runMusterd(['run', '--data-dir', path.join(cluster.root, 'empty')]);
     assert.equal(code, 1);
-    assert.match(stderr, /holds no member: create one with "musterd init"/);
+    assert.match(stderr, /contains no member: create one with "musterd init"/);
   });
 
   it('refuses to listen where somebody else does', async () => {
@@ -69,7 +69,7 @@ describe('daemon: init, token, join', function () {
     assert.equal(code, 1);
     assert.match(
       stderr,
-      new RegExp(`member twin cannot start: listening on ${address}.*another program listens`),
+      new RegExp(`member twin cannot start: listening on ${address}.*the address is in use`),
     );
   });
 
@@ -100,7 +100,7 @@ describe('daemon: init, token, join', function () {
     const { address } = await cluster.config('n2');
     const third = await cluster.join('n3', encodeJoinToken({ ...token, addresses: [address] }));
     assert.equal(third.code, 0, third.stderr);
-    assert.match(third.stderr, /does not lead; asking/);
+    assert.match(third.stderr, /is not the leader; asking/);
     await cluster.start('n3');
     await waitForMember('n3');
 
@@ -120,7 +120,7 @@ describe('daemon: init, token, join', function () {
     const older = await cluster.token('n1', 'n4');
     const newer = await cluster.token('n1', 'n4');
     const refused = await cluster.join('n4', older);
-    assert.match(refused.stderr, /the join token for n4 is not good/);
+    assert.match(refused.stderr, /the join token for n4 is not valid/);
     assert.deepEqual([refused.code, await readdir(cluster.dataDir('n4'))], [1, ['member.key']]);
     assert.equal((await cluster.join('n4', newer)).code, 0);
     const used = await cluster.join('n4-again', newer);
@@ -134,7 +134,7 @@ describe('daemon: init, token, join', function () {
       encodeJoinToken({ ...token, fingerprint: '0'.repeat(64) }),
     );
     assert.equal(code, 1);
-    assert.match(stderr, /presents another certificate than the one that the token names/);
+    assert.match(stderr, /presents a certificate that does not match the token/);
     // Nothing was sent, so the token is still good.
     assert.equal((await cluster.join('n5', encodeJoinToken(token))).code, 0);
   });
@@ -148,7 +148,7 @@ describe('daemon: init, token, join', function () {
     assert.equal(code, 1);
     assert.match(
       stderr,
-      /cannot connect to any cluster member of the join token: 127.0.0.1:1: .*ECONNREFUSED/,
+      /cannot connect to any cluster member in the join token: 127.0.0.1:1: .*ECONNREFUSED/,
     );
   });
 
@@ -178,7 +178,7 @@ describe('daemon: init, token, join', function () {
       'storage-pool/odd/source=/x',
     ]);
     assert.equal(wrong.code, 1);
-    assert.match(wrong.stderr, /the cluster has no storage pool "odd"; there are own/);
+    assert.match(wrong.stderr, /the cluster has no storage pool "odd"; available: own/);
     const misspelt = await cluster.join('n10', token, undefined, ['--member-config', 'pool=x']);
     assert.equal(misspelt.code, 2);
 
@@ -186,7 +186,7 @@ describe('daemon: init, token, join', function () {
       '--member-config',
       'storage-pool/own/source=srv',
     ]);
-    assert.match(relative.stderr, /spec.members: .* a source is an absolute path, and "srv" is none/);
+    assert.match(relative.stderr, /spec.members: .* a source must be an absolute path, not "srv"/);
     // Nobody has used the token, so nobody was let in.
     assert.equal((await askWith(token)).length, 1);
 
@@ -241,9 +241,9 @@ describe('daemon: init, token, join', function () {
     // The cluster does not know it any more.
     assert.match(
       (await cluster.join('n8', token)).stderr,
-      /n8 is not good: it expired at .*, and here it is /,
+      /n8 is not valid: it expired at .*, and this host's time is /,
     );
-    await assert.rejects(askWith(token), /it expired at .* make a new one with "muster cluster add n8"/);
+    await assert.rejects(askWith(token), /it expired at .* create a new one with "muster cluster add n8"/);
   });
 
   it('goes on where it was after a stop of the leader', async () => {

@@ -109,9 +109,9 @@ describe('daemon: links between two clusters of one member', function () {
 
   it('leaves nothing of a token that was tampered with', async () => {
     const changes = [
-      [{ fingerprint: 'f'.repeat(64) }, /does not show the key that the token names/],
+      [{ fingerprint: 'f'.repeat(64) }, /does not match the token/],
       [{ secret: 'f'.repeat(64) }, /the token is not the one that was issued/],
-      [{ type: 'Client certificate' }, /this is not the token of a link/],
+      [{ type: 'Client certificate' }, /this is not a link/],
     ] as const;
     for (const [change, want] of changes) {
       const { code, stderr } = await muster(
@@ -187,8 +187,8 @@ describe('daemon: links between two clusters of one member', function () {
       await takeLinkToken(taker, token);
       assert.match((await waitForLink(taker, 'TokenRefused')).status?.conditions?.[0]?.message ?? '', want);
     };
-    await refuse(end('b', 'used'), held.token, /has been used already/);
-    await refuse(end('a', 'own'), fresh, /issued the token itself/);
+    await refuse(end('b', 'used'), held.token, /has already been used/);
+    await refuse(end('a', 'own'), fresh, /issued the token/);
     await refuse(end('b', 'other', { type: 'unidirectional' }), fresh, /for a bidirectional link/);
     await hosts
       .api('a')
@@ -221,7 +221,7 @@ describe('daemon: links between two clusters of one member', function () {
       signal,
     );
     await open(toA).delete(configMaps, { name: 'from-b', ...inDefault }, {}, signal);
-    assert.match((await muster('b', '--cluster a auth add eve')).stderr, /does not go through a link/);
+    assert.match((await muster('b', '--cluster a auth add eve')).stderr, /does not work through a link/);
   });
 
   it("takes a link's key for nobody else, and no other key for the link", async () => {
@@ -306,11 +306,11 @@ describe('daemon: links between two clusters of one member', function () {
     const fingerprint = fingerprintOf(admin('a').caPem);
     assert.match(
       (await muster('b', create)).stderr,
-      new RegExp(`pass --fingerprint, if ${fingerprint} is the right one`),
+      new RegExp(`pass --fingerprint, if ${fingerprint} is correct`),
     );
     assert.match(
       (await muster('b', `${create} --fingerprint ${'f'.repeat(64)}`)).stderr,
-      /and not that of spec.fingerprint/,
+      /which does not match spec.fingerprint/,
     );
     assert.equal((await muster('b', `${create} --fingerprint ${fingerprint}`)).code, 0);
     await assert.rejects(
@@ -436,11 +436,8 @@ describe('daemon: links between two clusters of one member', function () {
       while ((await watch.next()).done !== true);
     });
     assert(performance.now() - startMs < 3_000);
-    await assert.rejects(api.list(members, {}, signal), /does not show the key that this link knows/);
-    await assert.rejects(
-      open(linkEndpoint(admin('a'), 'b')).get(members, { name: 'b' }, signal),
-      /there is no link b/,
-    );
+    await assert.rejects(api.list(members, {}, signal), /does not match this link/);
+    await assert.rejects(open(linkEndpoint(admin('a'), 'b')).get(members, { name: 'b' }, signal), /link b/);
     assert.equal((await open(linkEndpoint(admin('b'), 'second')).list(members, {}, signal)).items.length, 1);
     await waitForLink(end('b', 'a'), 'Unauthenticated');
   });

@@ -106,11 +106,11 @@ describe('daemon: moving a member to another address', function () {
     const { address } = await cluster.config('n2');
     await moveTo('n2', '192.0.2.99:8443');
     const message = await refusal('n2', /192\.0\.2\.99:8443: no interface of this host has this address/);
-    assert.ok(message.endsWith(`it goes on at ${address}`), message);
+    assert.ok(message.endsWith(`it stays at ${address}`), message);
     const taken = createServer();
     await new Promise<void>((resolve) => taken.listen(0, '127.0.0.13', resolve));
     await moveTo('n2', `127.0.0.13:${(taken.address() as { port: number }).port}`);
-    await refusal('n2', /another program listens there/);
+    await refusal('n2', /the address is in use/);
     taken.close();
     assert.equal(await listAt(address), 2);
     await moveTo('n2', address);
@@ -126,7 +126,7 @@ describe('daemon: moving a member to another address', function () {
     const port = await findFreePort();
     const [address, named] = [`127.0.0.1:${port}`, `localhost:${port}`];
     await moveTo('n2', 'gone.invalid:8443');
-    await refusal('n2', /^the name gone\.invalid has no address; it goes on at /);
+    await refusal('n2', /^the name gone\.invalid does not resolve; it stays at /);
     for (const to of [address, named, address]) {
       await moveTo('n2', to);
       await waitUntilFound(

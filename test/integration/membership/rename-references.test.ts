@@ -75,7 +75,7 @@ describe('membership/renaming: the objects that name a member', function () {
     const { revision } = world.api.store;
     await renameReferences(depsWith(), '77', signal);
     await renameReferences(depsWith(), '9', signal);
-    assert.equal(world.api.store.revision, revision, 'nothing is left to do');
+    assert.equal(world.api.store.revision, revision, '; pass --again to rotate it again');
   });
 
   it('belong to whom they belonged, but for the name itself', async () => {

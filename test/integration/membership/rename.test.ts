@@ -125,8 +125,8 @@ describe('daemon: renaming a member', function () {
   });
 
   it('refuses names that are taken, are none, or of nobody', async () => {
-    await assert.rejects(renameMember('west', 'n1', kubeconfig('n1')), /a member named "n1" exists already/);
-    await assert.rejects(renameMember('west', 'West!', kubeconfig('n1')), /"West!" is no name for a member/);
+    await assert.rejects(renameMember('west', 'n1', kubeconfig('n1')), /a member named "n1" already exists/);
+    await assert.rejects(renameMember('west', 'West!', kubeconfig('n1')), /"West!" is not a valid member/);
     await assert.rejects(renameMember('n9', 'n3', kubeconfig('n1')), /member "n9" does not exist/);
   });
 

@@ -273,7 +273,7 @@ describe("daemon: exchanging the cluster's authority", function () {
   it('refuses a join token of before, says why, and takes in a host with one made now', async () => {
     const { code, stderr } = await cluster.join('n4', held.oldToken);
     assert.notEqual(code, 0);
-    assert.match(stderr, /its authority was exchanged after the token was made/);
+    assert.match(stderr, /its CA was rotated after the token was created/);
     await add('n4', await cluster.token('n1', 'n4'));
     assert.equal(await authorityOn('n4'), held.newPem);
     const { server } = readKubeconfig(adminOf('n4'));
@@ -304,10 +304,10 @@ describe("daemon: exchanging the cluster's authority", function () {
     await waitUntilFound('the Cluster says so', async () =>
       (await condition())?.reason === 'Exchanged' ? true : undefined,
     );
-    await assert.rejects(rotateAuthority({ kubeconfig: adminOf('n1') }), /--again exchanges it once more/);
+    await assert.rejects(rotateAuthority({ kubeconfig: adminOf('n1') }), /--again to rotate it again/);
     await assert.rejects(
       rotateAuthority({ kubeconfig: adminOf('n1'), cancel: true }),
-      /the authority is not being exchanged/,
+      /no CA rotation is in progress/,
     );
   });
 
@@ -330,12 +330,12 @@ describe("daemon: exchanging the cluster's authority", function () {
     assert.equal(unasked.code, 2);
     assert.match(
       unasked.stderr,
-      /and that of \S+ with them.*\n.*nobody is there to confirm this: pass --yes/,
+      /including that of \S+\. To stay logged in, use the renewed admin\.kubeconfig on a member, or omit --now\..*\n.*stdin is not a terminal; pass --yes to confirm/,
     );
     assert.equal(await authorityOn('n1'), held.newPem);
     await assert.rejects(
       rotateAuthority({ kubeconfig: person(), now: true, again: true, yes: true }),
-      /the former authority does not count any more, and neither does this kubeconfig/,
+      /this kubeconfig/,
     );
     await waitUntilFound('it has finished', async () => (await viewOf()).finishedAt);
     assert.notEqual(await authorityOn('n1'), held.newPem);

@@ -67,14 +67,14 @@ describe('daemon: trust password', function () {
   it('takes no password while none is set', async () => {
     const { code, stderr } = await join('n2', password);
     assert.equal(code, 1);
-    assert.match(stderr, /the cluster refused: the cluster does not take this password/);
+    assert.match(stderr, /the cluster refused: the cluster rejected this password/);
   });
 
   it('takes it from standard input only, refuses a short one, and keeps a hash', async () => {
     const given = await muster(['cluster', 'set', 'core.trust_password', password]);
     assert.deepEqual([given.code, given.stderr.includes(password)], [2, false]);
     const short = await muster(['cluster', 'set', 'core.trust_password'], 'short\n');
-    assert.match(short.stderr, /8 characters or more/);
+    assert.match(short.stderr, /8 characters/);
     assert.equal((await muster(['cluster', 'get', 'core.trust_password'])).stdout, 'false\n');
 
     const { code, stderr } = await muster(['cluster', 'set', 'core.trust_password'], `${password}\n`);
@@ -88,10 +88,10 @@ describe('daemon: trust password', function () {
 
   it('sends it to nobody whom the fingerprint does not name, and asks where none is given', async () => {
     const other = await join('n2', password, '0'.repeat(64));
-    assert.match(other.stderr, /presents another certificate than the one with the fingerprint 000/);
+    assert.match(other.stderr, /presents a certificate that does not match the fingerprint 000/);
     const none = await join('n2', password, '');
     assert.match(none.stderr, /Cluster fingerprint: [0-9a-f]{64}/);
-    assert.match(none.stderr, /nobody is there to confirm it: pass --fingerprint/);
+    assert.match(none.stderr, /stdin is not a terminal: pass --fingerprint/);
   });
 
   it('shows "muster init" the fingerprint, and the token that the password is good for', async () => {
@@ -141,7 +141,7 @@ describe('daemon: trust password', function () {
       const guess = fetchToken({ ...known, password: `wrong ${outcomes.length}` }, systemClock);
       outcomes.push(await guess.catch((error: unknown) => String(error)));
     }
-    for (const outcome of outcomes.slice(0, 3)) assert.match(outcome, /does not take this password/);
+    for (const outcome of outcomes.slice(0, 3)) assert.match(outcome, /rejected this password/);
     assert.equal(isSlowedDown(), true, outcomes.join('\n'));
   });
 

@@ -58,7 +58,7 @@ describe('runtime/api-connection', () => {
         });
         const { connection, closed } = await connectTo(server, { isServer: () => isExpected });
         const answer = connection.send(asked, AbortSignal.timeout(20_000));
-        await assert.rejects(answer, isExpected ? /hang up/ : /is not the one expected/);
+        await assert.rejects(answer, isExpected ? /hang up/ : /it presented an unexpected certificate/);
         await closed;
         assert.match(heard, isExpected ? /secret/ : /^$/);
       });

@@ -31,7 +31,7 @@ describe('runtime/notice-silence', () => {
     await clock.advance(60_000);
     assert.equal(said.length, 0);
     await clock.advance(60_000);
-    assert.deepEqual(said, ['no sign of life within 60 s']);
+    assert.deepEqual(said, ['no response within 60 s']);
   });
 
   it('waits for a program that has nothing to say', async () => {

@@ -125,9 +125,9 @@ describe('daemon: sessions in instances', function () {
     assert.deepEqual([Object.keys(used.members), Object.keys(used.instances).length], [['n1', 'n2'], 2]);
     const { apiVersion, kind } = maintenanceReviews;
     for (const [action, member, want] of [
-      ['Fail', 'n1', 'the quorum is lost; instances healed: 0, down: 1'],
+      ['Fail', 'n1', 'quorum is lost; instances healed: 0, down: 1'],
       ['Fail', 'n2', 'the quorum holds; instances healed: 0, down: 1'],
-      ['Remove', 'n2', 'it leaves when its instances are gone: default/on-n2'],
+      ['Remove', 'n2', 'it will leave when its instances are gone: default/on-n2'],
     ] as const) {
       const api = cluster.api('n1');
       const asked = {
@@ -190,7 +190,7 @@ describe('daemon: sessions in instances', function () {
       const [line] = (await once(forward.stdout, 'data')) as [Buffer];
       const socket = connect({ port: Number(/127.0.0.1:(\d+)/.exec(String(line))?.[1]), host: '127.0.0.1' });
       socket.on('error', () => undefined);
-      assert.match(await text(forward.stderr), /nothing listens at port 81 of instance on-n2/);
+      assert.match(await text(forward.stderr), /nothing is listening on port 81 of instance on-n2/);
     } finally {
       forward.kill();
     }

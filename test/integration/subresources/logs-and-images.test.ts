@@ -77,14 +77,14 @@ describe('subresources: a part of a log or of an image', function () {
     { query: 'limitBytes=8&follow=true', status: 200, text: /^one\ntwo\n$/ },
     { query: 'limitBytes=27&timestamps=true', status: 200, text: /^\S{24} on$/ },
     { query: 'limitBytes=0', status: 400, text: /limitBytes must be a number from 1 on/ },
-    { query: 'previous=true', status: 400, text: /previous is not served/ },
-    { query: 'sinceSeconds=60', status: 400, text: /sinceSeconds is not served/ },
-    { query: 'sinceTime=2026-01-01T00:00:00Z', status: 400, text: /sinceTime is not served/ },
+    { query: 'previous=true', status: 400, text: /previous is not supported/ },
+    { query: 'sinceSeconds=60', status: 400, text: /sinceSeconds is not supported/ },
+    { query: 'sinceTime=2026-01-01T00:00:00Z', status: 400, text: /sinceTime is not supported/ },
     {
       query: 'sinceSeconds=60&follow=true&limitBytes=3',
       status: 200,
       text: /^one$/,
-      warning: /^299 - "sinceSeconds is not served/,
+      warning: /^299 - "sinceSeconds is not supported/,
     },
   ];
   for (const { query, status, text, warning = /^$/ } of cases) {

@@ -74,7 +74,7 @@ export function createMemberClient(address: string, tls: ClientTls): MemberClien
     async *watch(path, signal) {
       const response = await agent.request({ origin, path, method: 'GET', signal });
       if (response.statusCode !== 200) {
-        throw new Error(`the watch is answered with ${response.statusCode}: ${await response.body.text()}`);
+        throw new Error(`the watch returned ${response.statusCode}: ${await response.body.text()}`);
       }
       let rest = '';
       for await (const chunk of response.body.setEncoding('utf8') as AsyncIterable<string>) {

@@ -68,7 +68,7 @@ function judge(reply: Reply, input: ObjectInput): Outcome {
   if (reply.kind === 'not sent') return { kind: 'refused', problem: reply.problem };
   if (reply.kind === 'lost') return { kind: 'unknown', problem: reply.problem };
   const { code, body } = reply;
-  const problem = `${input.kind} is answered with ${code} ${body.reason ?? ''}: ${body.message ?? ''}`;
+  const problem = `${input.kind} returned ${code} ${body.reason ?? ''}: ${body.message ?? ''}`;
   // The API promises of these three that the write was not sent to be committed.
   if ([429, 503, 507].includes(code)) return { kind: 'refused', problem };
   // 504 says that the outcome is unknown; a 500 leaves it open.
@@ -94,8 +94,7 @@ function judgeSuccess(input: ObjectInput, body: ReplyBody, problem: string): Out
   const { id, revision } = observe(body);
   if (!(revision > 0)) return { kind: 'strange', problem };
   if (input.kind === 'read') return { kind: 'known', output: { kind: 'found', id, revision } };
-  if (id !== input.id)
-    return { kind: 'strange', problem: `${input.kind} of "${input.id}" is answered with "${id}"` };
+  if (id !== input.id) return { kind: 'strange', problem: `${input.kind} of "${input.id}" returned "${id}"` };
   return { kind: 'known', output: { kind: 'written', revision } };
 }
 

@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import type { FaultCluster, FaultMember } from './fault-cluster.ts';
 
 const tailBytes = 512 * 1024;
-const leadsPattern = /"term":(\d+)[^\n]*"msg":"this member leads the store"/g;
+const leadsPattern = /"term":(\d+)[^\n]*"msg":"this member is the store leader"/g;
 
 /** Who leads, by what the members logged: this asks nobody, so it works in the middle of any fault. */
 export async function findLeader({ members }: FaultCluster): Promise<FaultMember> {

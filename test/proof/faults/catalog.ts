@@ -56,5 +56,5 @@ export const catalog: readonly Fault[] = [
 export function findFault(name: string): Fault {
   const fault = catalog.find((one) => one.name === name);
   if (fault !== undefined) return fault;
-  throw new Error(`there is no fault "${name}"; there are: ${catalog.map((one) => one.name).join(', ')}`);
+  throw new Error(`there is no fault "${name}"; available: ${catalog.map((one) => one.name).join(', ')}`);
 }

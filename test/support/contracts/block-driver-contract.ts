@@ -71,7 +71,7 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
     });
 
     it('shrinks at rest, and not below what it holds', async () => {
-      await assert.rejects(limit(32), /what it holds needs/);
+      await assert.rejects(limit(32), /its data needs/);
       await run('rm large');
       await limit(32);
       assert.match(await fill(40), /No space/);
@@ -113,7 +113,7 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
       const blocks = await run(`rm large; truncate -s 600M root.img; ${measure}`);
       await assert.rejects(
         async () => open().driver.makeRoom?.(open().pool, name, { diskBytes: 100 * mib }, signal),
-        /it has 600.*give it at least that size/,
+        /it has 600.*set at least that size/,
       );
       assert.equal(await run(measure), blocks);
     });

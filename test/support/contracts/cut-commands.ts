@@ -55,7 +55,7 @@ export class CutCommands implements CommandRunner {
     const cut = this.#isStep(line) ? this.#note(step) : undefined;
     if (cut?.victim === 'tool') {
       await Promise.allSettled([this.#real.run({ ...command, timeoutMs: cut.afterMs }, signal)]);
-      throw new HostError('CommandFailed', `running ${command.program} was ended by SIGKILL`);
+      throw new HostError('CommandFailed', `running ${command.program} was killed by SIGKILL`);
     }
     if (cut?.victim === 'musterd') {
       this.#life.abort();

@@ -81,6 +81,6 @@ async function runStep(step: Step, state: string, { env, places, stepSeconds = u
     input: typed === undefined ? '' : `${typed}\n`,
   });
   if (code === (isEndless ? timedOut : exitCode)) return undefined;
-  const ended = code === timedOut ? `had not ended after ${seconds} s` : `ended with code ${code}`;
+  const ended = code === timedOut ? `had not ended after ${seconds} s` : `exited with code ${code}`;
   return `${ended}${isEndless ? ' before Ctrl-C' : ''}:\n${stdout}${stderr}`;
 }

@@ -66,7 +66,7 @@ async function tryInCheckout(page: Page): Promise<void> {
 function findNeed(file: string, need: string): (stage: Stage) => Promise<void> {
   const provide = pageNeeds.get(need);
   if (provide !== undefined) return provide;
-  throw new Error(`${file} needs "${need}"; there are: N members, ${[...pageNeeds.keys()].join(', ')}`);
+  throw new Error(`${file} needs "${need}"; available: N members, ${[...pageNeeds.keys()].join(', ')}`);
 }
 
 async function furnishPrompt({ directory, lab }: TestCluster) {

@@ -101,7 +101,7 @@ await test('a size is refused without project quotas', async () => {
   await store('plain', { action: 'createVolume', volume: { name, from: { kind: 'nothing' } } });
   await assert.rejects(
     store('plain', { action: 'limitVolume', name, sizeBytes: 1 }),
-    /enforces no project quotas/,
+    /has no project quotas/,
   );
 });
 

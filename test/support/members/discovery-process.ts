@@ -12,7 +12,7 @@ async function run(): Promise<void> {
         ...{ passphrase, host, name: 'first' },
         admit: (asking) =>
           asking.name === 'refused'
-            ? Promise.reject(new Error('the person there has said no'))
+            ? Promise.reject(new Error('the operator declined'))
             : Promise.resolve(`token of ${asking.name} at ${asking.address}`),
         tell: (line) => {
           console.log(line);

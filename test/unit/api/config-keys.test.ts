@@ -10,22 +10,22 @@ describe('api/config-keys', () => {
       keys: ['limits.memory', 'raw.apparmor'],
       prefixes: instanceConfigPrefixes,
       want: [
-        'the config key "limits.memory" is the field spec.resources.memory here',
-        'the config key "raw.apparmor" is not served by this release; keys begin with "environment." or "user."',
+        'the config key "limits.memory" is not supported; use the field spec.resources.memory',
+        'the config key "raw.apparmor" is not supported by this release; keys begin with "environment." or "user."',
       ],
     },
     {
       keys: ['user.', 'environment.1ST'],
       prefixes: instanceConfigPrefixes,
       want: [
-        'the config key "environment.1ST" names no environment variable: letters, digits and underscores, no digit first',
-        'the config key "user." is not served by this release; keys begin with "environment." or "user."',
+        'the config key "environment.1ST" is not a valid environment variable name: use letters, digits and underscores, no digit first',
+        'the config key "user." is not supported by this release; keys begin with "environment." or "user."',
       ],
     },
     {
       keys: ['environment.A'],
       prefixes: ['user.'],
-      want: ['the config key "environment.A" is not served by this release; keys begin with "user."'],
+      want: ['the config key "environment.A" is not supported by this release; keys begin with "user."'],
     },
   ];
   for (const { keys, prefixes, want } of cases) {

@@ -22,13 +22,13 @@ describe('api/duration', () => {
   }
 
   const wrong = [
-    { text: '1d 2d', want: /d stands there twice/ },
+    { text: '1d 2d', want: /d appears twice/ },
     { text: '3h', want: /"3h" is not a duration: write numbers with the units/ },
     { text: '3', want: /is not a duration/ },
     { text: 'H', want: /is not a duration/ },
     { text: '-3H', want: /is not a duration/ },
     { text: '1d3H', want: /is not a duration/ },
-    { text: '999999999y', want: /beyond the calendar/ },
+    { text: '999999999y', want: /is too far in the future/ },
   ];
   for (const { text, want } of wrong) {
     it(`refuses "${text}"`, () => {

@@ -19,6 +19,6 @@ describe('api/evacuation: whether the first member can be spared', () => {
     it(`yes: ${words}`, () => assert.equal(judge(words), undefined));
   }
   for (const words of ['V', 'V -e', '- Ve', 'V V V!', 'Vc Vc V!c -', 'V V V V! V!']) {
-    it(`no: ${words}`, () => assert.match(judge(words) ?? '', /no majority without n0/));
+    it(`no: ${words}`, () => assert.match(judge(words) ?? '', /no quorum without n0/));
   }
 });

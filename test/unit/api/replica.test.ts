@@ -45,13 +45,13 @@ describe('api/replica', () => {
     [
       'does not advise to fetch an earlier copy over its original',
       { isStandbyHere: false, theirs: web(), ours: web() },
-      /Instance web is no replica.*delete it there/,
+      /Instance web is not a replica.*delete it there/,
     ],
     ['accepts a standby that holds only replicas', { theirs: web({ [standbySinceAnnotation]: 't2' }) }, /^$/],
     [
       'refuses what has run since it was a replica',
       { theirs: web({ [standbySinceAnnotation]: 't1' }), ours: web() },
-      /Instance web may hold/,
+      /Instance web may have data/,
     ],
     [
       'accepts what was fetched after the demotion',
@@ -61,7 +61,7 @@ describe('api/replica', () => {
     [
       'refuses what was fetched after an earlier one',
       { theirs: web(), ours: web({ [finalAnnotation]: 't1' }) },
-      /may hold/,
+      /may have data/,
     ],
   ];
   for (const [name, other, want] of promotions) {

@@ -54,7 +54,7 @@ describe('api/schedule', () => {
         () => parseSchedule(schedule, ''),
         (error) => {
           assert(error instanceof ScheduleError);
-          assert.match(error.message, /write |there are/);
+          assert.match(error.message, /write |use /);
           return true;
         },
       );

@@ -60,8 +60,8 @@ describe('backup: which one is read', () => {
     ['PC', '0', '0'],
     ['Cc', '1', '1'],
     ['Cc', undefined, /several clusters/],
-    ['UC', '0', /no finished backup 0/],
-    ['', undefined, /no finished backup;/],
+    ['UC', '0', /no completed backup found 0/],
+    ['', undefined, /no completed backup found;/],
   ] as const)
     it(`of [${letters}], asked for ${id ?? 'any'}: ${String(want)}`, () => {
       const choose = () => chooseBackup(buildLabels(letters), id).id;

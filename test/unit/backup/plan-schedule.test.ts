@@ -68,7 +68,7 @@ describe('backup: a schedule', () => {
     const judge = (ms: number) =>
       judgeBackups([build({}, status)], ms).map(({ state, message }) => `${state}: ${message}`);
     assert.deepEqual(judge(nowMs), [
-      `warning: the newest complete one is of ${at(4, '03:00')}; old: disk full`,
+      `warning: the newest complete backup is from ${at(4, '03:00')}; old: disk full`,
     ]);
     assert.match(judge(Date.parse(at(6))).join(), /^bad: overdue/);
   });

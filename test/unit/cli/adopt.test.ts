@@ -200,7 +200,7 @@ describe('cli: planning an adoption', () => {
 
   for (const [word, why] of [
     ['web=db', /KIND\/OLD=NEW/],
-    ['instance/web=DB', /"db" is/],
+    ['instance/web=DB', /use "db"/],
   ] as const)
     it(`refuses --map ${word}`, () => assert.throws(() => parseMapFlags([word]), why));
 });

@@ -11,9 +11,9 @@ describe('cli: edits of a member', () => {
 
   const added: readonly [readonly string[], readonly string[] | RegExp][] = [
     [['control-plane'], ['ovn-chassis', 'control-plane']],
-    [['ovn-chassis'], /member "n1" has the role "ovn-chassis" already/],
-    [['database-voter'], /"database-voter" is assigned automatically and cannot be added by hand/],
-    [['king'], /there is no role "king"; the roles are control-plane, ovn-chassis/],
+    [['ovn-chassis'], /member "n1" already has the role "ovn-chassis"/],
+    [['database-voter'], /"database-voter" is assigned automatically and cannot be added manually/],
+    [['king'], /unknown role "king"; available roles: control-plane, ovn-chassis/],
   ];
   for (const [roles, want] of added) {
     it(`adds ${roles.join(',')}: ${String(want)}`, () => {
@@ -25,7 +25,7 @@ describe('cli: edits of a member', () => {
   const removed: readonly [readonly string[], readonly string[] | RegExp][] = [
     [['ovn-chassis'], []],
     [['control-plane'], /member "n1" does not have the role "control-plane"/],
-    [['database'], /"database" is assigned automatically and cannot be taken away by hand/],
+    [['database'], /"database" is assigned automatically and cannot be removed manually/],
   ];
   for (const [roles, want] of removed) {
     it(`takes away ${roles.join(',')}: ${String(want)}`, () => {
@@ -37,7 +37,7 @@ describe('cli: edits of a member', () => {
   const settings: readonly [string, string | undefined, object | RegExp][] = [
     ['scheduler.instance', 'manual', { scheduling: 'manual' }],
     ['scheduler.instance', undefined, { scheduling: null }],
-    ['scheduler.instance', 'never', /cannot be "never"; it is one of all, group, manual/],
+    ['scheduler.instance', 'never', /cannot be "never"; use one of all, group, manual/],
     ['failure_domain', 'rack-2', { failureDomain: 'rack-2' }],
     ['failure_domain', undefined, { failureDomain: null }],
     ['failure_domain', '', /cannot be empty/],
@@ -88,8 +88,8 @@ describe('cli: edits of a member', () => {
 
   it('splits lists, and refuses what is empty or twice there', () => {
     assert.deepEqual(splitList('a, b'), ['a', 'b']);
-    assert.throws(() => splitList('a,,b'), /empty part/);
-    assert.throws(() => splitList('a,a'), /"a" is named twice/);
+    assert.throws(() => splitList('a,,b'), /empty item/);
+    assert.throws(() => splitList('a,a'), /"a" is listed twice/);
   });
 });
 
@@ -108,7 +108,7 @@ describe('cli: addresses of a member', () => {
   }
 
   it('leaves no member without an address', () => {
-    assert.throws(() => changeFor('cluster.https_address', undefined), /cannot be without/);
+    assert.throws(() => changeFor('cluster.https_address', undefined), /cannot be unset/);
   });
 });
 

@@ -36,21 +36,30 @@ describe('cli: help', () => {
   }
 
   const refusals = [
-    ['nonsense', /^muster: unknown command "muster nonsense"; there are init, join, .*cluster, /],
-    ['get instances -o wide', /^muster: there is no "muster get" yet; nearest to it: "kubectl get"/],
-    ['storage edit local', /^muster: there is no "muster storage edit" yet; nearest to it: "kubectl edit /],
-    ['volume show p v', /^muster: there is no "muster volume show" yet; nearest to it: "muster volume info /],
+    ['nonsense', /^muster: unknown command "muster nonsense"; available: init, join, .*cluster, /],
+    ['get instances -o wide', /^muster: "muster get" is not supported yet; the closest is: "kubectl get"/],
+    [
+      'storage edit local',
+      /^muster: "muster storage edit" is not supported yet; the closest is: "kubectl edit /,
+    ],
+    [
+      'volume show p v',
+      /^muster: "muster volume show" is not supported yet; the closest is: "muster volume info /,
+    ],
     ['nonsense --help', /^muster: unknown command "muster nonsense"/],
     ['help nonsense', /^muster: unknown command "muster nonsense"/],
-    ['cluster nonsense n1', /^muster: unknown command "muster cluster nonsense"; there are list, show, /],
+    ['cluster nonsense n1', /^muster: unknown command "muster cluster nonsense"; available: list, show, /],
     ['cluster nonsense --help', /^muster: unknown command "muster cluster nonsense"/],
-    ['help list web', /^muster: "muster list" has no command "web" below it/],
+    ['help list web', /^muster: "muster list" has no subcommand "web"/],
     ['list --nonsense', /^muster: unknown option '--nonsense'\nUsage: muster list\|ls \[options\] \[inst/],
-    ['ps', /nearest to it: "muster list"/],
+    ['ps', /the closest is: "muster list"/],
     ['exec web ls -la', /^muster: unknown option '-la'\n.*\nWrite -- before a command/],
-    ['init debian web', /What "lxc init" does is "muster launch --no-start"/],
-    ['lst', /^muster: unknown command "muster lst"; did you mean list\? There are init, join, /],
-    ['cluster lits', /^muster: unknown command "muster cluster lits"; did you mean list\? There are list, /],
+    ['init debian web', /For what "lxc init" does, use "muster launch --no-start"/],
+    ['lst', /^muster: unknown command "muster lst"; did you mean list\? Valid keys: init, join, /],
+    [
+      'cluster lits',
+      /^muster: unknown command "muster cluster lits"; did you mean list\? Valid keys: list, /,
+    ],
     ['exec', /^muster: missing required argument 'instance'\nUsage: muster exec \[options\] <instance> /],
   ] as const;
   for (const [line, want] of refusals) {

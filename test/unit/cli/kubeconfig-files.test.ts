@@ -27,7 +27,7 @@ describe('cli/kubeconfig-files', () => {
     const files = (...list: readonly string[]) =>
       findKubeconfigFiles(undefined, { KUBECONFIG: list.join(':'), HOME: home });
     assert.deepEqual(files(own, '/nowhere', '', usual), [own, usual]);
-    assert.throws(() => files('/nowhere'), /no file that KUBECONFIG names can be read: \/nowhere/);
+    assert.throws(() => files('/nowhere'), /none of the files in KUBECONFIG can be read: \/nowhere/);
   });
 
   it('takes ~/.kube/config, else that of the member on this host', () => {
@@ -35,7 +35,7 @@ describe('cli/kubeconfig-files', () => {
     assert.deepEqual(findKubeconfigFiles('', { HOME: '/nowhere' }, own), [own]);
     assert.throws(
       () => findKubeconfigFiles(undefined, { HOME: '/nowhere' }, '/nowhere'),
-      /no cluster is named: pass --kubeconfig FILE, set KUBECONFIG or write ~\/\.kube\/config/,
+      /no cluster is configured: pass --kubeconfig FILE, set KUBECONFIG or write ~\/\.kube\/config/,
     );
   });
 });

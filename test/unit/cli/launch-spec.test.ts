@@ -20,10 +20,10 @@ describe('cli: muster launch', () => {
     [{ config: ['limits.memory=1.5GB'] }, { resources: { memory: '1.5G' } }],
     [{ config: ['limits.cpu=two'] }, /^limits\.cpu: "two" is not a number, or a set/],
     [{ config: ['raw.lxc=x'] }, /^an instance has no setting "raw\.lxc"; there are limits\.cpu, /],
-    [{ config: ['boot.autostart=true'] }, /is the field spec\.running here/],
+    [{ config: ['boot.autostart=true'] }, /is not supported; use the field spec\.running/],
     [{ profile: ['a', 'b'] }, { profiles: ['a', 'b'] }],
     [{ profiles: false }, { profiles: [] }],
-    [{ profiles: false, profile: ['a'] }, /exclude each other/],
+    [{ profiles: false, profile: ['a'] }, /cannot be used together/],
     [{ target: 'n2' }, { placement: { member: 'n2' } }],
     [{ target: '@gpu' }, { placement: { clusterGroup: 'gpu' } }],
     [
@@ -37,7 +37,7 @@ describe('cli: muster launch', () => {
     [{ publish: ['80'] }, /^--publish "80": write /],
     [{ volume: ['data:/'] }, /^--volume "data:\/": write /],
     [{ publish: ['99999:80'] }, /ports up to 65535/],
-    [{ volume: ['My_Data:/a', 'my.data:/b'] }, /My_Data and my\.data would be one volume/],
+    [{ volume: ['My_Data:/a', 'my.data:/b'] }, /My_Data and my\.data would all be the same volume/],
     [
       { volume: ['one:/x/y', 'two:/x-y'] },
       {
@@ -99,7 +99,7 @@ describe('cli: muster launch', () => {
       { devices: { modem: { type: 'unix-char', unixDevice: { source: '/dev/ttyS0', gid: 20 } } } },
     ],
     [{ device: ['eth1,mtu=1400'] }, /the profiles have no such device/],
-    [{ device: ['root,io.cache=1'] }, /^--device root: the key "io.cache" is not served by this release/],
+    [{ device: ['root,io.cache=1'] }, /^--device root: the key "io.cache" is not supported by this release/],
     [{ device: ['root'] }, /write a name and its settings/],
   ];
   for (const [wishes, want] of cases) {
@@ -152,10 +152,10 @@ describe('cli: waiting for an instance', () => {
   const underway = { ...buildCondition('Reconciling'), message: 'takes effect soon' };
   const cases = [
     ['is there', 2, [ready], 'done'],
-    ['is as it was before the change', 1, [ready], 'nobody has taken it up yet'],
+    ['is as it was before the change', 1, [ready], 'waiting for a controller'],
     ['runs on, and cannot change', 2, [ready, stalled], 'no such image'],
     ['runs on, and is being changed', 2, [ready, underway], 'takes effect soon'],
-    ['has no conditions', 2, [], 'nothing is known of it'],
+    ['has no conditions', 2, [], 'it has no status'],
   ] as const;
   for (const [what, observedGeneration, conditions, want] of cases) {
     it(what, () => {

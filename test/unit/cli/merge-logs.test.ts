@@ -63,6 +63,9 @@ describe('cli/audit/merge-logs', () => {
     Object.assign(pages, { a: [[1], [4]], c: [[2]], d: [[3]] });
     assert.deepEqual([await next(), await next(), await next()], [2, 3, 4]);
     assert.equal(asked.filter((one) => one === 'b0').length, 1);
-    assert.match(warnings.join('\n'), /^the log of member c is missing.*\nmember c answers again[^\n]*$/);
+    assert.match(
+      warnings.join('\n'),
+      /^the log of member c is missing.*\nmember c is reachable again[^\n]*$/,
+    );
   });
 });

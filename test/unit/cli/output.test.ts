@@ -53,10 +53,7 @@ describe('cli/output', () => {
   }
 
   it('knows no other columns', () => {
-    assert.throws(
-      () => instanceColumns('nS', false),
-      /there is no column "S"; there are e namespace, n name,/,
-    );
+    assert.throws(() => instanceColumns('nS', false), /unknown column "S"; available: e namespace, n name,/);
   });
 
   it('shows whole objects without the owners of their fields', () => {

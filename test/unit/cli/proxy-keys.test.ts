@@ -69,8 +69,8 @@ describe('cli/lxd/translateProxyKeys', () => {
       await readPlan('socks5://ann:hunter2@p'),
     ];
     assert.match(taken, /spec.proxy .*\n.*"https":"http:\/\/squid:3128"/);
-    assert.doesNotMatch(taken, /Not taken over/);
-    assert.match(left, /Not taken over:\n.*server setting core.proxy_https/);
+    assert.doesNotMatch(taken, /Not adopted/);
+    assert.match(left, /Not adopted:\n.*server setting core.proxy_https/);
     assert.doesNotMatch(taken + left, /hunter2/);
   });
 

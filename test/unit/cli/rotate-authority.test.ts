@@ -4,10 +4,10 @@ import { UsageError } from '../../../src/cli/usage-error.ts';
 
 describe('cli: muster cluster rotate-authority', () => {
   const wrong: readonly (readonly [RotateFlags, RegExp])[] = [
-    [{ now: true, cancel: true }, /^--now and --cancel exclude each other$/],
-    [{ endIn: '1d', now: true }, /^--end-in and --now exclude each other$/],
+    [{ now: true, cancel: true }, /^--now and --cancel cannot be used together$/],
+    [{ endIn: '1d', now: true }, /^--end-in and --now cannot be used together$/],
     [{ endIn: 'soon' }, /^--end-in: "soon" is not a duration: write numbers with the units/],
-    [{ endIn: '' }, /^--end-in: the former authority has to end within a year; write for example "30d"$/],
+    [{ endIn: '' }, /^--end-in: the old CA must expire within a year; write for example "30d"$/],
     [{ endIn: '2y' }, /within a year/],
     [{ endIn: '30d', kubeconfig: '/nowhere' }, /^cannot use the kubeconfig \/nowhere$/],
   ];

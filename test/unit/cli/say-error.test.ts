@@ -32,7 +32,7 @@ describe('cli: an error for people', () => {
     ],
     [
       invalid(['metadata.name', 'a lowercase RFC 1123 subdomain must consist of']),
-      'Instance "web" is invalid: for its name, take lower-case letters, digits, dashes and dots, with a letter or digit first and last',
+      'Instance "web" is invalid: its name must consist of lower-case letters, digits, dashes and dots, with a letter or digit first and last',
     ],
     [
       new Error('importing', {

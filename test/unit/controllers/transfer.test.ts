@@ -104,7 +104,10 @@ describe('controllers: a Transfer', () => {
           openSide([volume, buildInstance('db', { spec, status })]),
         ),
       );
-    await assert.rejects(planWith({ member: 'a', state: 'Running' }), /instance db runs with volume data/);
+    await assert.rejects(
+      planWith({ member: 'a', state: 'Running' }),
+      /instance db is running with volume data/,
+    );
     assert.equal(await planWith({}), 'Preparing');
   });
 
@@ -146,8 +149,8 @@ describe('controllers: a Transfer', () => {
         { metadata: { name: 'web', labels: 'x' } },
       ]) {
         const side = openSide([{ ...naming(1), ...part } as KubernetesObject]);
-        await assert.rejects(side.getDisk(web), /a text in place of a map/);
-        await assert.rejects(side.readOrigin(), /a text in place of a map/);
+        await assert.rejects(side.getDisk(web), /a string where a map is expected/);
+        await assert.rejects(side.readOrigin(), /a string where a map is expected/);
       }
     });
 

@@ -31,7 +31,7 @@ const cases: readonly Case[] = [
   ),
   acme(
     { dnsHook: '../sh' },
-    'spec.acme.dnsHook: write the name of a file in the folder acme-hooks, not a path, in at most 63 lower-case letters, digits, dots, hyphens and underscores',
+    'spec.acme.dnsHook: write a file name in the directory acme-hooks, not a path, of at most 63 lower-case letters, digits, dots, hyphens and underscores',
   ),
   {
     kind: 'Instance',
@@ -45,7 +45,7 @@ const cases: readonly Case[] = [
     before: { spec: { image: 'a' }, ...made },
     after: { spec: { image: 'b' }, ...made },
     refused:
-      'spec.image: the image cannot be changed once the instance is made from it; make a new instance, or change spec.rebuild with it',
+      'spec.image: the image cannot be changed once the instance is created from it; create a new instance, or also change spec.rebuild',
   },
   {
     kind: 'Instance',
@@ -58,21 +58,21 @@ const cases: readonly Case[] = [
     name: 'its driver',
     before: { spec: { driver: 'zfs' } },
     after: { spec: { driver: 'dir' } },
-    refused: 'spec.driver: the driver of a pool cannot be changed; make a new pool and move the volumes',
+    refused: 'spec.driver: the driver of a pool cannot be changed; create a new pool and move the volumes',
   },
   {
     kind: 'Network',
     name: 'its type',
     before: { spec: { type: 'ovn' } },
     after: { spec: { type: 'bridge' } },
-    refused: 'spec.type: the type of a network cannot be changed; make a new network',
+    refused: 'spec.type: the type of a network cannot be changed; create a new network',
   },
   {
     kind: 'Image',
     name: 'its type',
     before: { spec: { source: { file: 'a', member: 'n1' }, type: 'virtual-machine' } },
     after: { spec: { source: { file: 'a', member: 'n1' } } },
-    refused: 'spec.type: the type of an image cannot be changed; make a new image',
+    refused: 'spec.type: the type of an image cannot be changed; create a new image',
   },
 ];
 

@@ -304,13 +304,13 @@ describe('crds: values', () => {
       {
         reason: 'FieldValueNotSupported',
         message:
-          'Unsupported value: "linstor": not served by this release; served: "dir", "btrfs", "lvm", "zfs", "ceph", "cephfs"',
+          'Unsupported value: "linstor": not supported by this release; supported: "dir", "btrfs", "lvm", "zfs", "ceph", "cephfs"',
         field: 'spec.driver',
       },
       {
         reason: 'FieldValueForbidden',
         message:
-          'Forbidden: the config key "volume.size" is not served by this release; keys begin with "user."',
+          'Forbidden: the config key "volume.size" is not supported by this release; keys begin with "user."',
         field: 'spec.config.volume.size',
       },
     ]);

@@ -122,9 +122,9 @@ describe('docs: the commands of a page', () => {
   it('names the file and line of a command that fails, also within a pipe', () =>
     assert.rejects(
       run(block('sh', 'true', 'ls /nowhere | cat')),
-      /page\.md:3: ls .*\nended with code 2:\nls: /,
+      /page\.md:3: ls .*\nexited with code 2:\nls: /,
     ));
 
   it('fails when a command ends that should go on', () =>
-    assert.rejects(run(block('sh', 'true # until Ctrl-C')), /ended with code 0 before Ctrl-C/));
+    assert.rejects(run(block('sh', 'true # until Ctrl-C')), /exited with code 0 before Ctrl-C/));
 });

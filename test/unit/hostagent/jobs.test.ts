@@ -61,7 +61,7 @@ describe('hostagent/jobs', () => {
     const { begun, end, ensure, woken } = open();
     ensure('a');
     await settle();
-    assert.equal(ensure('a', 'copying'), 'copying: waits for the end of making');
+    assert.equal(ensure('a', 'copying'), 'copying: waiting for this to finish: making');
     await end('a');
     assert.deepEqual([begun, woken], [['a'], ['making a', 'copying a']]);
   });

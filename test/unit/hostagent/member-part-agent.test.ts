@@ -157,7 +157,7 @@ describe('hostagent/member-part-agent', () => {
     const world = build(buildPool({ metadata, status: { members, conditions: [unused] } }), {
       ...{ held: { uid: 'p1' }, isCarrying: true },
     });
-    await assert.rejects(world.run(), /instances that run are on it/);
+    await assert.rejects(world.run(), /running instances are using it/);
     const [part] = (await world.clusterApi.get(storagePools, name))?.status?.members ?? [];
     assert.deepEqual([part?.state, world.tornDown], ['Deleting', []]);
   });
@@ -176,12 +176,12 @@ describe('hostagent/member-part-agent', () => {
 
   it('says why it cannot take the place of an earlier object of the same name', async () => {
     const world = build(buildPool(), { held: { uid: 'p0' }, isHolding: true });
-    await assert.rejects(world.run(), /one of before/);
+    await assert.rejects(world.run(), /an earlier one/);
     const [part] = (await world.clusterApi.get(storagePools, name))?.status?.members ?? [];
     assert.equal(part?.state, 'Errored');
     assert.match(
       part.message ?? '',
-      /one of before with the uid p0, .* is still here: it holds default_web_1/,
+      /an earlier one with the uid p0, .* is still on this host: it holds default_web_1/,
     );
     assert.deepEqual([...world.held], [['default', { uid: 'p0' }]]);
   });

@@ -94,7 +94,7 @@ describe('manifests/apply-manifest', () => {
     assert.equal(
       await applyManifest(clusterApi, seed, signal),
       'deleted-by-user',
-      'while it is on its way out',
+      'while it is still moving out',
     );
     assert.equal(clusterApi.applies, 0);
   });

@@ -135,7 +135,7 @@ describe('manifests/git', () => {
     it('refuses a text in place of labels or data, of which each letter would become one', async () => {
       const objects = [build('ConfigMap', { labels: 'abc' }), build('ConfigMap', { annotations: 'abc' })];
       for (const object of objects)
-        assert.match((await plan([object])).problems[0]?.problem ?? '', /have to be mappings/);
+        assert.match((await plan([object])).problems[0]?.problem ?? '', /must be mappings/);
       const secret = build('Secret', {}, { data: 'abc', stringData: {} });
       assert.equal(((await plan([secret])).objects[0]?.object as { data?: unknown }).data, 'abc');
     });
@@ -156,7 +156,7 @@ describe('manifests/git', () => {
       const large = ['a', 'b'].map((name) =>
         build('ConfigMap', { name }, { data: { a: 'x'.repeat(600_000) } }),
       );
-      assert.match((await plan(large)).problems[0]?.problem ?? '', /more than 1 MiB/);
+      assert.match((await plan(large)).problems[0]?.problem ?? '', /larger than 1 MiB/);
       assert.equal((await plan(large, true)).objects.length, 2);
     });
 

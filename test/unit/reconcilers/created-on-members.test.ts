@@ -36,9 +36,9 @@ describe('reconcilers/created-on-members', () => {
     },
     {
       name: 'tells of a disk that is missing',
-      parts: [part('a', 'Created'), part('b', 'Unavailable', 'is its disk mounted?')],
+      parts: [part('a', 'Created'), part('b', 'Unavailable', 'check that its disk is mounted. The pool')],
       online: ['a', 'b'],
-      want: 'blocked: MemberUnavailable: b: is its disk mounted?',
+      want: 'blocked: MemberUnavailable: b: check that its disk is mounted. The pool',
     },
     {
       name: 'waits for members that have not carried out the last change',

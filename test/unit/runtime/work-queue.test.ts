@@ -159,7 +159,7 @@ describe('runtime/work-queue', () => {
     void queue.run(new AbortController().signal);
     queue.add('a');
     await advance(clock, 1_000);
-    assert.deepEqual(reasons, ['DeadlineError: gave up after 1000 ms while handling test a']);
+    assert.deepEqual(reasons, ['DeadlineError: timed out after 1000 ms while handling test a']);
   });
 
   it('stops after the running handlers have returned, and takes no new keys', async () => {

@@ -34,8 +34,8 @@ describe('subresources: a file that is pushed', () => {
     push({ ...here, move: { ...move, phase: 'Copying' } }));
 
   it('is not acknowledged once the last copy has begun', () =>
-    assert.rejects(push({ ...here, move: { ...move, phase: 'Finishing' } }), /moved meanwhile/));
+    assert.rejects(push({ ...here, move: { ...move, phase: 'Finishing' } }), /moved during the request/));
 
   it('is not acknowledged when the instance has left', () =>
-    assert.rejects(push({ member: 'n2', epoch: 2 }), /moved meanwhile/));
+    assert.rejects(push({ member: 'n2', epoch: 2 }), /moved during the request/));
 });

@@ -26,5 +26,5 @@ describe('subresources/serve-transfer: a machine that is offered to a link', () 
   it('is sent to that link', () => assert.rejects(fetchAs('rome', ['rome']), /it is sent/));
   it('is sent to no other', () => assert.rejects(fetchAs('oslo', ['rome', 'oslo']), /not moving live/));
   it('is not sent when the link has lost liveMoves since', () =>
-    assert.rejects(fetchAs('rome', []), /takes spec.liveMoves/));
+    assert.rejects(fetchAs('rome', []), /requires spec.liveMoves/));
 });

@@ -30,7 +30,9 @@ describe('web/model/schema: what a form offers', () => {
   const part = { type: 'object' };
   const device = { properties: { type: { type: 'string' }, disk: part, nic: part, unixDevice: part } };
   const quota = { properties: { hard: part, scopes: { description: 'Not served: it counts all.' } } };
-  const held = { properties: { image: part, hold: { description: 'Set by a Transfer: it does not run.' } } };
+  const held = {
+    properties: { image: part, hold: { description: 'Set by a Transfer: it is not running.' } },
+  };
   const pool = { properties: { driver: { enum: ['lvm', 'zfs'] }, config: part, lvm: part, zfs: part } };
   const ofDevice = ['spec', 'devices', 'data'];
   const cases: readonly (readonly [Schema, readonly string[], object, string])[] = [

@@ -29,7 +29,7 @@ class NamedFormat extends CelOpaque {
 const ofFormat =
   (name: string): Check =>
   (text) =>
-    stringFormats[name]?.(text) === true ? [] : [`is no valid ${name}`];
+    stringFormats[name]?.(text) === true ? [] : [`is not a valid ${name}`];
 /** A prefix may end in a dash: something follows it. */
 const asPrefix =
   (check: Check): Check =>

@@ -18,7 +18,7 @@ export class HeaderReader {
   read(block: Buffer): SpdyHeaders {
     const isFirst = this.#window === undefined;
     if (isFirst && ((block[1] ?? 0) & zlibHead.presetFlag) === 0) {
-      throw new SpdyError('headers are compressed without the dictionary of SPDY');
+      throw new SpdyError('headers are not compressed with the SPDY dictionary');
     }
     const window = this.#window ?? headerDictionary;
     const plain = inflate(isFirst ? block.subarray(zlibHead.bytes) : block, window);
@@ -41,10 +41,11 @@ function inflate(block: Buffer, window: Buffer): Buffer {
 export function parseHeaders(plain: Buffer): SpdyHeaders {
   let at = 0;
   const readLength = (limit: number): number => {
-    if (at + 4 > plain.length) throw new SpdyError('headers end too soon');
+    if (at + 4 > plain.length) throw new SpdyError('headers are truncated');
     const length = plain.readUInt32BE(at);
     at += 4;
-    if (length > limit) throw new SpdyError(`headers have ${length} of something, and ${limit} at most`);
+    if (length > limit)
+      throw new SpdyError(`headers have a count or length of ${length}; the limit is ${limit}`);
     return length;
   };
   const readText = (): string => {

@@ -163,14 +163,14 @@ export class SpdyConnection {
 
 function readFrame(bytes: Buffer): ControlHead | DataHead {
   const head = readHead(bytes);
-  if (head === undefined) throw new SpdyError('this is no frame of SPDY/3.1');
+  if (head === undefined) throw new SpdyError('this is not a SPDY/3.1 frame');
   if (head.kind === 'control' && head.length > most.controlBytes) {
-    throw new SpdyError(`a control frame has ${head.length} bytes, and ${most.controlBytes} at most`);
+    throw new SpdyError(`a control frame has ${head.length} bytes; the limit is ${most.controlBytes}`);
   }
   return head;
 }
 
 function readId(content: Buffer): number {
-  if (content.length < 4) throw new SpdyError('a frame ends too soon');
+  if (content.length < 4) throw new SpdyError('a frame is truncated');
   return content.readUInt32BE(0) & idMask;
 }

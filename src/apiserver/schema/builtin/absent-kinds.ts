@@ -20,7 +20,7 @@ export const absentKinds: readonly ServedKind[] = Object.entries(names).flatMap(
     builtInKind({
       ...{ group, kind, plural: plurals[kind] ?? `${kind.toLowerCase()}s` },
       namespaced: kind !== 'PersistentVolume',
-      schema: resourceSchema('There are none here: Muster runs Instances (instances.muster.dev).', {}),
+      schema: resourceSchema('Always empty: Muster runs Instances (instances.muster.dev).', {}),
       isAbsent: true,
     }),
   ),

@@ -8,13 +8,13 @@ import { field, resourceSchema } from './schema-parts.ts';
 export const configMapKind = builtInKind({
   kind: 'ConfigMap',
   shortNames: ['cm'],
-  schema: resourceSchema('Settings as keys and values.', {
-    data: field.textMap('Values that are text.'),
-    binaryData: field.map('Values that are bytes, in base64. No key may stand in data as well.', {
+  schema: resourceSchema('Configuration data as keys and values.', {
+    data: field.textMap('Text values.'),
+    binaryData: field.map('Binary values, in base64. A key must not also be in data.', {
       type: 'string',
       format: 'byte',
     }),
-    immutable: field.flag('Whether the data can never be changed again.'),
+    immutable: field.flag('Whether the data is immutable.'),
   }),
   *validateMore(object, stored) {
     yield* checkDataKeys(object, ['data', 'binaryData']);

@@ -7,14 +7,14 @@ import { withMicroTimes, withMicroTimesIn } from './micro-time.ts';
 import { asOne, field, resourceSchema } from './schema-parts.ts';
 
 const objectReference = asOne(
-  field.object('Names an object.', {
+  field.object('A reference to an object.', {
     apiVersion: field.text('Group and version of the object.'),
     kind: field.text('Kind of the object.'),
     namespace: field.text('Namespace of the object.'),
     name: field.text('Name of the object.'),
     uid: field.text('UID of the object.'),
-    resourceVersion: field.text('Version of the object that is meant.'),
-    fieldPath: field.text('The part of the object that is meant.'),
+    resourceVersion: field.text('Resource version of the object.'),
+    fieldPath: field.text('Path of the field that the reference points to.'),
   }),
 );
 
@@ -31,28 +31,28 @@ export const eventKind = builtInKind({
     ...['reason', 'reportingComponent', 'source', 'type'],
   ],
   schema: resourceSchema(
-    'Tells that something happened to an object. Events are for people, kept for a while, and may get lost.',
+    'A report of something that happened to an object. Events are informational, expire, and may be lost.',
     {
       'involvedObject!': { ...objectReference, description: 'The object that the event is about.' },
-      reason: field.text('Why the event came about, as one word.'),
-      message: field.text('What happened, for people.'),
-      source: field.object('Who reported the event, in the old form.', {
+      reason: field.text('Machine-readable reason for the event.'),
+      message: field.text('Human-readable description.'),
+      source: field.object('The reporter of the event (deprecated form).', {
         component: field.text('The component that reported it.'),
         host: field.text('The host that it ran on.'),
       }),
-      firstTimestamp: nullableTime('When an event of the old form was first seen.'),
-      lastTimestamp: nullableTime('When an event of the old form was last seen.'),
-      count: field.integer('How often an event of the old form was seen.'),
+      firstTimestamp: nullableTime('When the event was first seen (deprecated form).'),
+      lastTimestamp: nullableTime('When the event was last seen (deprecated form).'),
+      count: field.integer('How often the event was seen (deprecated form).'),
       type: field.text('Normal or Warning.'),
       eventTime: nullableTime('When the event was first seen, to the microsecond.'),
-      series: field.object('Stands for many events of the same sort.', {
+      series: field.object('Set if the event represents a series of similar events.', {
         count: field.integer('How often it was seen.'),
         lastObservedTime: nullableTime('When it was last seen.'),
       }),
-      action: field.text('What was done, or went wrong.'),
-      related: { ...objectReference, description: 'A second object that took part.' },
+      action: field.text('The action that was taken, or failed.'),
+      related: { ...objectReference, description: 'A second, related object.' },
       reportingComponent: field.text('The component that reported the event.'),
-      reportingInstance: field.text('Which copy of the component it was.'),
+      reportingInstance: field.text('The instance of the reporting component.'),
     },
   ),
   prepare(object) {

@@ -7,20 +7,17 @@ import { field, resourceSchema } from './schema-parts.ts';
 export const leaseKind = builtInKind({
   group: 'coordination.k8s.io',
   kind: 'Lease',
-  schema: resourceSchema(
-    'Says who holds something for the time being, such as the lead among several copies.',
-    {
-      spec: field.object('Who holds the lease.', {
-        holderIdentity: field.text('The holder.'),
-        leaseDurationSeconds: field.integer('How long the lease holds after it was last renewed.'),
-        acquireTime: field.time('When the holder got it.'),
-        renewTime: field.time('When the holder last renewed it.'),
-        leaseTransitions: field.integer('How often the holder changed.'),
-        strategy: field.text('How the holder is chosen when several want it.'),
-        preferredHolder: field.text('Who shall have it next.'),
-      }),
-    },
-  ),
+  schema: resourceSchema('A time-limited lock, used for example in leader election.', {
+    spec: field.object('The current holder of the lease.', {
+      holderIdentity: field.text('The holder.'),
+      leaseDurationSeconds: field.integer('How long the lease is valid after its last renewal.'),
+      acquireTime: field.time('When the holder acquired it.'),
+      renewTime: field.time('When the holder last renewed it.'),
+      leaseTransitions: field.integer('How often the holder changed.'),
+      strategy: field.text('How the holder is chosen among several candidates.'),
+      preferredHolder: field.text('The preferred next holder.'),
+    }),
+  }),
   prepare: (object) => withMicroTimesIn(object, 'spec', ['acquireTime', 'renewTime']),
   *validateMore({ spec }) {
     const { leaseDurationSeconds: duration, leaseTransitions: transitions } = asObject(spec);

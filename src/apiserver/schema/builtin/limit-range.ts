@@ -13,23 +13,28 @@ const resources = ['cpu', 'memory'];
 export const limitRangeKind = builtInKind({
   kind: 'LimitRange',
   shortNames: ['limits'],
-  schema: resourceSchema('Limits what one instance of the namespace may be allowed, and says what it gets.', {
-    spec: field.object('The limits.', {
-      limits: field.list(
-        'The limits, one entry for each type.',
-        field.object('Limits for each thing of one type.', {
-          'type!': field.text('Always Container, which means each Instance.'),
-          max: quantityMap('The most that it may be allowed, of cpu and memory.'),
-          min: quantityMap('The least that it must be allowed, of cpu and memory.'),
-          default: quantityMap('What a new one is allowed that does not say; if absent, as much as max.'),
-          defaultRequest: quantityMap(
-            'The same as default, which wins: an Instance has one number for both.',
-          ),
-          maxLimitRequestRatio: quantityMap('Not served: an Instance has one number for both.'),
-        }),
-      ),
-    }),
-  }),
+  schema: resourceSchema(
+    'Sets the minimum, maximum and default resources of each instance in the namespace.',
+    {
+      spec: field.object('The limits.', {
+        limits: field.list(
+          'The limits, one entry for each type.',
+          field.object('Limits for one type of resource consumer.', {
+            'type!': field.text('Always Container, which means each Instance.'),
+            max: quantityMap('Maximum cpu and memory.'),
+            min: quantityMap('Minimum cpu and memory.'),
+            default: quantityMap('Default limits of a new instance; defaults to max.'),
+            defaultRequest: quantityMap(
+              'Used if default is not set: an Instance does not separate requests from limits.',
+            ),
+            maxLimitRequestRatio: quantityMap(
+              'Not supported: an Instance does not separate requests from limits.',
+            ),
+          }),
+        ),
+      }),
+    },
+  ),
   prepare(object) {
     const { spec } = object;
     if (!isJsonObject(spec) || !Array.isArray(spec['limits'])) return object;
@@ -53,7 +58,10 @@ function* checkItem(item: JsonObject, path: string): Generator<StatusCause> {
     return;
   }
   if (Object.keys(asObject(maxLimitRequestRatio)).length > 0) {
-    yield fieldCause.forbidden(`${path}.maxLimitRequestRatio`, 'an Instance has one number for both');
+    yield fieldCause.forbidden(
+      `${path}.maxLimitRequestRatio`,
+      'an Instance does not separate requests from limits',
+    );
   }
   const malformed = bounds.flatMap((bound) => checkBound(asObject(item[bound]), `${path}.${bound}`));
   yield* malformed;

@@ -8,13 +8,13 @@ export const namespaceKind = builtInKind({
   nameRule: 'label',
   statusSubresource: true,
   selectableFields: ['status.phase'],
-  schema: resourceSchema('A space of names: what other systems call a project.', {
-    spec: field.object('What is wanted of the namespace.', {
-      finalizers: field.texts('What must be done before the namespace may go.'),
+  schema: resourceSchema('A scope for names; the equivalent of an LXD project.', {
+    spec: field.object('The desired state of the namespace.', {
+      finalizers: field.texts('Finalizers that must be removed before the namespace is deleted.'),
     }),
     status: field.object('The state of the namespace.', {
       phase: field.text('Active, or Terminating while its content is being deleted.'),
-      conditions: field.keyedList('What stands in the way of a deletion.', conditionSchema, 'type'),
+      conditions: field.keyedList('Conditions that block the deletion.', conditionSchema, 'type'),
     }),
   }),
   // What it waits for is changed through the sub-resource finalize alone.

@@ -7,7 +7,7 @@ import { builtInKind } from './built-in-kind.ts';
 import { conditionSchema, field, resourceSchema } from './schema-parts.ts';
 import { viewMetadata } from './view-metadata.ts';
 
-const resourcesSchema = field.textMap('How much of each resource.');
+const resourcesSchema = field.textMap('The amount of each resource.');
 
 /** Every Member as tools for Kubernetes see it; `kubectl cordon` and `uncordon` are all that can be done with it. */
 export const nodeKind = builtInKind({
@@ -16,14 +16,14 @@ export const nodeKind = builtInKind({
   namespaced: false,
   selectableFields: ['spec.unschedulable'],
   schema: resourceSchema(
-    'A Member (members.muster.dev) as tools for Kubernetes see it. It can be read, cordoned and uncordoned.',
+    'A Member (members.muster.dev) as Kubernetes tools see it. It can be read, cordoned and uncordoned.',
     {
-      spec: field.object('What is wanted of the member.', {
-        unschedulable: field.flag('Whether instances come here only when they name this member.'),
+      spec: field.object('The desired state of the member.', {
+        unschedulable: field.flag('Whether the member accepts only instances that target it by name.'),
       }),
-      status: field.object('How the member is.', {
+      status: field.object('The observed state of the member.', {
         addresses: field.list(
-          'Where it is.',
+          "The member's addresses.",
           field.object('One address.', {
             type: field.text('InternalIP or Hostname.'),
             address: field.text('The address.'),
@@ -32,8 +32,8 @@ export const nodeKind = builtInKind({
         capacity: resourcesSchema,
         allocatable: resourcesSchema,
         conditions: field.keyedList('Ready and DiskPressure.', conditionSchema, 'type'),
-        nodeInfo: field.object('What runs there.', {
-          architecture: field.text('The architecture in the words of Go, such as amd64.'),
+        nodeInfo: field.object("The member's software versions.", {
+          architecture: field.text('The architecture as Go names it, such as amd64.'),
           kernelVersion: field.text('The release of its kernel.'),
           kubeletVersion: field.text('The version of musterd.'),
           operatingSystem: field.text('Always linux.'),

@@ -19,40 +19,38 @@ export const podKind = builtInKind({
   shortNames: ['po'],
   selectableFields: ['spec.nodeName', 'spec.restartPolicy', 'status.phase', 'status.podIP'],
   schema: resourceSchema(
-    'An Instance (instances.muster.dev) as tools for Kubernetes see it. It can only be read and evicted.',
+    'An Instance (instances.muster.dev) as Kubernetes tools see it. It can only be read and evicted.',
     {
-      spec: field.object('What the instance is made from.', {
+      spec: field.object('The desired state of the instance.', {
         containers: field.list(
-          'One, which stands for the whole instance.',
+          'A single entry that represents the whole instance.',
           field.object('The instance.', {
             name: field.text('Always "instance".'),
-            image: field.text('The Image that it was made from.'),
-            stdin: field.flag('Its console takes input.'),
-            tty: field.flag('Its console is a terminal.'),
+            image: field.text('The Image that the instance was created from.'),
+            stdin: field.flag('Whether the console accepts input.'),
+            tty: field.flag('Whether the console is a terminal.'),
           }),
         ),
         hostname: field.text('Its host name.'),
         nodeName: field.text('The member that it is placed on.'),
         restartPolicy: field.text('Always "Always".'),
       }),
-      status: field.object('How the instance is.', {
-        phase: field.text('Pending, Running, Succeeded when it is stopped as wished, or Unknown.'),
-        reason: field.text('The state of the instance where the phase does not say it.'),
+      status: field.object('The observed state of the instance.', {
+        phase: field.text('Pending, Running, Succeeded (stopped on request) or Unknown.'),
+        reason: field.text("The instance's state, if it is more specific than the phase."),
         message: field.text('Why it is not ready.'),
         startTime: field.time('When it was last started.'),
         podIP: field.text('Its first address.'),
         podIPs: field.list('All its addresses.', addressSchema),
         conditions: field.keyedList('Whether it is ready.', conditionSchema, 'type'),
         containerStatuses: field.list(
-          'One, which stands for the whole instance.',
+          'A single entry that represents the whole instance.',
           field.object('The instance.', {
             name: field.text('Always "instance".'),
-            image: field.text('The Image that it was made from.'),
-            ready: field.flag('Whether it is as its spec wants it.'),
-            restartCount: field.integer(
-              'Always 0, for clients that need a number: restarts are told as Events.',
-            ),
-            state: field.any('Since when it runs, or that it does not.'),
+            image: field.text('The Image that the instance was created from.'),
+            ready: field.flag('Whether the instance matches its spec.'),
+            restartCount: field.integer('Always 0: restarts are reported as Events.'),
+            state: field.any('Whether the instance is running, and since when.'),
           }),
         ),
       }),

@@ -8,23 +8,19 @@ import { asOne, field, labelSelectorSchema, resourceSchema } from './schema-part
 
 const group = 'rbac.authorization.k8s.io';
 
-const rule = field.object('What may be done to what.', {
-  'verbs!': field.texts(
-    'What may be done: get, list, watch, create, update, patch, delete, ..., or * for all.',
-  ),
+const rule = field.object('A rule that allows verbs on resources.', {
+  'verbs!': field.texts('Allowed verbs: get, list, watch, create, update, patch, delete, ..., or * for all.'),
   apiGroups: field.texts('The groups of the resources; "" is the core group, * is all.'),
   resources: field.texts('The resources, as plural or plural/sub-resource; * is all.'),
   resourceNames: field.texts('Limits the rule to objects of these names.'),
-  nonResourceURLs: field.texts(
-    'Paths outside the resources, in a ClusterRole only; a final * matches any rest.',
-  ),
+  nonResourceURLs: field.texts('Non-resource paths, in a ClusterRole only; a final * matches any suffix.'),
 });
 const rules = {
-  ...field.list('What may be done. Nothing is ever forbidden by a rule.', rule),
+  ...field.list('The rules. They only allow; there are no deny rules.', rule),
   nullable: true,
 };
 const subjects = field.list(
-  'Who gets the rights.',
+  'The subjects that get the role.',
   field.object('A user, a group or a service account.', {
     'kind!': field.text('User, Group or ServiceAccount.'),
     apiGroup: field.text('rbac.authorization.k8s.io for users and groups, empty for service accounts.'),
@@ -33,7 +29,7 @@ const subjects = field.list(
   }),
 );
 const roleRef = asOne(
-  field.object('The role whose rights are given; it cannot be changed.', {
+  field.object('The role to grant; it cannot be changed.', {
     apiGroup: field.text('Always rbac.authorization.k8s.io.'),
     'kind!': field.text('Role or ClusterRole.'),
     'name!': field.text('Name of the role.'),
@@ -43,31 +39,31 @@ const roleRef = asOne(
 export const rbacKinds: readonly ServedKind[] = [
   builtInKind({
     ...{ group, kind: 'Role', nameRule: 'path-segment' },
-    schema: resourceSchema('Rights in one namespace.', { rules }),
+    schema: resourceSchema('Permissions in one namespace.', { rules }),
     validateMore: (object) => checkRules(object, true),
   }),
   builtInKind({
     ...{ group, kind: 'ClusterRole', nameRule: 'path-segment', namespaced: false },
-    schema: resourceSchema(
-      'Rights in the whole cluster, or in whichever namespace a RoleBinding gives them.',
-      {
-        rules,
-        aggregationRule: field.object('Builds the rules from other ClusterRoles.', {
-          clusterRoleSelectors: field.list('Choose the other ClusterRoles by labels.', labelSelectorSchema),
-        }),
-      },
-    ),
+    schema: resourceSchema('Permissions in the whole cluster, or in the namespace of a RoleBinding.', {
+      rules,
+      aggregationRule: field.object('Builds the rules from other ClusterRoles.', {
+        clusterRoleSelectors: field.list(
+          'Label selectors for the ClusterRoles to aggregate.',
+          labelSelectorSchema,
+        ),
+      }),
+    }),
     validateMore: (object) => checkRules(object, false),
   }),
   builtInKind({
     ...{ group, kind: 'RoleBinding', nameRule: 'path-segment' },
-    schema: resourceSchema('Gives the rights of a role in one namespace.', { subjects, 'roleRef!': roleRef }),
+    schema: resourceSchema('Grants a role in one namespace.', { subjects, 'roleRef!': roleRef }),
     prepare: fillApiGroups,
     validateMore: (object, stored) => checkBinding(object, stored, ['Role', 'ClusterRole']),
   }),
   builtInKind({
     ...{ group, kind: 'ClusterRoleBinding', nameRule: 'path-segment', namespaced: false },
-    schema: resourceSchema('Gives the rights of a ClusterRole in the whole cluster.', {
+    schema: resourceSchema('Grants a ClusterRole in the whole cluster.', {
       subjects,
       'roleRef!': roleRef,
     }),

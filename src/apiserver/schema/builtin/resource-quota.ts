@@ -10,22 +10,26 @@ export const resourceQuotaKind = builtInKind({
   kind: 'ResourceQuota',
   shortNames: ['quota'],
   statusSubresource: true,
-  schema: resourceSchema('Limits what a namespace may hold; a write that would go beyond it is refused.', {
-    spec: field.object('The limits.', {
-      hard: quantityMap(
-        'The most that there may be, by resource: "count/instances.muster.dev" and the like for objects of a kind ' +
-          '("configmaps" and "secrets" for short), "cpu" and "memory" for what all instances together are allowed, ' +
-          '"requests.storage" for the sizes of root disks and volumes, "muster.dev/image-bytes" for the size of image ' +
-          'files, "muster.dev/addresses" for NICs, "muster.dev/object-bytes" for the stored size of all objects.',
-      ),
-      scopes: field.texts('Not served: a quota here counts all objects.'),
-      scopeSelector: field.any('Not served: a quota here counts all objects.'),
-    }),
-    status: field.object('What is used.', {
-      hard: quantityMap('The limits that are enforced.'),
-      used: quantityMap('How much there is, by resource.'),
-    }),
-  }),
+  schema: resourceSchema(
+    'Limits the total resources of a namespace; a write that would exceed a limit is refused.',
+    {
+      spec: field.object('The limits.', {
+        hard: quantityMap(
+          'The limit for each resource: "count/instances.muster.dev" and the like for objects of a kind ' +
+            '("configmaps" and "secrets" for short), "cpu" and "memory" for the sum of all instance limits, ' +
+            '"requests.storage" for the sizes of root disks and volumes, "muster.dev/image-bytes" for the ' +
+            'size of image files, "muster.dev/addresses" for NICs, "muster.dev/object-bytes" for the stored ' +
+            'size of all objects.',
+        ),
+        scopes: field.texts('Not supported: a quota counts all objects.'),
+        scopeSelector: field.any('Not supported: a quota counts all objects.'),
+      }),
+      status: field.object('The enforced limits and current usage.', {
+        hard: quantityMap('The limits that are enforced.'),
+        used: quantityMap('Current usage of each resource.'),
+      }),
+    },
+  ),
   prepare(object) {
     const { spec } = object;
     return isJsonObject(spec) ? { ...object, spec: withTextQuantities(spec, ['hard']) } : object;
@@ -34,7 +38,7 @@ export const resourceQuotaKind = builtInKind({
     const { hard, scopes, scopeSelector } = asObject(spec);
     for (const [name, value] of Object.entries({ scopes, scopeSelector })) {
       if (value === undefined || value === null) continue;
-      yield fieldCause.forbidden(`spec.${name}`, 'a quota here counts all objects');
+      yield fieldCause.forbidden(`spec.${name}`, 'quota scopes are not supported');
     }
     for (const [name, value] of Object.entries(asObject(hard))) yield* checkEntry(name, value);
   },

@@ -16,29 +16,29 @@ const resourceAttributes = field.object('A request for a resource.', {
   fieldSelector: field.any('Limits the request to some objects.'),
   labelSelector: field.any('Limits the request to some objects.'),
 });
-const nonResourceAttributes = field.object('A request for a path that is no resource.', {
+const nonResourceAttributes = field.object('A request for a non-resource path.', {
   path: field.text('The path.'),
   verb: field.text('The HTTP method, in lower case.'),
 });
 const accessStatus = field.object('The answer.', {
   'allowed!': field.flag('Whether the request would be allowed.'),
-  denied: field.flag('Whether it would be denied whatever else allows it.'),
+  denied: field.flag('Whether the request is explicitly denied.'),
   reason: field.text('Why.'),
-  evaluationError: field.text('What went wrong while looking; the answer may still stand.'),
+  evaluationError: field.text('An error during the check; the result may still be valid.'),
 });
 const identity = {
   groups: field.texts('The groups of the user.'),
-  uid: field.text('Further identity of the user.'),
-  extra: field.any('Further facts about the user.'),
+  uid: field.text('The UID of the user.'),
+  extra: field.any('Extra attributes of the user.'),
 };
-const subject = { user: field.text('The user who would ask.'), ...identity };
+const subject = { user: field.text('The user to check.'), ...identity };
 const userInfo = field.object('The user.', { username: field.text('The name of the user.'), ...identity });
 const rules = field.list('Rules.', field.any('One rule.'));
 
 function accessReview(kind: string, fields: Fields, isNamespaced = false): ServedKind {
   return builtInKind({
     ...{ ...authorization, kind, namespaced: isNamespaced },
-    schema: resourceSchema('Asks whether a request would be allowed.', {
+    schema: resourceSchema('Checks whether a request would be allowed.', {
       'spec!': field.object('The question.', { resourceAttributes, nonResourceAttributes, ...fields }),
       status: accessStatus,
     }),
@@ -53,36 +53,36 @@ export const reviewKinds: readonly ServedKind[] = [
   builtInKind({
     ...authorization,
     kind: 'SelfSubjectRulesReview',
-    schema: resourceSchema('Asks what the one who asks may do in a namespace.', {
+    schema: resourceSchema('Lists what the caller may do in a namespace.', {
       'spec!': field.object('The question.', { namespace: field.text('The namespace.') }),
       status: field.object('The answer.', {
         resourceRules: rules,
         nonResourceRules: rules,
-        incomplete: field.flag('Whether there may be more rights than are listed.'),
-        evaluationError: field.text('What went wrong while looking.'),
+        incomplete: field.flag('Whether the list of rules is incomplete.'),
+        evaluationError: field.text('An error during the evaluation.'),
       }),
     }),
   }),
   builtInKind({
     ...authentication,
     kind: 'SelfSubjectReview',
-    schema: resourceSchema('Asks who the one who asks is.', {
+    schema: resourceSchema("Returns the caller's identity.", {
       status: field.object('The answer.', { userInfo }),
     }),
   }),
   builtInKind({
     ...authentication,
     kind: 'TokenReview',
-    schema: resourceSchema('Asks whom a token stands for.', {
+    schema: resourceSchema('Authenticates a token.', {
       'spec!': field.object('The question.', {
         token: field.text('The token.'),
-        audiences: field.texts('For whom it has to be; the API server itself where nothing is said.'),
+        audiences: field.texts('Audiences that the token must be valid for; defaults to the API server.'),
       }),
       status: field.object('The answer.', {
-        authenticated: field.flag('Whether it is good.'),
+        authenticated: field.flag('Whether the token is valid.'),
         user: userInfo,
-        audiences: field.texts('Those of the question that it is for.'),
-        error: field.text('Why it is not good.'),
+        audiences: field.texts('The requested audiences that the token is valid for.'),
+        error: field.text('Why the token is not valid.'),
       }),
     }),
   }),

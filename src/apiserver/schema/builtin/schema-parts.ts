@@ -64,7 +64,7 @@ export function asOne(schema: OpenApiSchema): OpenApiSchema {
 
 export const labelSelectorSchema = asOne(
   field.object(
-    'Chooses objects by their labels; all requirements must hold, and an empty selector chooses all.',
+    'Selects objects by their labels; all requirements must match, and an empty selector matches everything.',
     {
       matchLabels: field.textMap('Labels that must have exactly these values.'),
       matchExpressions: field.list(
@@ -82,9 +82,9 @@ export const labelSelectorSchema = asOne(
 /** Of a keyed list in a status. */
 export const conditionSchema = field.object('One finding.', {
   // Kubernetes takes a condition that says neither.
-  'type!': { ...field.text('What the condition is about.'), default: '' },
+  'type!': { ...field.text('The type of the condition.'), default: '' },
   'status!': { ...field.text('True, False or Unknown.'), default: '' },
   lastTransitionTime: field.time('When the status last changed.'),
-  reason: field.text('The cause, as one word.'),
-  message: field.text('The cause, for people.'),
+  reason: field.text('Machine-readable reason.'),
+  message: field.text('Human-readable message.'),
 });

@@ -15,11 +15,11 @@ export const tokenSecret = {
 export const secretKind = builtInKind({
   kind: 'Secret',
   selectableFields: ['type'],
-  schema: resourceSchema('Data that only few may read, such as passwords, tokens and keys.', {
+  schema: resourceSchema('Sensitive data, such as passwords, tokens and keys.', {
     data: field.map('The values, in base64.', { type: 'string', format: 'byte' }),
     stringData: field.textMap('Values as text; written into data, and never shown.'),
-    type: { ...field.text('What the data is for; Opaque where nothing is said.'), default: 'Opaque' },
-    immutable: field.flag('Whether the data can never be changed again.'),
+    type: { ...field.text('The type of the data; defaults to Opaque.'), default: 'Opaque' },
+    immutable: field.flag('Whether the data is immutable.'),
   }),
   prepare: mergeStringData,
   *validateMore(object, stored) {

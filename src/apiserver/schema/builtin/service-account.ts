@@ -4,16 +4,16 @@ import { field, resourceSchema } from './schema-parts.ts';
 export const serviceAccountKind = builtInKind({
   kind: 'ServiceAccount',
   shortNames: ['sa'],
-  schema: resourceSchema('An identity for programs: rights are bound to it, and tokens are issued for it.', {
+  schema: resourceSchema('An identity for programs, with role bindings and tokens.', {
     secrets: field.keyedList(
-      'Secrets that belong to it; for people, nothing here reads them.',
+      'Secrets that belong to the account; informational only.',
       field.object('A reference.', { 'name!': field.text('Name of the Secret.') }),
       'name',
     ),
     imagePullSecrets: field.list(
-      'Accepted from other clusters; images are not pulled with it here.',
+      'Accepted for compatibility; not used to pull images.',
       field.object('A reference.', { name: field.text('Name of the Secret.') }),
     ),
-    automountServiceAccountToken: field.flag('Accepted from other clusters; nothing is mounted here.'),
+    automountServiceAccountToken: field.flag('Accepted for compatibility; no token is mounted.'),
   }),
 });

@@ -8,16 +8,16 @@ const group = { group: 'metrics.k8s.io', version: 'v1beta1' } as const;
 const usage = field.textMap('cpu and memory.');
 const times = {
   timestamp: field.time('When it was measured.'),
-  window: field.text('The time before that, over which the use of processors is an average.'),
+  window: field.text('The interval over which CPU usage is averaged.'),
 };
 
 /** For `kubectl top pods`. */
 export const podMetricsKind = builtInKind({
   ...{ ...group, kind: 'PodMetrics', plural: 'pods' },
-  schema: resourceSchema('What an instance that runs takes of its member now.', {
+  schema: resourceSchema('The current resource usage of a running instance.', {
     ...times,
     containers: field.list(
-      'One, which stands for the whole instance.',
+      'A single entry that represents the whole instance.',
       field.object('The instance.', { name: field.text('Always "instance".'), usage }),
     ),
   }),
@@ -34,7 +34,7 @@ export const podMetricsKind = builtInKind({
 /** For `kubectl top nodes`. */
 export const nodeMetricsKind = builtInKind({
   ...{ ...group, kind: 'NodeMetrics', plural: 'nodes', namespaced: false },
-  schema: resourceSchema('What is in use of a member now.', { ...times, usage }),
+  schema: resourceSchema('The current resource usage of a member.', { ...times, usage }),
   view: {
     of: { group: musterGroup, version: 'v1alpha1', plural: 'members' },
     show: (stored) => ({

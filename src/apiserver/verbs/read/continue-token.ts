@@ -17,14 +17,15 @@ export function formatContinueToken({ revision, after }: ContinueToken): string 
 
 export function parseContinueToken(text: string): ContinueToken {
   const token = decode(text);
-  if (!isJsonObject(token) || token['v'] !== tokenVersion) throw invalidToken('it is not one of ours');
+  if (!isJsonObject(token) || token['v'] !== tokenVersion)
+    throw invalidToken('it was not issued by this server');
   const { rv, after } = token;
   if (typeof rv !== 'number' || !Number.isSafeInteger(rv) || typeof after !== 'string') {
     throw invalidToken('it is incomplete');
   }
   // The key may come from anyone: it must stay below the prefix that the request was authorized for.
   if (after === '' || after.split('/').some((segment) => segment === '..'))
-    throw invalidToken('the key is bad');
+    throw invalidToken('the key is invalid');
   return { revision: rv, after };
 }
 

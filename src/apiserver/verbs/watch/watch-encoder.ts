@@ -111,7 +111,7 @@ function createShow(
       return (object) => toPartialObjectMetadata(object, apiVersion);
     case 'table':
       if (query.has('sendInitialEvents')) {
-        throw apiError('NotAcceptable', 'watches as a Table cannot be asked for with sendInitialEvents');
+        throw apiError('NotAcceptable', 'a watch in Table format does not support sendInitialEvents');
       }
       return createTableShow(
         kind,

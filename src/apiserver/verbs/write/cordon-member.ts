@@ -33,7 +33,7 @@ export async function cordonMember(
     const patched = patcher(node, patch);
     const isWished = valueAt(patched, ['spec', 'unschedulable']) === true;
     if (!isDeepStrictEqual(withCordon(node, isWished), withCordon(patched, isWished))) {
-      const problem = `a Node only shows the Member ${place.name}, which can be edited; here it can be cordoned and uncordoned`;
+      const problem = `a Node is only a view of the Member ${place.name}, and can only be cordoned and uncordoned; edit the Member instead`;
       throw forbiddenWrite(nodes, place.name, problem);
     }
     const member = members.kind.codec.decode(entry) as unknown as Member; // as it was validated when it was stored

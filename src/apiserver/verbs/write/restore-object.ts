@@ -27,7 +27,7 @@ export function restoreObject(
   checkRight(authorizer, user, { verb: 'restore', group, resource: plural, name: place.name });
   const { uid } = metadataOf(input);
   if (uid === undefined || !uidForm.test(uid)) {
-    const problem = 'cannot be restored: metadata.uid has to be the uid that it had';
+    const problem = 'cannot be restored: metadata.uid must be its original uid';
     const message = `${qualifiedResource(kind.served)} "${place.name}" ${problem}`;
     throw apiError('BadRequest', message, resourceDetails(kind.served, place.name));
   }

@@ -81,6 +81,6 @@ function toResponse({ status, headers, body }: OutboundResponse): Response {
   if (isValid && ![204, 205, 304].includes(status))
     return new Response(Readable.toWeb(body), { status, headers });
   body.destroy();
-  if (!isValid) throw new Error(`the server answered ${status}, which is no HTTP status`);
+  if (!isValid) throw new Error(`the server answered with the invalid HTTP status ${status}`);
   return new Response(null, { status, headers });
 }

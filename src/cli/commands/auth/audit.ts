@@ -87,7 +87,7 @@ async function chooseScope(
   } catch (error) {
     if (named !== undefined || !isApiError(error, 'Forbidden')) throw error;
     const sources = await ask<AuditSources>(own, {});
-    console.error(`Only namespace ${own}: you may not read the log of the whole cluster.`);
+    console.error(`Showing only namespace ${own}: you may not read the log of the whole cluster.`);
     return { ...sources, scope: own };
   }
 }

@@ -48,17 +48,19 @@ export async function grantRole(
     applying,
     signal,
   );
-  console.error(`${who} is ${word} of ${sayScope(scope)}.`);
+  console.error(`${who} is now ${word} of ${sayScope(scope)}.`);
   if (subject.kind !== 'User') return;
   const logins = await listIfAllowed(connection, identities, '');
   if (logins?.some((login) => login.metadata.name === subject.name) === false)
-    console.error(`No login has that name; a group would be written group:${subject.name}.`);
+    console.error(`No login has that name; for a group, write group:${subject.name}.`);
 }
 
 function revokeLogin(connection: ClusterConnection, who: string, flags: ScopeFlags): Promise<void> {
   if ((flags.namespace ?? flags.instance ?? flags.clusterWide) === undefined)
     return revokeIdentity(connection, who);
-  throw new UsageError(`say which role ${who} loses; without a role and a place, the login is made void`);
+  throw new UsageError(
+    `specify the role to revoke from ${who}; without a role and a scope, the login itself is revoked`,
+  );
 }
 
 /** With a role, from every binding that gives it there, whoever made that. Without one, the login itself. */
@@ -84,7 +86,7 @@ export async function revoke(
   );
   if (giving.length === 0)
     throw new UsageError(
-      `no binding makes ${who} ${word} of ${sayScope(scope)}; "muster auth what-can ${who}" shows what does`,
+      `no binding makes ${who} ${word} of ${sayScope(scope)}; "muster auth what-can ${who}" lists its bindings`,
     );
   for (const binding of giving) {
     const { metadata } = binding;
@@ -105,9 +107,7 @@ export async function revoke(
 function readScope({ namespace }: ClusterConnection, flags: ScopeFlags): Scope {
   const isWithin = (flags.namespace ?? flags.instance) !== undefined;
   if (isWithin === (flags.clusterWide === true))
-    throw new UsageError(
-      'say where: either --namespace, with --instance for one of those, or --cluster-wide',
-    );
+    throw new UsageError('specify a scope: --namespace (optionally with --instance) or --cluster-wide');
   return isWithin ? { namespace, instance: flags.instance } : {};
 }
 

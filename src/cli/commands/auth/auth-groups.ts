@@ -61,7 +61,7 @@ export async function mapGroup(
   providerGroup: string,
 ): Promise<void> {
   await changeMapping(connection, providerGroup, (groups) => including(groups, group));
-  console.error(`Who is in ${providerGroup} of the provider is in group ${group}.`);
+  console.error(`Members of the provider's group ${providerGroup} are now in group ${group}.`);
 }
 
 export async function unmapGroup(
@@ -70,7 +70,7 @@ export async function unmapGroup(
   providerGroup: string,
 ): Promise<void> {
   await changeMapping(connection, providerGroup, (groups) => without(groups, group, providerGroup));
-  console.error(`${providerGroup} of the provider no longer leads into group ${group}.`);
+  console.error(`The provider's group ${providerGroup} no longer maps to group ${group}.`);
 }
 
 type Change = (groups: readonly string[]) => string[];
@@ -81,7 +81,7 @@ function including(groups: readonly string[], group: string): string[] {
 
 function without(groups: readonly string[], group: string, who: string): string[] {
   if (groups.includes(group)) return groups.filter((other) => other !== group);
-  throw new UsageError(`${who} is not in group ${group}, but in: ${groups.join(', ') || 'none'}`);
+  throw new UsageError(`${who} is not in group ${group}; its groups are: ${groups.join(', ') || 'none'}`);
 }
 
 async function changeLogin(connection: ClusterConnection, name: string, change: Change): Promise<void> {
@@ -97,7 +97,9 @@ async function changeMapping(
 ): Promise<void> {
   const { metadata, spec } = (await clusterApi.get(clusters, { name: clusterName }, signal)) ?? {};
   if (spec?.oidc?.groupsClaim === undefined)
-    throw new UsageError('no provider tells groups: set spec.oidc of the Cluster, with groupsClaim, first');
+    throw new UsageError(
+      'no identity provider supplies groups: set spec.oidc.groupsClaim of the Cluster first',
+    );
   const known = spec.oidc.groupMappings ?? [];
   const groups = change(known.find((one) => one.providerGroup === providerGroup)?.groups ?? []);
   const groupMappings = [

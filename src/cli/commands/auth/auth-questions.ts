@@ -56,7 +56,7 @@ export async function printWhatCan(
   const items = await ask(connection, flags.namespace, parameters).catch(async (error: unknown) => {
     if (flags.namespace !== undefined || !isApiError(error, 'Forbidden')) throw error;
     const own = await ask(connection, connection.namespace, parameters);
-    console.error(`Only namespace ${connection.namespace}: you may not ask about the others.`);
+    console.error(`Showing only namespace ${connection.namespace}: you may not query the others.`);
     return own;
   });
   const describe = (one: Permission): readonly string[] => [

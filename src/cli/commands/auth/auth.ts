@@ -69,7 +69,7 @@ export async function listIdentities(
 export async function revokeIdentity(connection: ClusterConnection, name: string): Promise<void> {
   await requireIdentity(connection, name);
   await connection.clusterApi.delete(identities, { name }, {}, connection.signal);
-  console.error(`Every certificate of ${name} is void.`);
+  console.error(`All certificates of ${name} are revoked.`);
 }
 
 async function createIdentity(
@@ -83,7 +83,7 @@ async function createIdentity(
     await clusterApi.create(identities, { apiVersion, kind, metadata: { name }, spec }, signal);
   } catch (error) {
     if (!isApiError(error, 'AlreadyExists')) throw error;
-    throw new UsageError(`${name} has a login already; --renew gives it another certificate`);
+    throw new UsageError(`${name} already has a login; pass --renew to issue another certificate`);
   }
 }
 
@@ -92,7 +92,7 @@ export async function requireIdentity(
   name: string,
 ): Promise<Identity> {
   const found = await clusterApi.get(identities, { name }, signal);
-  if (found === undefined) throw new UsageError(`${name} has no login; "muster auth list" shows who has`);
+  if (found === undefined) throw new UsageError(`${name} has no login; "muster auth list" lists the logins`);
   return found;
 }
 
@@ -135,7 +135,7 @@ function readExpiry(text: string): number {
     if (!(error instanceof DurationError)) throw error;
     throw new UsageError(`--expires: ${error.message}`);
   }
-  throw new UsageError('--expires: a certificate has to end; write for example "90d" or "1y"');
+  throw new UsageError('--expires: a certificate must expire; write for example "90d" or "1y"');
 }
 
 interface PersonKubeconfig {

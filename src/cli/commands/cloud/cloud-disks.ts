@@ -51,7 +51,7 @@ export async function addDisk(
 ): Promise<void> {
   const survey = await withCluster(flags.kubeconfig, takeSurvey);
   if (survey.ceph === undefined)
-    throw new UsageError('this cluster runs no Ceph yet; "muster cloud init" sets one up');
+    throw new UsageError('this cluster has no Ceph yet; "muster cloud init" sets it up');
   const wish = { ceph: { disks: [{ member, path, wipe: flags.wipe === true }] } };
   if (!(await carryOutWish(wish, { ...survey, freeProfile: undefined }, flags)) || flags.wait === false)
     return;
@@ -59,7 +59,7 @@ export async function addDisk(
   await follow(flags.kubeconfig, (objects) =>
     listUnready(objects.cephDisks.filter(({ metadata }) => !known.has(metadata.uid))),
   );
-  console.error(`${path} of ${member} is part of Ceph, which moves data there by itself`);
+  console.error(`${path} of ${member} added to Ceph, which rebalances automatically`);
 }
 
 export async function removeDisk(member: string, path: string, flags: RemoveFlags): Promise<void> {
@@ -70,10 +70,15 @@ export async function removeDisk(member: string, path: string, flags: RemoveFlag
     objects.cephDisks.filter(({ metadata }) => metadata.uid !== disk.metadata.uid),
   );
   if (flags.force !== true && lack !== undefined && disk.status?.osd !== undefined)
-    throw new UsageError(`${path} of ${member} stays: ${lack}`);
+    throw new UsageError(`${path} of ${member} cannot be removed: ${lack}`);
   const consequence =
-    flags.force === true ? 'at once, and LOSE what no other disk has' : 'once its data is on other disks';
-  if (flags.yes !== true && !(await confirm(`Empty ${path} of ${member} ${consequence}?`, '--yes')))
+    flags.force === true
+      ? 'immediately, and LOSE data that has no other copy'
+      : 'once its data is on other disks';
+  if (
+    flags.yes !== true &&
+    !(await confirm(`Remove ${path} of ${member} from Ceph ${consequence}?`, '--yes'))
+  )
     throw new UsageError('nothing was removed');
   await withCluster(flags.kubeconfig, async ({ clusterApi, signal }) => {
     const patch = { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } } };
@@ -84,7 +89,7 @@ export async function removeDisk(member: string, path: string, flags: RemoveFlag
   await follow(flags.kubeconfig, (now) =>
     listDraining(now, ({ metadata }) => metadata.uid === disk.metadata.uid),
   );
-  console.error(`${path} of ${member} is out of Ceph`);
+  console.error(`${path} of ${member} removed from Ceph`);
 }
 
 /** With what Ceph says of its data, which changes for as long as that moves. */
@@ -96,7 +101,7 @@ export function listDraining(
   const { misplaced = 0 } = ceph?.status?.report ?? {};
   return misplaced === 0
     ? awaited
-    : awaited.map(({ message }) => ({ message: `${message}; ${misplaced} objects to go` }));
+    : awaited.map(({ message }) => ({ message: `${message}; ${misplaced} objects left to move` }));
 }
 
 export async function wipeDisk(
@@ -110,12 +115,12 @@ export async function wipeDisk(
   const disk = host && findDisk(host, path);
   if (disk === undefined)
     throw new UsageError(
-      `no member ${member} that is online has a disk ${path}; "muster cloud disk list" shows them`,
+      `member ${member} is not online or has no disk ${path}; "muster cloud disk list" lists the disks`,
     );
   const question = `Destroy the ${disk.content ?? 'rest'} on ${path} of ${member} (${sayBytes(disk.sizeBytes)})?`;
   if (flags.yes !== true && !(await confirm(question, '--yes'))) throw new UsageError('nothing was wiped');
   await withCluster(flags.kubeconfig, (connection) => askMember(connection, member, describeWipe(disk)));
-  console.error(`${path} of ${member} is empty`);
+  console.error(`${path} of ${member} wiped`);
 }
 
 /** By the name of its object, the path in that, or the number of its OSD: a disk that has died has no other. */
@@ -130,5 +135,5 @@ async function findCephDisk(connection: ClusterConnection, member: string, word:
   );
   if (found[0] !== undefined && found.length === 1) return found[0];
   const known = own.map(({ metadata, spec }) => `${metadata.name} (${spec.path})`).join(', ') || 'none';
-  throw new UsageError(`"${word}" does not name one disk of ${member} in Ceph; it has ${known}`);
+  throw new UsageError(`"${word}" does not match exactly one Ceph disk of ${member}; it has ${known}`);
 }

@@ -48,13 +48,13 @@ export function addToCloud(flags: CloudFlags): Promise<void> {
 async function growCloud(flags: CloudFlags, isInit: boolean): Promise<void> {
   const preseed = await readPreseed(flags.preseed);
   if (!process.stdin.isTTY && (preseed === undefined || (flags.yes ?? flags.dryRun) !== true))
-    throw new UsageError('nobody is there to ask: pass --preseed FILE and --yes');
+    throw new UsageError('stdin is not a terminal: pass --preseed FILE and --yes');
   // Who names a cluster means that one, and not this host.
   const isElsewhere = flags.kubeconfig !== undefined || (process.env['KUBECONFIG'] ?? '') !== '';
   const isHere = !isElsewhere && flags.dryRun !== true;
   if (!isElsewhere && !isHere && readHeldMember(flags.dataDir) === undefined)
     throw new UsageError(
-      'only members tell of their disks; without --dry-run the plan is shown too, and you are asked before a disk is touched',
+      'only members report their disks; without --dry-run, the plan is also shown and confirmed before any disk is changed',
     );
   const kubeconfig = isElsewhere
     ? flags.kubeconfig
@@ -96,7 +96,7 @@ export async function joinCloud(flags: JoinFlags): Promise<void> {
   const deps = { daemon: findDaemon(), dataDir, tell, isPartOfMore: true } as const;
   const held = readHeldMember(dataDir);
   if (held !== undefined) {
-    tell(`This host is the member ${held.name} already, and joins no other cluster.`);
+    tell(`This host is already the member ${held.name}, and cannot join another cluster.`);
     return carryOut(
       { kind: 'bootstrap', name: held.name, address: held.address, clientAddresses: [], objects: [] },
       deps,
@@ -105,7 +105,7 @@ export async function joinCloud(flags: JoinFlags): Promise<void> {
   const { name, address } = findSelf(flags, preseed);
   if (preseed?.initiator === name)
     throw new UsageError(
-      `${name} is the initiator of the preseed; here run "muster cloud init --preseed FILE"`,
+      `${name} is the initiator of the preseed; run "muster cloud init --preseed FILE" here`,
     );
   const initiatorAddress = flags.initiatorAddress ?? preseed?.initiatorAddress;
   const token = await discoverToken({
@@ -121,7 +121,7 @@ export async function joinCloud(flags: JoinFlags): Promise<void> {
     ...(initiatorAddress === undefined ? {} : { initiatorAddress }),
   });
   await carryOut({ kind: 'join', by: { token }, address, memberConfig: [] }, deps);
-  tell('The rest is done where "muster cloud init" or "muster cloud add" runs.');
+  tell('The setup continues on the host that runs "muster cloud init" or "muster cloud add".');
 }
 
 async function readPreseed(file: string | undefined): Promise<CloudPreseed | undefined> {

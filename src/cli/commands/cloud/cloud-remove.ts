@@ -36,8 +36,7 @@ export async function removeFromCloud(name: string, flags: RemoveFlags): Promise
           objects.cephDisks.filter((disk) => !own.includes(disk)),
         );
   const isOnline = isTrue(member.status, 'Online');
-  if (force && isOnline)
-    throw new UsageError(`${name} is online, and can hand over what it has; leave out --force`);
+  if (force && isOnline) throw new UsageError(`${name} is online, so its data can be moved; omit --force`);
   if (lack !== undefined && !force) throw new UsageError(`${name} stays: ${lack}`);
   const requireNoLoss = async (): Promise<void> => {
     const losses = await outlastElection(() =>
@@ -52,7 +51,7 @@ export async function removeFromCloud(name: string, flags: RemoveFlags): Promise
   if (force) await removeMember(name, flags);
   else if (
     flags.yes !== true &&
-    !(await confirm(`Move all that ${name} has to the others, and remove it?`, '--yes'))
+    !(await confirm(`Move everything on ${name} to the other members, and remove it?`, '--yes'))
   )
     throw new UsageError('nothing was removed');
   if (isOnline && member.metadata.deletionTimestamp === undefined) {
@@ -69,7 +68,7 @@ export async function removeFromCloud(name: string, flags: RemoveFlags): Promise
   if (force) {
     if (own.length > 0)
       console.error(
-        `Its CephDisks go once Ceph has all copies again${lack === undefined ? '' : `: ${lack}`}`,
+        `Its CephDisks are deleted once Ceph has restored all copies${lack === undefined ? '' : `: ${lack}`}`,
       );
     return;
   }

@@ -30,7 +30,9 @@ export async function printCloud(connection: ClusterConnection): Promise<void> {
     ),
   ];
   const rest =
-    findings.length === 0 ? 'It has no part of a cloud yet: muster cloud init\n' : formatFindings(findings);
+    findings.length === 0
+      ? 'No cloud storage or network is set up yet; run: muster cloud init\n'
+      : formatFindings(findings);
   process.stdout.write(`${formatMembers(objects)}\n\n${rest}`);
   process.exitCode = exitCodeOf(findings);
 }

@@ -52,11 +52,11 @@ export async function removeCertificate(flags: GlobalFlags): Promise<void> {
   const file = findOwnFile(findKubeconfigFiles(flags.kubeconfig, process.env));
   await withCluster(file, async ({ clusterApi, signal }) => {
     if ((await clusterApi.get(secrets, apiCertificatePlace, signal)) === undefined) {
-      throw new UsageError('the members show no certificate but their own');
+      throw new UsageError('no custom certificate is set');
     }
     await clusterApi.delete(secrets, apiCertificatePlace, {}, signal);
     await trust(file, undefined);
-    console.error('The members show their own certificates again.');
+    console.error('The members serve their own certificates again.');
   });
 }
 
@@ -86,8 +86,8 @@ async function waitUntilShown(connection: ClusterConnection, fingerprint: string
     const awaited = all.filter((member) => isOnline(member) && !isShownBy(member, fingerprint));
     if (all.length > 0 && awaited.length === 0) {
       const away = all.filter((member) => !isOnline(member)).map(({ metadata }) => metadata.name);
-      console.error(`Every member that runs shows the certificate now (SHA-256 ${fingerprint}).`);
-      if (away.length > 0) console.error(`${away.join(', ')}: as soon as it is back`);
+      console.error(`All running members now serve the certificate (SHA-256 ${fingerprint}).`);
+      if (away.length > 0) console.error(`${away.join(', ')}: will be updated when it is back`);
       return;
     }
     if (performance.now() > endMs) throw new Error(describeAwaited(awaited));
@@ -110,7 +110,7 @@ function describeAwaited(awaited: readonly Member[]): string {
     const said = findCondition(status, condition);
     return `${metadata.name} (${said?.status === 'False' ? said.message : 'it has not answered'})`;
   });
-  return `not every member shows the certificate after ${shownMs / 1_000} s: ${told.join(', ')}`;
+  return `not every member serves the certificate after ${shownMs / 1_000} s: ${told.join(', ')}`;
 }
 
 function isOnline({ status }: Member): boolean {
@@ -130,7 +130,7 @@ function warnOfHosts(all: readonly Member[], { certificates: [first] }: Certific
   });
   if (missing.length === 0) return;
   console.error(
-    `It does not carry ${missing.join(', ')}: who connects there is shown the member's own certificate, as before.`,
+    `The certificate does not cover ${missing.join(', ')}: clients that connect there still get the member's own certificate.`,
   );
 }
 

@@ -24,11 +24,13 @@ export async function declareFenced(
   if (member.status?.healing === undefined) {
     throw new UsageError('healing is off; turn it on with "muster cluster set cluster.healing_threshold=60"');
   }
-  const question = `If ${name} still runs, its instances may run twice. Have you seen that its host is off?`;
+  const question = `If ${name} is still running, its instances may run twice. Have you verified that its host is off?`;
   if (flags.yes !== true && !(await confirm(question, '--yes'))) throw new UsageError('nothing was changed');
   const patch = { metadata: { annotations: { [fencedAnnotation]: outage } } };
   await withCluster(flags.kubeconfig, ({ clusterApi, signal }) =>
     clusterApi.mergePatch(members, { name }, patch, {}, signal),
   );
-  console.log(`Member ${name} counts as off. "muster cluster show ${name}" says how far its healing is.`);
+  console.log(
+    `Member ${name} is marked as fenced. "muster cluster show ${name}" shows the progress of healing.`,
+  );
 }

@@ -52,7 +52,7 @@ export async function createGroup(
   try {
     await clusterApi.create(clusterGroups, { apiVersion, kind, metadata: { name }, spec }, signal);
   } catch (error) {
-    if (isApiError(error, 'AlreadyExists')) throw new UsageError(`group "${name}" exists already`);
+    if (isApiError(error, 'AlreadyExists')) throw new UsageError(`group "${name}" already exists`);
     throw error;
   }
   console.error(`Group ${name} created.`);
@@ -65,7 +65,7 @@ export async function deleteGroup(connection: ClusterConnection, name: string): 
   const inIt = all.filter(({ spec }) => memberSettings(spec).groups.includes(name));
   if (inIt.length > 0) {
     const names = inIt.map(({ metadata }) => metadata.name).join(', ');
-    throw new UsageError(`group "${name}" still has the members ${names}; take them out of it first`);
+    throw new UsageError(`group "${name}" still has the members ${names}; remove them first`);
   }
   await clusterApi.delete(clusterGroups, { name }, {}, signal);
   console.error(`Group ${name} deleted.`);
@@ -89,7 +89,7 @@ export async function addToGroup(
   await getGroup(connection, group);
   await changeGroups(connection, member, (current) => {
     if (!current.includes(group)) return [...current, group];
-    throw new UsageError(`member "${member}" is in group "${group}" already`);
+    throw new UsageError(`member "${member}" is already in group "${group}"`);
   });
 }
 
@@ -102,7 +102,7 @@ export async function removeFromGroup(
     if (!current.includes(group)) throw new UsageError(`member "${member}" is not in group "${group}"`);
     if (current.length > 1) return current.filter((name) => name !== group);
     throw new UsageError(
-      `group "${group}" is the only one of member "${member}", and a member needs one; add it to another first`,
+      `group "${group}" is the only group of member "${member}", and a member needs at least one; add it to another first`,
     );
   });
 }

@@ -41,7 +41,7 @@ export async function evacuateMember(
   await getMember(clusterApi, name, signal);
   const plan = await review(connection, { action: 'Evacuate', member: name, mode: flags.action });
   if (plan.quorumProblem !== undefined && ignoreQuorum !== true)
-    throw new UsageError(`${plan.quorumProblem}; --force evacuates it all the same`);
+    throw new UsageError(`${plan.quorumProblem}; pass --force to evacuate it anyway`);
   if (!(await approve(plan, `Evacuate ${name}?`, flags))) return;
   const spec = { evacuated: true, evacuation: { mode, ignoreQuorum, ignoreBudgets, skipReturn: null } };
   const changed = await clusterApi.mergePatch(members, { name }, { spec }, {}, signal);
@@ -49,7 +49,9 @@ export async function evacuateMember(
   await follow(connection, changed);
   const { items } = await clusterApi.list(instances, { fieldSelector: `status.member=${name}` }, signal);
   for (const left of items)
-    console.error(`${keyOf(left)} stays there, stopped: ${readStay(left).message ?? 'it is being deleted'}`);
+    console.error(
+      `${keyOf(left)} remains on the member, stopped: ${readStay(left).message ?? 'it is being deleted'}`,
+    );
   console.error(`${name} is evacuated; "muster cluster restore ${name}" puts it back into service`);
 }
 
@@ -80,10 +82,10 @@ export async function restoreMember(
   if (flags.wait === false) return;
   await follow(connection, changed);
   for (const away of (await ask()).instances ?? [])
-    console.error(`${away.name} is not back: ${away.message ?? 'it is on its way'}`);
+    console.error(`${away.name} has not returned: ${away.message ?? 'it is still moving'}`);
   console.error(
     isCordoned(changed)
-      ? `${name} is not evacuated, but still cordoned; "kubectl uncordon ${name}" ends that, and undoes a drain`
+      ? `${name} is not evacuated, but still cordoned; "kubectl uncordon ${name}" uncordons it and undoes a drain`
       : `${name} is in service again`,
   );
 }
@@ -109,7 +111,7 @@ async function review(
 
 function printPlan({ instances: entries = [] }: MaintenanceReviewStatus): void {
   const rows = entries.map(({ name, action, to = '', message = '' }) => [name, action, to, message]);
-  if (rows.length === 0) console.error('No instance moves.');
+  if (rows.length === 0) console.error('No instance needs to move.');
   else console.log(formatTable(['INSTANCE', 'ACTION', 'TO', 'NOTE'], rows));
 }
 
@@ -133,11 +135,11 @@ async function follow(connection: ClusterConnection, { metadata: { name }, spec 
     await sleep(lookEveryMs, undefined, { signal: connection.signal });
     const { metadata, spec: wanted, status = {} } = await getPatiently(connection, name);
     if (wanted.evacuated !== spec.evacuated)
-      throw new Error(`somebody else has changed spec.evacuated of ${name}`);
+      throw new Error(`spec.evacuated of ${name} was changed by another client`);
     if (status.observedGeneration !== metadata.generation) continue;
     if (isTrue(status, readyCondition)) return;
     if (!isTrue(status, 'Online') || isTrue(status, 'Stalled'))
-      throw new Error(`member ${name} is offline or blocked; this goes on when it is back`);
+      throw new Error(`member ${name} is offline or blocked; the operation continues when it is back`);
     total = Math.max(total, status.evacuation?.remaining ?? 0);
     line.show(describeProgress(status, total));
   }

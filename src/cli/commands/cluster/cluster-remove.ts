@@ -43,9 +43,9 @@ export async function removeMember(name: string, flags: RemoveFlags): Promise<vo
       );
     }
     if (force) {
-      const lost = losses.length === 0 ? 'nothing that only it has' : losses.join('; ');
+      const lost = losses.length === 0 ? 'no data' : losses.join('; ');
       console.error(
-        `Forced removal of ${name}: this loses ${lost}. Its host keeps what it has until "musterd reset --yes" there.`,
+        `Forced removal of ${name}: this loses ${lost}. The host keeps its files until you run "musterd reset --yes" there.`,
       );
       if (compromised) console.error(compromisedConsequence);
       if (!yes && !(await confirm(`Remove ${name} by force?`, '--yes'))) {
@@ -63,10 +63,10 @@ export async function removeMember(name: string, flags: RemoveFlags): Promise<vo
     await clusterApi.delete(members, { name }, {}, signal);
     await waitUntilGone(flags, name);
     console.error(`Member ${name} removed`);
-    if (!force) console.error(`Its host makes itself clean, and can join again with a new token.`);
+    if (!force) console.error('Its host cleans up automatically, and can join again with a new token.');
     console.error(
-      "It had the key of the cluster's authority, as every member has. If somebody else may have its disk, or a copy " +
-        'of it, exchange the key: "muster cluster rotate-authority --now"',
+      "Like every member, it had the cluster's CA key. If its disk or a copy may be in other hands, " +
+        'rotate the key: "muster cluster rotate-authority --now"',
     );
   });
 }
@@ -97,7 +97,7 @@ async function findCephDisks({ clusterApi, signal }: ClusterConnection, name: st
   return describe(
     "its copies of Ceph's data on",
     own.map(keyOf),
-    ` ("muster cloud remove ${name}" sees to them)`,
+    ` ("muster cloud remove ${name}" migrates them)`,
   );
 }
 
@@ -123,7 +123,7 @@ async function waitUntilGone({ kubeconfig }: GlobalFlags, name: string): Promise
     if (message !== undefined) told.add(message);
     if (performance.now() > endMs) {
       throw new Error(
-        `member ${name} is not out after ${patienceMs / 1_000} s; "kubectl describe member ${name}" says why`,
+        `member ${name} was not removed after ${patienceMs / 1_000} s; "kubectl describe member ${name}" shows why`,
       );
     }
     await sleep(lookEveryMs);

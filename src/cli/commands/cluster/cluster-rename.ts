@@ -23,12 +23,10 @@ export async function renameMember(from: string, to: string, flags: GlobalFlags)
       const { clusterApi, signal } = connection;
       const member = await getMember(clusterApi, from, signal);
       if ((await clusterApi.get(members, { name: to }, signal)) !== undefined) {
-        throw new UsageError(`a member named "${to}" exists already`);
+        throw new UsageError(`a member named "${to}" already exists`);
       }
       if (!isTrue(member.status, 'Online')) {
-        throw new UsageError(
-          `member ${from} is offline: a member renames itself, so that it has to run for that`,
-        );
+        throw new UsageError(`member ${from} is offline: it must be running to be renamed`);
       }
       // It has to be the same member; its status may be written at any moment.
       const metadata = { uid: member.metadata.uid, annotations: { [renameAnnotation]: to } };
@@ -45,11 +43,11 @@ async function waitUntilRenamed(
   { from, to }: { readonly from: string; readonly to: string },
 ): Promise<void> {
   const endMs = performance.now() + renamedMs;
-  for (let seen = 'nothing was heard of it'; ;) {
+  for (let seen = 'it has not reported'; ;) {
     try {
       const { before, after } = await look(connection, { from, to });
       if (isBack(after)) return;
-      seen = after === undefined ? 'it has not taken the name yet' : 'it is not back yet';
+      seen = after === undefined ? 'it has not applied the name yet' : 'it has not restarted yet';
       const refusal = findRefusal(before);
       if (refusal !== undefined) throw new Error(refusal);
     } catch (error) {

@@ -28,8 +28,8 @@ export async function addMember(
     if (error instanceof JoinTokenError) throw new UsageError(error.message);
     throw error;
   });
-  const expiry = token.expiresAt === '' ? 'it does not expire' : `good until ${token.expiresAt}`;
-  if (flags.quiet !== true) console.error(`Member ${name} join token (once, ${expiry}):`);
+  const expiry = token.expiresAt === '' ? 'it does not expire' : `valid until ${token.expiresAt}`;
+  if (flags.quiet !== true) console.error(`Member ${name} join token (single use, ${expiry}):`);
   process.stdout.write(`${encodeJoinToken(token)}\n`);
 }
 
@@ -64,7 +64,7 @@ function toShown(secret: Secret): readonly ShownToken[] {
 
 export async function revokeToken({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
   const secret = await clusterApi.get(secrets, nameJoinTokenSecret(name), signal);
-  if (secret === undefined) throw new UsageError(`there is no join token for a member named ${name}`);
+  if (secret === undefined) throw new UsageError(`no join token found for member ${name}`);
   await clusterApi.delete(secrets, nameJoinTokenSecret(name), {}, signal);
-  console.error(`The join token for ${name} is void.`);
+  console.error(`Join token for ${name} revoked.`);
 }

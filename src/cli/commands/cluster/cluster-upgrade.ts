@@ -31,10 +31,13 @@ const answerMs = 10_000;
 const patienceMs = 35 * 60_000;
 
 const warnings = new Map([
-  [1, 'There is only one member: its instances stop meanwhile, and during a reboot so does the API.'],
+  [
+    1,
+    'There is only one member: its instances stop during the upgrade, and so does the API during a reboot.',
+  ],
   [
     2,
-    'There are only two members: while one is out, a failure of the other stops the API and all instances.',
+    'There are only two members: while one is upgraded, a failure of the other stops the API and all instances.',
   ],
 ]);
 
@@ -42,7 +45,7 @@ const warnings = new Map([
 export async function upgradeCluster(connection: ClusterConnection, flags: UpgradeFlags): Promise<void> {
   const told = await readUpgrade(connection);
   if (flags.cancel === true) return cancel(connection, told);
-  if (told?.state === 'Running') console.error(`An upgrade is under way: ${told.message}`);
+  if (told?.state === 'Running') console.error(`An upgrade is in progress: ${told.message}`);
   const request =
     told?.state === 'Running'
       ? told.request
@@ -67,7 +70,7 @@ async function begin(
   const { members } = world;
   printPlan(members, paused);
   const obstacle = findUpgradeRefusal(members, true) ?? findUpgradeObstacle(world, paused?.member);
-  if (obstacle !== undefined) throw new Error(`nothing is upgraded: ${obstacle}`);
+  if (obstacle !== undefined) throw new Error(`cannot upgrade: ${obstacle}`);
   if (dryRun === true) return undefined;
   if (yes !== true && !(await confirm('Upgrade them?', '--yes'))) throw new UsageError('nothing was changed');
   const upgrade = { request: randomBytes(6).toString('hex'), allowDowntime: members.length === 1 || null };
@@ -90,9 +93,9 @@ function printPlan(members: readonly Member[], paused: ClusterStatusUpgrade | un
         why,
       ];
     });
-  if (paused !== undefined) console.error(`This goes on with the upgrade that has paused: ${paused.message}`);
+  if (paused !== undefined) console.error(`This resumes the paused upgrade: ${paused.message}`);
   console.log(formatTable(['MEMBER', 'VERSION', 'KERNEL', 'INSTANCES', 'REBOOT'], rows));
-  console.error('In this order, each is evacuated, has its packages updated, and is restored.');
+  console.error('In this order, each member is evacuated, updated and restored.');
   const warning = warnings.get(members.length);
   if (warning !== undefined) console.error(warning);
 }
@@ -103,10 +106,10 @@ async function cancel(
 ): Promise<void> {
   await clusterApi.mergePatch(clusters, { name: clusterName }, { spec: { upgrade: null } }, {}, signal);
   if (told === undefined || told.state === 'Completed') {
-    console.error('No upgrade is under way.');
+    console.error('No upgrade is in progress.');
     return;
   }
-  console.error('The upgrade is cancelled; packages that are being updated are so to the end.');
+  console.error('Upgrade cancelled; package updates that have started will finish.');
   if (told.member !== undefined)
     console.error(`"muster cluster restore ${told.member}" puts that member back into service.`);
 }
@@ -123,12 +126,12 @@ async function follow(request: string, { kubeconfig }: GlobalFlags): Promise<voi
     if (seen === 'silent') continue;
     heardMs = performance.now();
     if (seen?.request !== request) {
-      if (isTakenUp) throw new Error('somebody has cancelled the upgrade, or asked for another');
+      if (isTakenUp) throw new Error('the upgrade was cancelled or replaced by another client');
       continue;
     }
     isTakenUp = true;
     if (seen.state === 'Paused')
-      throw new Error(`the upgrade has paused: ${seen.message}. The same command lets it go on`);
+      throw new Error(`the upgrade is paused: ${seen.message}. Run the same command to resume it`);
     if (seen.message !== shown) console.error((shown = seen.message));
     if (seen.state === 'Completed') return;
   }

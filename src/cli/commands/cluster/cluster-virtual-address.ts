@@ -23,7 +23,7 @@ export async function setVirtualAddress(
     port: flags.port === undefined ? null : readNumber('--port', flags.port, 65_535),
     routerID: flags.routerId === undefined ? null : readNumber('--router-id', flags.routerId, 255),
   });
-  console.error(`The members that can hold ${address} say how it stands in their condition VirtualAddress.`);
+  console.error(`Members that can hold ${address} report its state in their VirtualAddress condition.`);
 }
 
 export async function unsetVirtualAddress(connection: ClusterConnection): Promise<void> {
@@ -45,5 +45,5 @@ async function change(
 function readNumber(flag: string, text: string, most: number): number {
   const value = Number(text);
   if (Number.isInteger(value) && value >= 1 && value <= most) return value;
-  throw new UsageError(`${flag} is a number from 1 to ${most}, not "${text}"`);
+  throw new UsageError(`${flag} must be a number from 1 to ${most}, not "${text}"`);
 }

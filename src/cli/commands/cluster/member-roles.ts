@@ -22,7 +22,7 @@ export async function removeRoles(
 ): Promise<void> {
   const remove = (member: Member) => ({ roles: withoutRoles(member, splitList(roles)) });
   await changeMember(clusterApi, name, remove, signal);
-  console.error(`Member ${name} does not have the roles ${roles} any more.`);
+  console.error(`Member ${name} no longer has the roles ${roles}.`);
 }
 
 type GivenRole = NonNullable<MemberSpec['roles']>[number];
@@ -35,11 +35,11 @@ export function withRoles(member: Member, requested: readonly string[]): GivenRo
   const { roles } = memberSettings(member.spec);
   const added = requested.map((role) => {
     if (automaticRoles.includes(role)) {
-      throw new UsageError(`the role "${role}" is assigned automatically and cannot be added by hand`);
+      throw new UsageError(`the role "${role}" is assigned automatically and cannot be added manually`);
     }
     const known = checkRole(role);
     if (roles.includes(known)) {
-      throw new UsageError(`member "${member.metadata.name}" has the role "${role}" already`);
+      throw new UsageError(`member "${member.metadata.name}" already has the role "${role}"`);
     }
     return known;
   });
@@ -50,7 +50,7 @@ export function withoutRoles(member: Member, requested: readonly string[]): Give
   const { roles } = memberSettings(member.spec);
   for (const role of requested) {
     if (automaticRoles.includes(role)) {
-      throw new UsageError(`the role "${role}" is assigned automatically and cannot be taken away by hand`);
+      throw new UsageError(`the role "${role}" is assigned automatically and cannot be removed manually`);
     }
     if (!roles.includes(checkRole(role))) {
       throw new UsageError(`member "${member.metadata.name}" does not have the role "${role}"`);
@@ -62,5 +62,5 @@ export function withoutRoles(member: Member, requested: readonly string[]): Give
 function checkRole(role: string): GivenRole {
   const known = givenRoles.find((given) => given === role);
   if (known !== undefined) return known;
-  throw new UsageError(`there is no role "${role}"; the roles are ${givenRoles.join(', ')}`);
+  throw new UsageError(`unknown role "${role}"; available roles: ${givenRoles.join(', ')}`);
 }

@@ -14,18 +14,18 @@ const strangerMs = 10_000;
 const lookEveryMs = 300;
 
 export const compromisedConsequence =
-  'At the same time the cluster gets new keys, and everything ends that those of before vouch for: logins of ' +
-  '"muster auth add", copies of an admin.kubeconfig, tokens of ServiceAccounts, join tokens, the trust password.';
+  'The cluster\'s keys are also rotated, which invalidates logins from "muster auth add", copies of ' +
+  'admin.kubeconfig, ServiceAccount tokens, join tokens and the trust password.';
 
 const afterwards = [
-  'What is left for people to do:',
-  '  logins:        "muster auth add NAME --renew" for each; admin.kubeconfig on the hosts of the members is renewed already',
-  '  tokens:        issue those of ServiceAccounts anew; make join tokens and the trust password again',
-  '  Secrets:       whoever has the disk has read them all: exchange what is in them, also the key of a certificate of your own',
-  '  links:         whoever has the disk has their keys: delete each in the other cluster, and make it again',
+  'Remaining manual steps:',
+  '  logins:        "muster auth add NAME --renew" for each; admin.kubeconfig on the members is already renewed',
+  '  tokens:        reissue ServiceAccount tokens and join tokens, and set the trust password again',
+  '  Secrets:       all are readable from the disk: rotate their contents, and the key of a custom certificate',
+  '  links:         their keys are on the disk: delete each link in the other cluster, and recreate it',
   '  ACME:          revoke the certificate, and delete the Secrets acme-account and acme-certificate',
-  '  backups:       take another; those of before would restore the former keys',
-  '  look through:  "muster cluster list", "muster auth list", and who is bound to cluster-admin',
+  '  backups:       take a new one; older ones would restore the old keys',
+  '  review:        "muster cluster list", "muster auth list", and the bindings to cluster-admin',
 ].join('\n');
 
 /** Removes the member, and waits until nothing counts any more that was on its disk. */
@@ -40,7 +40,7 @@ export async function removeCompromised(
   await clusterApi.mergePatch(members, { name }, patch, {}, signal);
   await clusterApi.delete(members, { name }, {}, signal);
   const view = await waitForExchange(name, before?.id, flags);
-  console.error(`Member ${name} removed; the cluster gets new keys`);
+  console.error(`Member ${name} removed; rotating the cluster's keys`);
   const endMs = performance.now() + strangerMs;
   // Its login may be a moment behind the member that is asked: only a lasting refusal is one.
   while (!(await isSettled(view, flags, endMs))) await sleep(lookEveryMs);
@@ -82,7 +82,7 @@ async function waitForExchange(
     }
     if (performance.now() > endMs) {
       throw new Error(
-        `member ${name} is not out after ${patienceMs / 1_000} s; "kubectl describe member ${name}" says why`,
+        `member ${name} was not removed after ${patienceMs / 1_000} s; "kubectl describe member ${name}" shows why`,
       );
     }
     await sleep(lookEveryMs);

@@ -49,7 +49,7 @@ export async function rotateAuthority(flags: RotateFlags): Promise<void> {
 
 function readRequest({ endIn, now = false, cancel = false }: RotateFlags): ExchangeRequest {
   const given = [endIn !== undefined && '--end-in', now && '--now', cancel && '--cancel'].filter(Boolean);
-  if (given.length > 1) throw new UsageError(`${given.join(' and ')} exclude each other`);
+  if (given.length > 1) throw new UsageError(`${given.join(' and ')} cannot be used together`);
   if (cancel) return { action: 'cancel' };
   if (now) return { action: 'begin', endsInSeconds: 0 };
   return endIn === undefined ? { action: 'begin' } : { action: 'begin', endsInSeconds: readSeconds(endIn) };
@@ -64,7 +64,7 @@ function readSeconds(text: string): number {
     if (!(error instanceof DurationError)) throw error;
     throw new UsageError(`--end-in: ${error.message}`);
   }
-  throw new UsageError('--end-in: the former authority has to end within a year; write for example "30d"');
+  throw new UsageError('--end-in: the old CA must expire within a year; write for example "30d"');
 }
 
 async function begin(
@@ -78,9 +78,10 @@ async function begin(
     await confirmOwnEnd(connection, before, flags);
   }
   const exchange = await askExchange(connection, request);
-  if (exchange === undefined) throw new Error('the cluster says nothing of the exchange');
-  if (before?.id === exchange.id) console.error(`The exchange that began at ${exchange.startedAt} goes on.`);
-  else console.error(`The exchange has begun; the new authority is SHA-256 ${exchange.id}`);
+  if (exchange === undefined) throw new Error('the cluster reports no CA rotation');
+  if (before?.id === exchange.id)
+    console.error(`Continuing the CA rotation that began at ${exchange.startedAt}.`);
+  else console.error(`CA rotation started; the new CA is SHA-256 ${exchange.id}`);
   return exchange;
 }
 
@@ -88,9 +89,7 @@ async function begin(
 function refuseSoonAgain(before: ExchangeView | undefined): void {
   const finished = before?.step === 'Ended' ? before.finishedAt : undefined;
   if (finished === undefined || systemClock.now() - Date.parse(finished) >= dayMs) return;
-  throw new UsageError(
-    `the authority was exchanged already, at ${finished}: nothing is left to do; --again exchanges it once more`,
-  );
+  throw new UsageError(`the CA was already rotated at ${finished}; pass --again to rotate it again`);
 }
 
 /** Who hurries means the logins of others; that this command is the last one of this kubeconfig is easily missed. */
@@ -102,10 +101,11 @@ async function confirmOwnEnd(
   const files = findKubeconfigFiles(kubeconfig, process.env);
   if (!(await endsWithFormer(connection, files, before))) return;
   console.error(
-    `This ends every login of the former authority at once, and that of ${files.join(', ')} with them. The ` +
-      'admin.kubeconfig on the hosts of the members is renewed: with that one, or without --now, you stay logged in.',
+    'This immediately invalidates every login issued by the old CA, including that of ' +
+      `${files.join(', ')}. To stay logged in, use the renewed admin.kubeconfig on a member, or omit ` +
+      '--now.',
   );
-  if (!(await confirm('Go on?', '--yes'))) throw new UsageError('nothing was changed');
+  if (!(await confirm('Continue?', '--yes'))) throw new UsageError('nothing was changed');
 }
 
 /** Without a request, how far it is. */
@@ -120,7 +120,7 @@ export async function askExchange(
     return (await requestOnce<ExchangeAnswer>(endpoint, asked, requestMs, signal)).exchange;
   } catch (error) {
     if (isApiError(error, 'NotFound')) {
-      throw new Error('a member of an earlier release was asked: it cannot exchange the authority', {
+      throw new Error('the member that answered runs an earlier release, which cannot rotate the CA', {
         cause: error,
       });
     }
@@ -163,8 +163,8 @@ export async function waitUntilSettled(
     }
     if (performance.now() > endMs) {
       throw new Error(
-        `not every member that is online is there after ${patienceMs / 1_000} s: ${told.problem}; it goes on by ` +
-          'itself, and "muster cluster show" says how far it is',
+        `not all online members have finished after ${patienceMs / 1_000} s: ${told.problem}; the ` +
+          'rotation continues, and "muster cluster show" shows its progress',
       );
     }
     await sleep(lookEveryMs);
@@ -174,7 +174,7 @@ export async function waitUntilSettled(
 async function look(connection: ClusterConnection): Promise<Look> {
   const { clusterApi, signal } = connection;
   const view = await askExchange(connection);
-  if (view === undefined) throw new Error('the cluster says nothing of the exchange');
+  if (view === undefined) throw new Error('the cluster reports no CA rotation');
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
   const { items } = await clusterApi.list(members, {}, signal);
   // Some may be declared for hosts that have not come yet.
@@ -202,20 +202,20 @@ function describeLook({ view, missing }: Look): string {
 }
 
 function describeEnd({ view: { step, endsAt }, away }: Look): string {
-  const later = away.length === 0 ? '' : `\n${away.join(', ')}: as soon as it is back.`;
+  const later = away.length === 0 ? '' : `\n${away.join(', ')}: will be updated when it is back.`;
   switch (step) {
     case 'Signing':
       return (
-        `Every member that runs signs with the new authority. The former one counts until ${endsAt}: renew ` +
-        'kubeconfigs ("muster kubeconfig refresh"), logins ("muster auth add NAME --renew") and tokens before. --now ' +
-        `ends it at once, --cancel goes back.${later}`
+        `All running members sign with the new CA. The old CA is trusted until ${endsAt}: before then, ` +
+        'renew kubeconfigs ("muster kubeconfig refresh"), logins ("muster auth add NAME --renew") and ' +
+        `tokens. --now revokes it immediately, and --cancel rolls back.${later}`
       );
     case 'Ended':
-      return `Only the new authority counts on every member that runs.${later}`;
+      return `All running members trust only the new CA.${later}`;
     case 'Trusted':
     case 'Returning':
     case 'Canceled':
-      return `Cancelled: only the former authority counts on every member that runs.${later}`;
+      return `Cancelled: all running members trust only the old CA.${later}`;
   }
 }
 
@@ -231,8 +231,8 @@ export function isStranger(problem: string): boolean {
 
 export function explainLogin(cause: unknown): Error {
   const message =
-    'the former authority does not count any more, and neither does this kubeconfig, which is of it; take ' +
-    'admin.kubeconfig of a member\'s host, or have "muster auth add NAME --renew" make one';
+    'this kubeconfig was issued by the old CA, which is no longer trusted; use admin.kubeconfig from ' +
+    'a member, or get a new one with "muster auth add NAME --renew"';
   return new Error(message, { cause });
 }
 

@@ -58,12 +58,12 @@ async function adopt(connection: ClusterConnection, stray: FoundStray): Promise<
     );
   if (reason === 'PlacedElsewhere') {
     throw new UsageError(
-      `${what} is an instance of the cluster, on another member. To go on with what ${member} has, delete the instance first. Not if it has volumes, which do not come back: then copy what you need from the pool on ${member}`,
+      `${what} already exists on another member. To use the copy on ${member}, delete the instance first. If it has volumes, they would not come back: copy what you need from the pool on ${member} instead`,
     );
   }
   if (manifest === undefined) {
     throw new UsageError(
-      `${member} has not told what ${what} was: its record is in records/instances/${stray.id}.json there, if there is one`,
+      `${member} has not reported the spec of ${what}: look for its record in records/instances/${stray.id}.json on that host`,
     );
   }
   const lost = JSON.parse(manifest) as Instance; // as its host had it from the API
@@ -82,7 +82,7 @@ async function adopt(connection: ClusterConnection, stray: FoundStray): Promise<
       await makeWay(connection, { namespace, name });
     }
   }
-  console.error(`Instance ${what} is taken up again on ${member}`);
+  console.error(`Instance ${what} adopted on ${member}`);
 }
 
 /** One that waits for this very name has nothing yet, on any member: it may go. */
@@ -93,7 +93,7 @@ async function makeWay({ clusterApi, signal }: ClusterConnection, name: ObjectNa
   if (current.status?.member !== undefined) {
     const what = formatKey(name);
     throw new UsageError(
-      `the cluster has another instance ${what}: delete it first, if it is this one that you want. The disk of the stray stays`,
+      `the cluster has another instance ${what}: delete it first if you want this one. The stray's disk is kept`,
     );
   }
   try {
@@ -116,12 +116,12 @@ export async function discardStrays(
   const used = chosen.find(({ state }) => state === 'VolumeInUse');
   if (used !== undefined)
     throw new UsageError(
-      `an instance on ${used.member} runs with ${used.id}; stop or discard that one first`,
+      `an instance on ${used.member} is using ${used.id}; stop or discard that instance first`,
     );
   const names = chosen.map(({ id, member }) => `${id} on ${member}`).join(', ');
   if (chosen.some((stray) => !isVolume(stray)))
     console.error(
-      'note: an instance that was healed from a copy takes along the newer files that its volumes have on that host',
+      'note: if an instance was healed from a standby copy, this also deletes the newer files of its volumes on that host',
     );
   if (flags.yes !== true && !(await confirm(`Remove ${names}, with everything on their disks?`, '--yes'))) {
     throw new UsageError('nothing was removed');
@@ -136,7 +136,7 @@ async function discard(connection: ClusterConnection, { id, member }: FoundStray
   for (;;) {
     const holder = await getMember(clusterApi, member, signal);
     if (straysOf(holder).every((stray) => stray.id !== id)) {
-      console.error(`${id} is removed from ${member}`);
+      console.error(`${id} removed from ${member}`);
       return;
     }
     if (isUnheard(holder)) {
@@ -189,7 +189,7 @@ function findStray(strays: readonly FoundStray[], text: string): FoundStray {
   const named = strays.filter(({ id, namespace, name }) => [id, name, `${namespace}/${name}`].includes(text));
   const [only] = named;
   if (only === undefined)
-    throw new UsageError(`no host has a stray "${text}"; "muster stray list" shows them`);
+    throw new UsageError(`no host has a stray "${text}"; "muster stray list" lists them`);
   if (named.length === 1) return only;
   const choices = named.map(({ id, member }) => `${id} --member ${member}`).join(', ');
   throw new UsageError(`there are ${named.length} strays "${text}"; name one: ${choices}`);

@@ -48,10 +48,10 @@ export async function createHosts(given: readonly string[], flags: CreateFlags):
     );
     if (newCluster !== undefined) await refreshKubeconfig({ kubeconfig: newCluster });
     if (failed.length > 0)
-      throw new Error(`of ${names.length} hosts these have not joined: ${failed.join(', ')}`);
+      throw new Error(`of ${names.length} hosts, these did not join: ${failed.join(', ')}`);
   });
   if (newCluster !== undefined)
-    console.error(`The cluster is there: muster --kubeconfig ${newCluster} cluster list`);
+    console.error(`The cluster is ready: muster --kubeconfig ${newCluster} cluster list`);
 }
 
 async function foundCluster(
@@ -65,12 +65,14 @@ async function foundCluster(
   const founding = begun ?? (await beginFounding(kubeconfig, buildRecord(name, making.source)));
   const { host } = founding;
   if (host.name !== name)
-    throw new UsageError(`the cluster of ${kubeconfig} is being founded by ${host.name}; name that first`);
+    throw new UsageError(
+      `the cluster of ${kubeconfig} is being bootstrapped by ${host.name}; list that host first`,
+    );
   requireSamePlace(host, making.source);
   if (
     (await bringUp(host, createFoundingGoal(kubeconfig, founding, making.installation), making)) === undefined
   )
-    throw new Error(`${name} has not founded the cluster`);
+    throw new Error(`${name} has not bootstrapped the cluster`);
   await withCluster(kubeconfig, async (connection) => {
     // It has to be able to give its hosts back.
     if (flags.from === 'maas')
@@ -85,7 +87,7 @@ async function foundCluster(
 async function requireFounded(kubeconfig: string, name: string): Promise<void> {
   const refuse = (cause?: unknown): never => {
     throw new UsageError(
-      `${kubeconfig} is there already, and of no cluster that has the host ${name}; take another file`,
+      `${kubeconfig} already exists, and does not belong to a cluster with the host ${name}; choose another file`,
       { cause },
     );
   };
@@ -104,7 +106,7 @@ async function joinAll(
     hosts.map(async (host) => {
       const state = await bringUp(host, createJoinGoal(connection, host, making.installation), making);
       if (state === undefined) return [host.name];
-      making.tell(`${host.name}: a member at ${await describeMember(connection, host, state)}`);
+      making.tell(`${host.name}: joined at ${await describeMember(connection, host, state)}`);
       return [];
     }),
   );
@@ -124,7 +126,7 @@ async function claimNames(
     if (record !== undefined) requireSamePlace(record, source);
     else if ((await clusterApi.get(members, { name }, signal)) !== undefined)
       throw new UsageError(
-        `the cluster has a member ${name} that was not made in this way; take another name`,
+        `the cluster already has a member ${name} that this command did not create; choose another name`,
       );
   }
   const hosts = names.map((name) => known.get(name) ?? buildRecord(name, source));

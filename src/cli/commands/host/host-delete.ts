@@ -29,12 +29,10 @@ export async function deleteHosts(given: readonly string[], flags: DeleteFlags):
   const joined = await listMembers(kubeconfig);
   const isEnd = joined.every((name) => names.includes(name));
   if (isEnd && flags.force !== true)
-    throw new UsageError(
-      'that would be the end of the cluster, with all that it holds; pass --force for that',
-    );
+    throw new UsageError('this would delete the cluster and all its data; pass --force to confirm');
   const orphan = isEnd ? records.find(({ name }) => !names.includes(name)) : undefined;
   if (orphan !== undefined)
-    throw new UsageError(`only this cluster knows of the host ${orphan.name}; name that too`);
+    throw new UsageError(`only this cluster tracks the host ${orphan.name}; delete that host too`);
   await requireConsent(names, flags);
   // Or it might lead to none of those that are left.
   const isOutdated = await namesOneOf(kubeconfig, names);
@@ -79,14 +77,14 @@ async function abandonFounding(
   flags: DeleteFlags,
 ): Promise<void> {
   const { host } = (await readFounding(kubeconfig)) ?? {};
-  if (host === undefined) throw new UsageError(`no cluster is being founded for ${kubeconfig}`);
+  if (host === undefined) throw new UsageError(`no cluster is being bootstrapped for ${kubeconfig}`);
   // The others are only made once it is there.
   if (!names.includes(host.name))
     throw new UsageError(`so far the cluster of ${kubeconfig} has only the host ${host.name}`);
   await requireConsent([host.name], flags);
   await withSourceOf(host, flags, (source) => source.remove(host));
   await endFounding(kubeconfig);
-  console.error(`Nothing is left of host ${host.name}`);
+  console.error(`Host ${host.name} deleted`);
 }
 
 function listMembers(kubeconfig: string | undefined): Promise<readonly string[]> {
@@ -106,15 +104,12 @@ function namesOneOf(kubeconfig: string | undefined, names: readonly string[]): P
 }
 
 async function requireConsent(names: readonly string[], { yes }: DeleteFlags): Promise<void> {
-  if (
-    yes !== true &&
-    !(await confirm(`Delete ${names.join(', ')}, with all that is on their disks?`, '--yes'))
-  )
+  if (yes !== true && !(await confirm(`Delete ${names.join(', ')}, with all data on their disks?`, '--yes')))
     throw new UsageError('nothing was deleted');
 }
 
 function refuse(name: string): never {
   throw new UsageError(
-    `"muster host create" has made no host ${name} for this cluster; another member is taken out by "muster cluster remove"`,
+    `host ${name} was not created by "muster host create" for this cluster; remove other members with "muster cluster remove"`,
   );
 }

@@ -55,9 +55,9 @@ export async function connectMaas(url: string, { kubeconfig }: GlobalFlags): Pro
   const server = checkMaasServer({ url, key: (await readSecret('API key')).trim() });
   await openMaasSource(server);
   await withCluster(kubeconfig, ({ clusterApi, signal }) => storeMaasServer(clusterApi, server, signal));
-  console.error(`Hosts can come from ${url} now.`);
+  console.error(`Hosts can now be created from ${url}.`);
   if (new URL(url).protocol === 'http:')
-    console.error('Without https, whoever is on the way reads the key and the join tokens.');
+    console.error('Without https, anyone on the network path can read the key and the join tokens.');
 }
 
 /** On the first host of a new cluster, run by its cloud-init. */
@@ -66,10 +66,10 @@ export async function handOver({ dataDir }: { readonly dataDir: string }): Promi
   if (!/^[0-9a-f]{64}$/.test(key)) throw new UsageError('give a key of 64 hex digits on standard input');
   const kubeconfig = await readFile(path.join(dataDir, 'admin.kubeconfig'), 'utf8');
   const signal = AbortSignal.timeout(offerHours * 3_600_000);
-  console.error(`Offering the kubeconfig at port ${handOverPort}`);
+  console.error(`Serving the kubeconfig on port ${handOverPort}`);
   try {
     await offerKubeconfig({ key, port: handOverPort }, kubeconfig, signal);
   } catch (error) {
-    throw signal.aborted ? new Error(`nobody has fetched the kubeconfig within ${offerHours} hours`) : error;
+    throw signal.aborted ? new Error(`the kubeconfig was not fetched within ${offerHours} hours`) : error;
   }
 }

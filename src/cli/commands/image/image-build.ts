@@ -22,7 +22,7 @@ export async function buildImage(
 ): Promise<void> {
   const [, release] = /^debian\/([a-z0-9]+)$/.exec(system) ?? [];
   if (release === undefined)
-    throw new UsageError(`"${system}" cannot be built: say debian/12, debian/13 or debian/SUITE`);
+    throw new UsageError(`"${system}" cannot be built: use debian/12, debian/13 or debian/SUITE`);
   const isMachine = flags.vm === true;
   const file = await resolveOutputFile(given ?? `debian-${release}.${isMachine ? 'qcow2' : 'tar.gz'}`);
   const image = {
@@ -37,6 +37,6 @@ export async function buildImage(
   for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => stop.abort());
   await buildDebianImage(image, file, console.error, stop.signal);
   console.error(
-    `${file} is built; "muster image import ${isMachine ? '--vm ' : ''}${file}" brings it into the cluster`,
+    `${file} built; "muster image import ${isMachine ? '--vm ' : ''}${file}" imports it into the cluster`,
   );
 }

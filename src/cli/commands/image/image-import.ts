@@ -30,7 +30,7 @@ export async function importOneImage(
       await create(connection, name, { source: { url: file }, ...typeFor({ vm }) }),
     );
   } else await sendFiles(connection, name, rootfs === undefined ? [file] : [file, rootfs], typeFor({ vm }));
-  console.error(`image "${name}" is here`);
+  console.error(`image "${name}" imported`);
 }
 
 async function sendFiles(

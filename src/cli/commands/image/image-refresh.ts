@@ -18,7 +18,7 @@ export async function refreshImage(connection: ClusterConnection, word: string):
     const image = await getImage(connection, metadata.name);
     const { reason, message = '' } = findCondition(image.status, 'UpToDate') ?? {};
     if (!isRefreshWanted(image)) {
-      if (reason === 'UpdateFailed') throw new Error(`image "${metadata.name}" stays as it was: ${message}`);
+      if (reason === 'UpdateFailed') throw new Error(`image "${metadata.name}" was not updated: ${message}`);
       console.error(
         `image "${metadata.name}" ${reason === 'Updated' ? 'was updated' : 'is up to date'}: ${message}`,
       );

@@ -145,13 +145,13 @@ export async function copyOneImage(
   const remote = parseRemoteWord(source);
   if (remote !== undefined) {
     console.error(
-      `image "${await requireRemoteImage(connection, { ...remote, vm }, name, { autoUpdate })}" is here`,
+      `image "${await requireRemoteImage(connection, { ...remote, vm }, name, { autoUpdate })}" imported`,
     );
     return;
   }
   if (autoUpdate === true)
-    throw new UsageError('--auto-update is for an image of a remote, such as images:debian/13');
-  if (name === undefined) throw new UsageError('say what the copy is to be called');
+    throw new UsageError('--auto-update requires an image from a remote, such as images:debian/13');
+  if (name === undefined) throw new UsageError('specify a name for the copy');
   await createAlias(connection, name, source);
 }
 
@@ -195,7 +195,7 @@ async function requireUnused(connection: ClusterConnection, doomed: readonly Ima
     if (users.length === 0) continue;
     const some = users.slice(0, usersShown).join(', ') + (users.length > usersShown ? ' and others' : '');
     throw new UsageError(
-      `image "${name}" is used by ${some}; with --force it goes after the last of them, and no new instance can have it meanwhile`,
+      `image "${name}" is used by ${some}; with --force it is deleted once they are gone, and new instances cannot use it`,
     );
   }
 }

@@ -36,7 +36,7 @@ export async function addRemote(
       signal,
     );
   } catch (error) {
-    if (isApiError(error, 'AlreadyExists')) throw new UsageError(`remote "${name}" exists already`);
+    if (isApiError(error, 'AlreadyExists')) throw new UsageError(`remote "${name}" already exists`);
     throw error;
   }
 }

@@ -91,7 +91,7 @@ function attach(name: string, part: string, flags: SessionFlags, options: Attach
 /** As LXD: where both ends of a person's terminal are there, unless something else is said. */
 function wantsTerminal({ forceInteractive, forceNoninteractive, mode = 'auto' }: ExecFlags): boolean {
   if (forceInteractive === true && forceNoninteractive === true) {
-    throw new UsageError('-t and -T exclude each other');
+    throw new UsageError('-t and -T cannot be used together');
   }
   if (forceInteractive === true || mode === 'interactive') return true;
   if (forceNoninteractive === true || mode === 'non-interactive') return false;

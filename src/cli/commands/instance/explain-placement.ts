@@ -16,8 +16,8 @@ export function formatPlacement({ metadata: { name }, status = {} }: Instance): 
     return `${name} is on member ${member} because ${healed.from} failed: it was ${describeHealed(healed)}`;
   if (placement === undefined) {
     if (member !== undefined)
-      return `${name} is on member ${member}; no choice was made, as when a member is named`;
-    return `${name} is on no member: ${findCondition(status, 'Ready')?.message ?? 'nobody has looked at it yet'}`;
+      return `${name} is on member ${member}; the scheduler made no choice, for example because the member was specified`;
+    return `${name} is not placed: ${findCondition(status, 'Ready')?.message ?? 'it has no status yet'}`;
   }
   const { member: chosen, passedOver = [] } = placement;
   const rows = passedOver.toReversed().flatMap(({ reason, suitable, members, count }) => {
@@ -36,6 +36,8 @@ export function formatPlacement({ metadata: { name }, status = {} }: Instance): 
   }
   const moved = chosen === member ? '' : `, where it was moved after this decision`;
   const headline =
-    member === undefined ? `${name} waits for a suitable member` : `${name} is on member ${member}${moved}`;
+    member === undefined
+      ? `${name} is waiting for a suitable member`
+      : `${name} is on member ${member}${moved}`;
   return `${headline}\n\n${formatTable(['MEMBER', 'VERDICT', 'REASON'], rows)}`;
 }

@@ -103,7 +103,7 @@ function explainPush(error: unknown, { instance, path: place }: RemotePath, flag
       `${place} is a directory; write ${instance}${path.posix.join(place, 'NAME')}, or end it with a slash`,
     );
   if (flags.createDirs === true || !isApiError(error, 'NotFound')) return error;
-  return new Error(`${error.message}; --create-dirs makes the folders that are missing`);
+  return new Error(`${error.message}; pass --create-dirs to create missing directories`);
 }
 
 async function pushTree(
@@ -112,8 +112,7 @@ async function pushTree(
   remote: RemotePath,
   flags: FileFlags,
 ): Promise<void> {
-  if (flags.recursive !== true)
-    throw new UsageError(`${source} is a directory; --recursive pushes it with all in it`);
+  if (flags.recursive !== true) throw new UsageError(`${source} is a directory; pass --recursive to push it`);
   const full = path.resolve(source);
   // With "/." tar follows a link that is named as the source, and no link below it.
   const top = path.basename(full) + ((await isLocalDirectory(full)) ? '/.' : '');
@@ -142,7 +141,8 @@ export async function pullFiles(
 ): Promise<void> {
   const [sources, target] = splitLast(files);
   const isDirectory = await isLocalDirectory(target);
-  if (sources.length > 1 && !isDirectory) throw new UsageError(`${target} is no directory for several files`);
+  if (sources.length > 1 && !isDirectory)
+    throw new UsageError(`${target} must be a directory to receive several files`);
   for (const source of sources) {
     const remote = parseRemotePath(source);
     if (flags.recursive === true) await pullTree(connection, remote, target, flags);
@@ -165,7 +165,7 @@ async function pullFile(
   const answer = await ask(connection, remote, 'GET', {});
   if (answer.headers['muster-file-type'] === 'directory') {
     answer.destroy();
-    throw new UsageError(`${remote.path} is a directory; --recursive pulls it with all in it`);
+    throw new UsageError(`${remote.path} is a directory; pass --recursive to pull it`);
   }
   if (target === '-') {
     await pipeline(answer, process.stdout, { end: false });
@@ -183,7 +183,7 @@ async function pullTree(
 ): Promise<void> {
   if (flags.createDirs === true) await makeFolder(target);
   if (!(await isLocalDirectory(target)))
-    throw new UsageError(`there is no directory ${target}; --create-dirs makes it`);
+    throw new UsageError(`directory ${target} does not exist; pass --create-dirs to create it`);
   const answer = await ask(connection, remote, 'GET', { archive: 'true' });
   // Pulled by root, a setuid program of the instance would run as root here.
   const tar = startTar(['--extract', '--no-same-owner', '--no-same-permissions', `--directory=${target}`]);
@@ -200,7 +200,7 @@ export async function editFile(connection: ClusterConnection, target: string): P
   const mode = String(answer.headers['muster-file-mode']);
   const content = await buffer(answer);
   const before = content.toString();
-  if (!Buffer.from(before).equals(content)) throw new UsageError(`${remote.path} is no text`);
+  if (!Buffer.from(before).equals(content)) throw new UsageError(`${remote.path} is not a text file`);
   const after = await openEditor(before, process.env);
   if (after === before) return;
   (await ask(connection, remote, 'PUT', { mode, user, group }, Readable.from([after]))).resume();
@@ -247,7 +247,7 @@ export async function listFiles(connection: ClusterConnection, target: string): 
 
 function splitLast(files: readonly string[]): [sources: readonly string[], target: string] {
   const target = files.at(-1);
-  if (target === undefined || files.length < 2) throw new UsageError('say what to copy, and then where to');
+  if (target === undefined || files.length < 2) throw new UsageError('specify a source and a destination');
   const sources = files.slice(0, -1);
   const twins = Map.groupBy(sources, (source) => path.basename(source))
     .values()
@@ -263,7 +263,7 @@ function printable(name: string): string {
 }
 
 function below(remote: RemotePath, source: string): RemotePath {
-  if (source === '-') throw new UsageError('standard input needs the name of a file to become');
+  if (source === '-') throw new UsageError('specify a destination file name for standard input');
   return { ...remote, path: path.posix.join(remote.path, path.basename(source)), isDirectory: false };
 }
 

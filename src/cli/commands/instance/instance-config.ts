@@ -27,7 +27,7 @@ export async function showConfig(
     ? expandSpec(instance, (await clusterApi.list(profiles, { namespace }, signal)).items)
     : instance.spec;
   if (spec === undefined)
-    throw new Error(`a profile of ${name} does not exist; "muster info ${name}" says which`);
+    throw new Error(`a profile of ${name} does not exist; "muster info ${name}" shows which`);
   process.stdout.write(formatYaml(withoutCarriedOut(spec, instance)));
 }
 

@@ -42,7 +42,7 @@ export async function copyInstance(
 ): Promise<void> {
   if ([source, name].some((one) => /^[./]|:\//.test(one)))
     throw new UsageError(
-      'this copies instances; files go by "muster file push FILE INSTANCE/PATH" and "muster file pull"',
+      'this command copies instances; for files, use "muster file push FILE INSTANCE/PATH" and "muster file pull"',
     );
   const { targetProject = connection.namespace } = flags;
   const isElsewhere = targetProject !== connection.namespace;
@@ -53,7 +53,7 @@ export async function copyInstance(
   if (isElsewhere)
     return transferToNamespace(connection, 'Copy', [source, name], { ...flags, targetProject });
   if (namesLink(source, name)) return transferInstance(connection, 'Copy', [source, name], flags);
-  if (flags.refresh === true) throw new UsageError('--refresh is served only between clusters');
+  if (flags.refresh === true) throw new UsageError('--refresh is supported only between clusters');
   await allOrNothing(connection, (own) => copyBeside(own, source, name, flags));
 }
 
@@ -67,7 +67,7 @@ async function copyBeside(
   const word = parseSnapshotWord(source);
   const instance = await getInstance(connection, word?.instance ?? source);
   if ((await clusterApi.get(instances, { namespace, name }, signal)) !== undefined)
-    throw new UsageError(`instance "${name}" exists already`);
+    throw new UsageError(`instance "${name}" already exists`);
   const changed = await applyOverrides(connection, withoutIdentity(instance.spec), flags);
   const place = await choosePlace(connection, { ...instance, spec: changed }, flags);
   await tellOfVolumes(connection, instance, `is not copied: ${name} uses the same one`);
@@ -84,9 +84,9 @@ async function copyBeside(
   );
   // The snapshot expires by itself.
   if (flags.wait === false) return;
-  await waitForInstance(connection, created, { judge: judgeProgress, done: 'is made' });
+  await waitForInstance(connection, created, { judge: judgeProgress, done: 'is created' });
   if (word === undefined) await removeSnapshot(connection, snapshot);
-  console.error(`${name} has the disk of ${source}; "muster start ${name}" starts it`);
+  console.error(`Instance ${name} copied from ${source}; "muster start ${name}" starts it`);
 }
 
 /** One write: the cluster does the rest, also when this program ends before. */
@@ -101,11 +101,11 @@ export async function renameInstance(
   const former = await getInstance(connection, from);
   const { labels: allLabels = {}, annotations: all = {}, ownerReferences: [owner] = [] } = former.metadata;
   if (owner !== undefined)
-    throw new UsageError(`${from} belongs to ${owner.kind} ${owner.name}, which knows it by this name`);
+    throw new UsageError(`${from} belongs to ${owner.kind} ${owner.name}, which tracks it by name`);
   const [due] = former.status?.imageDigest === undefined ? [] : Object.keys(findDueWishes(former));
   if (due !== undefined)
     throw new UsageError(
-      `a ${due} of ${from} is due, and would be forgotten; wait for it, or take spec.${due} out`,
+      `a ${due} of ${from} is pending and would be lost; wait for it, or remove spec.${due}`,
     );
   // That one describes the object under its former name.
   const { 'kubectl.kubernetes.io/last-applied-configuration': _applied, ...annotations } = all;
@@ -124,12 +124,12 @@ export async function renameInstance(
     judge: judgeProgress,
     done: 'has its name',
   }).catch((error: unknown) => cancelRename(connection, from, created, error));
-  if (renamed === undefined) throw new Error(`${name} was deleted meanwhile`);
+  if (renamed === undefined) throw new Error(`${name} was deleted during the import`);
   const left = await waitForInstance(connection, former, { judge: judgeProgress, done: 'is deleted' });
   // While it names the former one it is not healed, and a saved manifest of it would take over the next of that name.
   if (left === undefined)
     await clusterApi.mergePatch(instances, { namespace, name }, { spec: { renamedFrom: null } }, {}, signal);
-  console.error(`${from} is now called ${name}`);
+  console.error(`Instance ${from} renamed to ${name}`);
 }
 
 /** Deletes the new instance, unless the disk is on its way to it: then the cluster completes the rename when it can. */
@@ -145,7 +145,7 @@ async function cancelRename(
   if (former === undefined || former.status?.renamedTo?.uid === uid) throw error;
   await clusterApi.delete(instances, created.metadata, { uid }, signal);
   await waitForInstance(connection, created, { judge: judgeProgress, done: 'is deleted' });
-  throw new Error(`${describeError(error).replace(/; it goes on\b.*$/s, '')}; ${from} keeps its name`);
+  throw new Error(`${describeError(error).replace(/; it continues\b.*$/s, '')}; ${from} was not renamed`);
 }
 
 /** `[IMAGE] INSTANCE`. What runs is rebuilt only by force, as it is deleted. */
@@ -159,9 +159,10 @@ export async function rebuildInstance(
   const name = second ?? first;
   const { spec, status } = await getInstance(connection, name);
   if (status?.pid !== undefined && force !== true)
-    throw new UsageError(`${name} runs; stop it first, or pass --force`);
+    throw new UsageError(`${name} is running; stop it first, or pass --force`);
   const word = second === undefined ? spec.image : first;
-  if (word === undefined) throw new UsageError(`${name} was made without an image; name one before it`);
+  if (word === undefined)
+    throw new UsageError(`${name} was created without an image; specify an image before the instance name`);
   const remote = parseRemoteWord(word);
   const image = remote === undefined ? word : await requireRemoteImage(connection, remote);
   await requireExisting(connection, namespace, [['image', images, [image]]]);
@@ -169,5 +170,5 @@ export async function rebuildInstance(
   const changed = await clusterApi.mergePatch(instances, { namespace, name }, wish, {}, signal);
   if (wait === false) return;
   await waitForInstance(connection, changed, { judge: judgeProgress, done: 'is rebuilt' });
-  console.error(`${name} has a new root disk from image ${image}`);
+  console.error(`Instance ${name} rebuilt from image ${image}`);
 }

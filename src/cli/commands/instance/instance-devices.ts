@@ -24,7 +24,7 @@ export async function addDevice(
 ): Promise<void> {
   const added = readDevice(device, type, settings);
   if (spec.devices?.[device] !== undefined)
-    throw new UsageError(`${name} has a device ${device}; "${command} device remove" takes it away`);
+    throw new UsageError(`${name} already has a device ${device}; "${command} device remove" removes it`);
   await change({ devices: { [device]: added } });
 }
 
@@ -33,7 +33,7 @@ export async function changeDevice(
   device: string,
   settings: readonly string[],
 ): Promise<void> {
-  const remedy = `an instance changes one of a profile by "muster config device override"`;
+  const remedy = 'to change a profile\'s device for one instance, use "muster config device override"';
   const { type } = requireDevice(owner, device, remedy);
   await owner.change({ devices: { [device]: readDevice(device, type, settings) } });
 }
@@ -42,13 +42,13 @@ export async function unsetDeviceKey(owner: Configured, device: string, key: str
   const { type } = requireDevice(
     owner,
     device,
-    'one of a profile is changed by "muster profile device unset"',
+    'to change a profile\'s device, use "muster profile device unset"',
   );
   await owner.change({ devices: { [device]: translateUnset(type, key, device) } });
 }
 
 export async function removeDevice(owner: Configured, device: string): Promise<void> {
-  const remedy = `one of a profile is left out by "${owner.command} device add ${owner.name} ${device} none"`;
+  const remedy = `to mask a profile's device, use "${owner.command} device add ${owner.name} ${device} none"`;
   requireDevice(owner, device, remedy);
   await owner.change({ devices: { [device]: null } });
 }
@@ -67,7 +67,7 @@ export async function overrideDevice(
   );
   const inherited = expansion.kind === 'expanded' ? expansion.instance.devices.get(device) : undefined;
   if (inherited === undefined)
-    throw new UsageError(`no profile gives ${name} a device ${device}; "muster config device add" makes one`);
+    throw new UsageError(`no profile gives ${name} a device ${device}; "muster config device add" adds one`);
   const copy: Record<string, unknown> = { ...inherited };
   for (const [part, fields] of Object.entries(readDevice(device, inherited.type, settings))) {
     if (isJsonObject(fields)) copy[part] = Object.assign({}, copy[part], fields);

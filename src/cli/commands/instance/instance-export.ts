@@ -39,7 +39,7 @@ export async function exportInstance(
 ): Promise<void> {
   const file = await resolveOutputFile(target);
   const instance = await getInstance(connection, name);
-  await tellOfVolumes(connection, instance, 'is left out; "muster volume export" saves it');
+  await tellOfVolumes(connection, instance, 'is not included; use "muster volume export" for it');
   const known = instanceOnly ? [] : await listSnapshots(connection, instance);
   const now = await takeOne(connection, instance, `export-${randomBytes(3).toString('hex')}`, '1d');
   const subject = { instance: { name, spec: instance.spec } };
@@ -88,7 +88,7 @@ export async function writeExport(
     await removeSnapshot(connection, now);
   }
   console.error(
-    `${target} has ${(subject.instance ?? subject.volume)?.name ?? ''} and ${kept.length} of its snapshots`,
+    `Wrote ${target} with ${(subject.instance ?? subject.volume)?.name ?? ''} and ${kept.length} of its snapshots`,
   );
 }
 

@@ -46,8 +46,7 @@ export async function importInstance(
   const { clusterApi, namespace, signal } = connection;
   await using archive = await openExport(file);
   const { instance, ...index } = await readIndex(archive, file);
-  if (instance === undefined)
-    throw new UsageError(`${file} holds a volume; for that there is "muster volume import"`);
+  if (instance === undefined) throw new UsageError(`${file} contains a volume; use "muster volume import"`);
   const name = given ?? instance.name;
   await requireFreeName(connection, name);
   const { apiVersion, kind } = instances;
@@ -67,12 +66,12 @@ export async function importInstance(
       const spec = { ...specForImport(changed, image), ...where };
       const wanted = { ...head, spec: flags.size === false ? withoutRootSize(spec) : spec };
       const made = await clusterApi.create(instances, wanted, signal);
-      return waitForInstance(connection, made, { judge: judgeProgress, done: 'is made' }).catch(
+      return waitForInstance(connection, made, { judge: judgeProgress, done: 'is created' }).catch(
         (error: unknown) => explainHalfImport(error, index.snapshots),
       );
     },
   );
-  if (created === undefined) throw new Error(`${name} was deleted meanwhile`);
+  if (created === undefined) throw new Error(`${name} was deleted during the import`);
   for (const one of index.snapshots) {
     const place = {
       of: { kind: 'Instance', name },
@@ -81,7 +80,9 @@ export async function importInstance(
     } as const;
     await bringSnapshot(connection, archive, place, keepIfExpired(one));
   }
-  console.error(`${name} is here with ${index.snapshots.length} snapshots; "muster start ${name}" starts it`);
+  console.error(
+    `Instance ${name} imported with ${index.snapshots.length} snapshots; "muster start ${name}" starts it`,
+  );
 }
 
 export async function requireFreeName(
@@ -89,7 +90,7 @@ export async function requireFreeName(
   name: string,
 ): Promise<void> {
   if ((await clusterApi.get(instances, { name, namespace }, signal)) !== undefined)
-    throw new UsageError(`instance "${name}" exists already; give another name after the file`);
+    throw new UsageError(`instance "${name}" already exists; give another name after the file`);
 }
 
 /** A tenant sees only its own namespace; a conflict with another one is reported by the condition `Resolved`. */
@@ -120,7 +121,7 @@ export function withoutRootSize(spec: InstanceSpec): InstanceSpec {
 export function explainHalfImport(error: unknown, known: readonly ExportedSnapshot[]): never {
   if (known.length === 0) throw error;
   throw new Error(
-    `${describeError(error)}; its snapshots are not imported: for them, delete it and import it again`,
+    `${describeError(error)}; its snapshots were not imported: to get them, delete it and import it again`,
   );
 }
 
@@ -133,7 +134,7 @@ export function openExport(file: string): Promise<ArchiveReader> {
 export async function readIndex(archive: ArchiveReader, file: string): Promise<ExportIndex> {
   if (archive.names.includes(indexEntry)) return parseIndex(await text(archive.read(indexEntry)));
   throw new UsageError(
-    `${file} is no export of an instance or a volume; for an image there is "muster image import"`,
+    `${file} is not an export of an instance or a volume; for an image, use "muster image import"`,
   );
 }
 

@@ -38,7 +38,7 @@ export async function launchWithWords(
 ): Promise<void> {
   const words = first === undefined ? [] : [first, ...rest];
   const [name, more] = words.slice(0, words.length - (wishes.args?.length ?? 0));
-  if (more !== undefined) throw new UsageError(`"${more}" is one word too many; a command comes after --`);
+  if (more !== undefined) throw new UsageError(`unexpected argument "${more}"; a command must follow --`);
   // -p is a profile to lxc and a port to Docker, and no word can be both.
   const { port = [], profile = [] } = Object.groupBy(wishes.profile, (word) =>
     word.includes(':') ? 'port' : 'profile',
@@ -78,9 +78,9 @@ async function launchInstance(
 
 async function awaitLaunch(connection: ClusterConnection, created: Instance): Promise<void> {
   const { name } = created.metadata;
-  const done = wantsRunning(created.spec) ? 'runs' : 'is made';
+  const done = wantsRunning(created.spec) ? 'runs' : 'is created';
   const launched = await waitForInstance(connection, created, { judge: judgeProgress, done });
-  if (launched === undefined) throw new Error(`${name} was deleted meanwhile`);
+  if (launched === undefined) throw new Error(`${name} was deleted during the import`);
   const { status } = launched;
   const address = status?.addresses?.[0]?.address;
   console.error(`${name} ${done} on ${status?.member ?? ''}${address === undefined ? '' : ` at ${address}`}`);
@@ -111,7 +111,7 @@ async function isMachine(
   if (imageType(image) === 'virtual-machine') return true;
   if (!vm) return false;
   throw new UsageError(
-    `image "${image.metadata.name}" is for containers; leave out --vm, or take another of "muster image list"`,
+    `image "${image.metadata.name}" is for containers; omit --vm, or choose another from "muster image list"`,
   );
 }
 

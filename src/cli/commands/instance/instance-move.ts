@@ -62,8 +62,8 @@ async function moveToMember(
   if (isSettledAt(instance, target))
     throw new UsageError(
       target.startsWith('@')
-        ? `${name} was placed in ${target} already; name a member to move it`
-        : `${name} is on member ${target} already`,
+        ? `${name} is already placed in ${target}; name a member to move it`
+        : `${name} is already on member ${target}`,
     );
   const { placement, ...rest } = await choosePlace(connection, instance, flags);
   // A member in the spec would count before the group.
@@ -88,7 +88,7 @@ async function renameUnlessMember(
     (await listIfAllowed(connection, instances, connection.namespace))?.map(({ status }) => status?.member);
   if (known?.includes(newName) === true)
     throw new UsageError(
-      `${newName} is a member: "muster move ${name} --target ${newName}" moves it there, "muster rename ${name} ${newName}" gives it that name`,
+      `${newName} is a member name: to move the instance there, run "muster move ${name} --target ${newName}"; to rename it, run "muster rename ${name} ${newName}"`,
     );
   await renameInstance(connection, name, newName, flags);
 }
@@ -97,11 +97,11 @@ function checkFlags(newName: string | undefined, flags: MoveFlags): void {
   const { target, storage, cancel } = flags;
   if (flags.instanceOnly === true || flags.live === true)
     throw new UsageError(
-      'within a cluster the snapshots go along, and migration.stateful says whether it moves live',
+      'within a cluster, snapshots always move with the instance, and migration.stateful decides whether it moves live',
     );
   if ([newName, target ?? storage, cancel].filter((given) => given !== undefined).length !== 1) {
     throw new UsageError(
-      'say one of: --target MEMBER or @GROUP (with --storage POOL if you like), --storage POOL, --target-project NAMESPACE, --cancel, or a new name',
+      'specify one of: --target MEMBER or @GROUP (optionally with --storage POOL), --storage POOL, --target-project NAMESPACE, --cancel, or a new name',
     );
   }
 }
@@ -131,11 +131,11 @@ async function cancelMove(connection: ClusterConnection, instance: Instance): Pr
   } = instance;
   if (isHandedOver(move))
     throw new UsageError(
-      `${name} is handed over already; "muster move ${name} --target ${move?.from ?? ''}" brings it back`,
+      `${name} has already been handed over; "muster move ${name} --target ${move?.from ?? ''}" moves it back`,
     );
   const wish = readWish(instance);
   if (wish === undefined || isAt(instance, wish))
-    throw new UsageError(`nobody has asked ${name} to move by its spec`);
+    throw new UsageError(`the spec of ${name} requests no move`);
   // Should the hand-over come first, this brings it back. A group that it never reached would bind its next move.
   const placement = { member, ...(wish.startsWith('@') ? { clusterGroup } : {}) };
   await clusterApi.mergePatch(instances, { namespace, name }, { spec: { placement } }, {}, signal);
@@ -154,7 +154,7 @@ async function waitForHandOver(connection: ClusterConnection, name: string, targ
     const hindrance = findHindrance(instance);
     if (hindrance !== undefined)
       throw new Error(
-        `${name}: ${hindrance}; it moves once that is mended, "muster move ${name} --cancel" gives up`,
+        `${name}: ${hindrance}; it moves once that is fixed, or cancel with "muster move ${name} --cancel"`,
       );
     if (move !== undefined) line.show(`${name}: ${describeMove(move)}`);
     await sleep(lookEveryMs, undefined, { signal: connection.signal });

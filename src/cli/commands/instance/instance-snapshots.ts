@@ -41,20 +41,20 @@ export async function takeSnapshot(
   const instance = await getInstance(connection, name).catch((error: unknown) => {
     if (!(error instanceof UsageError && incusWords.has(name))) throw error;
     throw new UsageError(
-      `this takes a snapshot: muster snapshot INSTANCE [NAME]\n${findUsageHint('snapshot')}`,
+      `this command creates a snapshot: muster snapshot INSTANCE [NAME]\n${findUsageHint('snapshot')}`,
     );
   });
   if (stateful === true) requireMemory(instance);
   const snapshot = given ?? chooseName(await listSnapshots(connection, instance));
   const taken = await takeOne(connection, instance, snapshot, expiry, stateful);
-  console.error(`${name}/${shortNameOf(taken)} keeps ${name} as it is now`);
+  console.error(`Snapshot ${name}/${shortNameOf(taken)} created`);
 }
 
 /** The object would stay, and be taken whenever the machine runs again. */
 function requireMemory({ metadata: { name }, spec }: Instance): void {
   if (spec.type !== 'virtual-machine')
-    throw new UsageError(`${name} is a container, whose memory cannot be kept; leave out --stateful`);
-  if (!wantsRunning(spec)) throw new UsageError(`${name} does not run; start it, or leave out --stateful`);
+    throw new UsageError(`${name} is a container, whose memory state cannot be saved; omit --stateful`);
+  if (!wantsRunning(spec)) throw new UsageError(`${name} is not running; start it, or omit --stateful`);
 }
 
 /** The instance is stopped and started again by its member, also when this program ends before. */
@@ -67,7 +67,7 @@ export async function restoreSnapshot(
   const instance = await getInstance(connection, name);
   const found = await getSnapshot(connection, instance, snapshot);
   if (!isTrue(found.status, 'Ready')) throw new Error(`${name}/${snapshot}: ${explainSnapshot(found)}`);
-  await tellOfVolumes(connection, instance, 'stays as it is; "muster volume restore" takes it back');
+  await tellOfVolumes(connection, instance, 'is not restored; use "muster volume restore" for it');
   // The time makes it another wish than the last one for the same snapshot.
   const restore = { snapshot: found.metadata.name, request: new Date(systemClock.now()).toISOString() };
   const changed = await clusterApi.mergePatch(
@@ -82,12 +82,12 @@ export async function restoreSnapshot(
       const progress = judgeProgress(seen);
       const isRestored = isDeepStrictEqual(seen.status?.restored, restore);
       if (progress.kind === 'waiting' || isRestored) return progress;
-      const message = 'its member has not begun yet';
+      const message = 'its member has not started the operation yet';
       return { kind: 'waiting', isStalled: false, isMemberOffline: false, message };
     },
     done: 'is restored',
   });
-  console.error(`${name} is as it was when ${name}/${snapshot} was taken`);
+  console.error(`Instance ${name} restored from snapshot ${name}/${snapshot}`);
 }
 
 interface PublishFlags {
@@ -127,7 +127,7 @@ export async function publishInstance(
   } finally {
     if (word === undefined) await removeSnapshot(connection, snapshot);
   }
-  console.error(`image "${name}" is made`);
+  console.error(`image "${name}" published`);
 }
 
 export async function deleteSnapshot(
@@ -156,7 +156,7 @@ export async function takeOne(
 ): Promise<Snapshot> {
   // The object would stay, and keep some later moment under a name that was meant for this one.
   if (status?.imageDigest === undefined)
-    throw new UsageError(`${name} has no disk yet; "muster info ${name}" says what it waits for`);
+    throw new UsageError(`${name} has no disk yet; "muster info ${name}" shows what it is waiting for`);
   const of = { kind: 'Instance', name } as const;
   const order = { of, name: nameSnapshot({ instance: name, snapshot }), expiry, stateful };
   return takeSnapshotOf({ ...connection, namespace }, order);

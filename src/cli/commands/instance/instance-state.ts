@@ -95,7 +95,7 @@ export async function deleteInstances(
   const found = await getInstances(connection, names);
   const running = found.find((instance) => wantsRunning(instance.spec) && isUp(instance));
   if (running !== undefined && force !== true) {
-    throw new UsageError(`${running.metadata.name} runs; stop it first, or pass --force`);
+    throw new UsageError(`${running.metadata.name} is running; stop it first, or pass --force`);
   }
   for (const instance of found) {
     const { name, namespace = '', uid } = instance.metadata;
@@ -111,7 +111,7 @@ function refuseStopped(found: readonly Instance[]): void {
   const stopped = found.find(({ spec }) => !wantsRunning(spec));
   if (stopped === undefined) return;
   const { name } = stopped.metadata;
-  throw new UsageError(`${name} does not run; "muster start ${name}" starts it`);
+  throw new UsageError(`${name} is not running; "muster start ${name}" starts it`);
 }
 
 function isUp({ status }: Instance): boolean {
@@ -141,7 +141,7 @@ function getInstances(connection: ClusterConnection, names: readonly string[]): 
 async function untilInterrupted(run: (interrupted: AbortSignal) => Promise<void>): Promise<void> {
   const ended = new AbortController();
   const interrupt = (): void => {
-    ended.abort(new Error('interrupted; what has been stopped is started again by its member'));
+    ended.abort(new Error('interrupted; any instance that was stopped is started again by its member'));
   };
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
   for (const signal of signals) process.once(signal, interrupt);

@@ -39,7 +39,7 @@ async function printInstances(
   const names = words.filter((word) => !word.includes('='));
   const link = names.find((name) => name.includes(':'))?.split(':')[0];
   if (link !== undefined)
-    throw new UsageError(`the instances of a linked cluster are listed by "muster --cluster ${link} list"`);
+    throw new UsageError(`to list the instances of a linked cluster, use "muster --cluster ${link} list"`);
   const columns = instanceColumns(letters, isEverywhere);
   const scope = isEverywhere ? {} : { namespace };
   const { items } = await clusterApi.list(
@@ -56,7 +56,7 @@ async function printInstances(
   if (chosen.length === 0 && (output === 'table' || output === 'wide')) {
     const named = names.length === 0 ? 'instance' : `instance whose name begins with ${names.join(' or ')}`;
     const what = filters.length === 0 && selector === undefined ? named : 'such instance';
-    console.error(`There is no ${what}${isEverywhere ? '' : ` in namespace ${namespace}`}.`);
+    console.error(`Found no ${what}${isEverywhere ? '' : ` in namespace ${namespace}`}.`);
     return;
   }
   process.stdout.write(formatObjects(chosen, columns, output));

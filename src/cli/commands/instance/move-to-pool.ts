@@ -27,13 +27,13 @@ export async function moveToPool(
   const changed = await patch({ devices, moveToPool: pool });
   if (wait === false) return;
   const moved = await waitForInstance(connection, changed, { judge: judgeMove, done: 'has moved' });
-  if (moved === undefined) throw new Error(`${name} was deleted meanwhile`);
+  if (moved === undefined) throw new Error(`${name} was deleted during the import`);
   const failure = findFailure(moved);
   if (failure !== undefined) {
     // Otherwise it would stay stopped while its member retries.
     await patch(mergeDiff(changed.spec, instance.spec) ?? {});
     throw new Error(
-      `moving ${name} to pool ${pool} failed: ${failure}; its spec names its former pool again`,
+      `moving ${name} to pool ${pool} failed: ${failure}; its spec was reset to the former pool`,
     );
   }
   await patch({ moveToPool: null });
@@ -48,7 +48,7 @@ async function requireLocalPools(
   const pool = (await listIfAllowed(connection, storagePools, ''))?.find((one) => one.metadata.name === name);
   if (status?.sharedPool !== undefined || (pool !== undefined && isSharedDriver(pool.spec.driver)))
     throw new UsageError(
-      `${metadata.name} enters or leaves a shared pool only with a move to another member; add --target MEMBER`,
+      `${metadata.name} can enter or leave a shared pool only by moving to another member; add --target MEMBER`,
     );
   if (pool !== undefined && status?.member !== undefined && !isCreatedOn(pool, status.member))
     throw new UsageError(`member ${status.member} does not have pool ${name}; add --target MEMBER`);

@@ -28,7 +28,7 @@ export async function printUsage(
   const { clusterApi, namespace, signal } = connection;
   const { items } = await clusterApi.list(usages, isEverywhere ? {} : { namespace }, signal);
   if (items.length === 0 && (output === 'table' || output === 'wide')) {
-    console.error(`No instance runs${isEverywhere ? '' : ` in namespace ${namespace}`}.`);
+    console.error(`No instance is running${isEverywhere ? '' : ` in namespace ${namespace}`}.`);
     return;
   }
   const busiest = items.toSorted((one, other) => readCpus(other) - readCpus(one));
@@ -51,7 +51,7 @@ async function printHistory(connection: ClusterConnection, name: string, output:
   );
   if (output === 'json' || output === 'yaml') process.stdout.write(formatWhole(history, output));
   else if (history.length === 0)
-    console.error(`There is no sample of ${name} yet: one is taken every minute while it runs.`);
+    console.error(`No sample of ${name} yet: one is taken every minute while it runs.`);
   else console.log(formatTable(historyTitles, history.map(describeSample)));
 }
 

@@ -206,6 +206,6 @@ export async function createForward(
 function parsePosition(text: string, most: number): number {
   if (/^[1-9]\d*$/.test(text) && Number(text) <= most) return Number(text) - 1;
   throw new UsageError(
-    most === 0 ? 'it has no rule in that direction' : `a position is 1 to ${most}, not "${text}"`,
+    most === 0 ? 'it has no rule in that direction' : `the position must be 1 to ${most}, not "${text}"`,
   );
 }

@@ -8,11 +8,11 @@ const keys: typeof networkKeys.keys = { ...networkKeys.keys, 'security.acls': li
 
 /** LXD's keys for what has another shape here. */
 const otherWays: readonly (readonly [RegExp, string])[] = [
-  [/^tunnel\./, 'bridge.mode=vxlan or gre joins all members, and no tunnel leads elsewhere'],
+  [/^tunnel\./, 'bridge.mode=vxlan or gre connects all members; tunnels to other hosts are not supported'],
   [/^fan\./, 'bridge.mode=fan needs at most ipv4.address'],
   [/^bgp\.peers\./, '"kubectl edit network NAME" sets spec.bgp'],
-  [/^ipv[46]\.routes$/, 'a card has routes, within spec.grants of the Network'],
-  [/^dns\.zone\./, 'a NetworkZone names its networks'],
+  [/^ipv[46]\.routes$/, 'set routes on a NIC, within spec.grants of the Network'],
+  [/^dns\.zone\./, 'list the network in a NetworkZone'],
 ];
 
 /** The spec with LXD's keys set; one without a value gets its default. `target` is the member whose own settings are meant. */
@@ -53,9 +53,9 @@ function checkTarget(
 ): void {
   const own = settings.find(({ path }) => path[0] === 'member');
   if (own !== undefined && target === undefined)
-    throw new UsageError(`${own.key} is what one member has: name it with --target MEMBER`);
+    throw new UsageError(`${own.key} is member-specific: pass --target MEMBER`);
   if (own === undefined && target !== undefined)
-    throw new UsageError(`${settings[0]?.key ?? 'a network'} is the same on all members: leave --target out`);
+    throw new UsageError(`${settings[0]?.key ?? 'a network'} is the same on all members: omit --target`);
 }
 
 function readSetting(

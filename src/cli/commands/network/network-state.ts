@@ -114,7 +114,7 @@ async function readStates({ endpoint, signal }: ClusterConnection, { metadata, s
         await requestOnce(endpoint, { method: 'GET', path, query: { member } }, answerMs, signal),
       );
     } catch (error) {
-      console.error(`Nothing is known of ${member}: ${describeError(error)}`);
+      console.error(`No state from ${member}: ${describeError(error)}`);
     }
   };
   if (spec.type === 'bridge') await Promise.all((status?.members ?? []).map(ask));

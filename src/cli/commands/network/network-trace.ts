@@ -34,9 +34,9 @@ export async function traceNetwork(
   const ends = traces.map((steps) => steps.at(-1)?.end ?? 'arrived');
   const verdicts = {
     arrived: 'It arrives.',
-    dropped: 'It is dropped.',
-    rejected: 'It is rejected.',
-    unreachable: 'It does not get there.',
+    dropped: 'The packet is dropped.',
+    rejected: 'The packet is rejected.',
+    unreachable: 'The packet does not reach its destination.',
   };
   const texts = traces.map((steps, index) => {
     const table = formatTable(
@@ -45,7 +45,7 @@ export async function traceNetwork(
     );
     const end = ends[index] ?? 'arrived';
     const leaves = end === 'arrived' && steps.at(-1)?.place === 'outside';
-    return `${table.trimEnd()}\n${leaves ? 'Nothing of Muster stops it.' : verdicts[end]}`;
+    return `${table.trimEnd()}\n${leaves ? 'Muster does not block the packet.' : verdicts[end]}`;
   });
   console.log(texts.join('\n\n'));
   if (ends.some((end) => end !== 'arrived')) process.exitCode = 1;
@@ -55,7 +55,7 @@ function parseService(word: string | undefined): Pick<Packet, 'port' | 'protocol
   if (word === undefined) return { protocol: 'ping' };
   const [, port, protocol = 'tcp'] = /^([1-9]\d{0,4})(?:\/(tcp|udp))?$/.exec(word) ?? [];
   if (!(Number(port) <= 65_535))
-    throw new UsageError(`"${word}" is no port: write 443 or 53/udp, or nothing for a ping`);
+    throw new UsageError(`"${word}" is not a port: write 443 or 53/udp, or nothing for a ping`);
   return { protocol: protocol === 'udp' ? 'udp' : 'tcp', port: Number(port) };
 }
 
@@ -70,14 +70,14 @@ function findEnds(
   const key = word.includes('/') ? word : `${namespace}/${word}`;
   const own = cards.filter((card) => `${card.namespace}/${card.instance}` === key);
   if (own.length === 0)
-    throw new UsageError(
-      `"${word}" is neither an address nor an instance that has a member and a network card`,
-    );
+    throw new UsageError(`"${word}" is neither an address nor a placed instance with a NIC`);
   const ends = own.flatMap((card) =>
     card.addresses.filter((one) => isIP(one) === family).map((address) => ({ card, address })),
   );
   if (ends.length === 0)
-    throw new UsageError(`${key} has no IPv${family} address; does it run, and has its network one?`);
+    throw new UsageError(
+      `${key} has no IPv${family} address; check that it is running and that its network has a subnet of that family`,
+    );
   return ends;
 }
 

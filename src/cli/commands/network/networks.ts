@@ -51,7 +51,7 @@ export async function getNetwork({ clusterApi, signal }: ClusterConnection, name
   const found = await clusterApi.get(networks, { name }, signal);
   if (found !== undefined) return found;
   const names = (await clusterApi.list(networks, {}, signal)).items.map(({ metadata }) => metadata.name);
-  const known = names.length === 0 ? '"muster network create" makes one' : nameKnown(name, names);
+  const known = names.length === 0 ? 'create one with "muster network create"' : nameKnown(name, names);
   throw new UsageError(`network "${name}" does not exist; ${known}`);
 }
 
@@ -69,12 +69,16 @@ export async function createNetwork(
     .catch((error: unknown) => {
       if (!isApiError(error, 'AlreadyExists')) throw error;
       throw new UsageError(
-        `network "${name}" exists already; "muster network set" changes it, with --target for one member`,
+        `network "${name}" already exists; change it with "muster network set", with --target for one member`,
       );
     });
-  const { status } = await untilWorks(connection, created, `"muster network delete ${name}" gives up`);
+  const { status } = await untilWorks(
+    connection,
+    created,
+    `or delete it with "muster network delete ${name}"`,
+  );
   const subnets = [status?.ipv4Address, status?.ipv6Address].filter((subnet) => subnet !== undefined);
-  console.error([`Network ${name} is there on every member that is online`, ...subnets].join(', '));
+  console.error([`Network ${name} is ready on all online members`, ...subnets].join(', '));
 }
 
 function requireTarget(connection: ClusterConnection, target: string | undefined): Promise<void> {
@@ -86,10 +90,10 @@ async function untilWorks(connection: ClusterConnection, written: Network, wayOu
   const { name } = written.metadata;
   const network = await waitUntilReady(connection, networks, written).catch((error: unknown) => {
     connection.signal.throwIfAborted();
-    throw new Error(`${describeError(error)}; it goes on once that is mended, ${wayOut}`);
+    throw new Error(`${describeError(error)}; it continues once that is fixed, ${wayOut}`);
   });
   const peered = findCondition(network.status, 'Peered');
-  if (peered?.reason === 'Pending') console.error(`Network ${name} waits for a peer: ${peered.message}`);
+  if (peered?.reason === 'Pending') console.error(`Network ${name} is waiting for a peer: ${peered.message}`);
   return network;
 }
 
@@ -138,13 +142,13 @@ async function change(
     const patch = { metadata: { resourceVersion }, spec: mergeDiff(spec, edit(spec)) };
     try {
       const changed = await clusterApi.mergePatch(networks, { name }, patch, {}, signal);
-      const { status } = await untilWorks(connection, changed, 'and the change stays until you take it back');
+      const { status } = await untilWorks(connection, changed, 'and the change stays until you revert it');
       const hasLeftSubnet = (['ipv4Address', 'ipv6Address'] as const).some(
         (field) => before?.[field] !== undefined && before[field] !== status?.[field],
       );
       if (hasLeftSubnet && isTrue(status, 'InUse'))
         console.error(
-          `What runs on ${name} still has addresses of the former subnet, and is cut off: restart it`,
+          `Running instances on ${name} still have addresses in the old subnet, and are cut off: restart them`,
         );
       return;
     } catch (error) {
@@ -167,14 +171,14 @@ export async function attachNetwork(
     Array.from({ length: taken.size + 1 }, (_, index) => `eth${index}`).find((one) => !taken.has(one)) ??
     '';
   if (taken.has(chosen))
-    throw new UsageError(`${name} has a device ${chosen} already; leave the name out for a free one`);
+    throw new UsageError(`${name} already has a device ${chosen}; omit the name to get a free one`);
   const spec = { devices: { [chosen]: { type: 'nic', nic: { network } } } };
   const changed = await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
   const hindrance = await findHindrance(connection, changed);
   console.error(
     hindrance === undefined
-      ? `${name} has the card ${chosen} on ${network}; what runs inside has to bring it into use`
-      : `${name} is to get the card ${chosen} on ${network}, but: ${hindrance}`,
+      ? `${name} has the NIC ${chosen} on ${network}; configure it inside the instance`
+      : `the NIC ${chosen} on ${network} was added to ${name}, but: ${hindrance}`,
   );
 }
 
@@ -190,11 +194,11 @@ export async function detachNetwork(
     .map(([one]) => one);
   const [card] = cards;
   if (card === undefined) {
-    const remedy = `one of a profile is left out by "muster config device add ${name} DEVICE none"`;
-    throw new UsageError(`${name} itself has no such card on ${network}; ${remedy}`);
+    const remedy = `to mask a profile's NIC, use "muster config device add ${name} DEVICE none"`;
+    throw new UsageError(`${name} itself has no such NIC on ${network}; ${remedy}`);
   }
   if (cards.length > 1)
-    throw new UsageError(`${name} has the cards ${cards.join(', ')} on ${network}: name one`);
+    throw new UsageError(`${name} has the NICs ${cards.join(', ')} on ${network}: name one`);
   await instance.change({ devices: { [card]: null } });
 }
 
@@ -219,7 +223,7 @@ export async function deleteNetwork(connection: ClusterConnection, name: string)
   );
   if (routed !== undefined)
     throw new UsageError(
-      `network "${name}" is the uplink of ${routed.metadata.name}; give that another, or delete it first`,
+      `network "${name}" is the uplink of ${routed.metadata.name}; change that network's uplink, or delete it first`,
     );
   const users = [...lists[0].items, ...lists[1].items]
     .filter(
@@ -233,5 +237,5 @@ export async function deleteNetwork(connection: ClusterConnection, name: string)
     throw new UsageError(`network "${name}" is used by ${some}; detach or delete them first`);
   }
   await clusterApi.delete(networks, { name }, {}, signal);
-  console.error(`Network ${name} is deleted as soon as nothing uses it`);
+  console.error(`Network ${name} will be deleted when nothing uses it`);
 }

@@ -51,7 +51,7 @@ export function parseSelector(text: string): { matchLabels?: Record<string, stri
 export function parseForwardPort(word: string): NetworkForwardPort {
   const [, range, target, protocol] = /^(\d+(?:-\d+)?)(?::(\d+))?(?:\/(tcp|udp))?$/.exec(word) ?? [];
   if (range === undefined)
-    throw new UsageError(`"${word}" is no port: write 443, 443:8443, 8000-8010 or 53/udp`);
+    throw new UsageError(`"${word}" is not a port: write 443, 443:8443, 8000-8010 or 53/udp`);
   return {
     ...parseRange(range),
     ...(target === undefined ? {} : { targetPort: Number(target) }),
@@ -71,7 +71,7 @@ function parsePeer(word: string): Peer {
   const [address = '', prefix = address.includes(':') ? 128 : 32] = word.split('/');
   if (isIP(address) !== 0) return { ipBlock: { cidr: `${address}/${prefix}` } };
   throw new UsageError(
-    `"${word}" is no source or destination: write an address, a subnet, $SET, LABEL=VALUE, * for the namespace, or @internal`,
+    `"${word}" is not a valid source or destination: write an address, a subnet, $SET, LABEL=VALUE, * for the namespace, or @internal`,
   );
 }
 
@@ -79,7 +79,8 @@ function parsePorts(values: ReadonlyMap<string, string>): NetworkACLIngressRuleP
   const protocol = choose('a protocol', values.get('protocol') ?? 'tcp', protocols);
   const [icmpType, icmpCode] = ['icmp_type', 'icmp_code'].map((key) => {
     const text = values.get(key);
-    if (text !== undefined && !/^\d+$/.test(text)) throw new UsageError(`${key} is a number, not "${text}"`);
+    if (text !== undefined && !/^\d+$/.test(text))
+      throw new UsageError(`${key} must be a number, not "${text}"`);
     return text === undefined ? undefined : Number(text);
   });
   const ranges = values.has('destination_port')
@@ -94,13 +95,13 @@ function parsePorts(values: ReadonlyMap<string, string>): NetworkACLIngressRuleP
 
 function parseRange(text: string): { port: number; endPort?: number } {
   const [, first, last] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? [];
-  if (first === undefined) throw new UsageError(`"${text}" is no port: write 80 or 8000-8010`);
+  if (first === undefined) throw new UsageError(`"${text}" is not a port: write 80 or 8000-8010`);
   return { port: Number(first), ...(last === undefined ? {} : { endPort: Number(last) }) };
 }
 
 function choose<T>(what: string, word: string, choices: Readonly<Record<string, T>>): T {
   const found = Object.entries(choices).find(([name]) => name === word);
   if (found === undefined)
-    throw new UsageError(`${what} is one of ${Object.keys(choices).join(', ')}, not "${word}"`);
+    throw new UsageError(`${what} must be one of ${Object.keys(choices).join(', ')}, not "${word}"`);
   return found[1];
 }

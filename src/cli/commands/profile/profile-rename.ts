@@ -32,7 +32,7 @@ export async function renameProfile(
     existing.metadata.deletionTimestamp !== undefined ||
     !isDeepStrictEqual(existing.spec, spec)
   )
-    throw new UsageError(`profile "${name}" exists already`);
+    throw new UsageError(`profile "${name}" already exists`);
   for (const user of (await clusterApi.list(instances, { namespace }, signal)).items) {
     const named = instanceProfiles(user.spec);
     if (!named.includes(former)) continue;
@@ -40,7 +40,7 @@ export async function renameProfile(
     await clusterApi.mergePatch(instances, { namespace, name: user.metadata.name }, patch, {}, signal);
   }
   await clusterApi.delete(profiles, { namespace, name: former }, {}, signal);
-  console.error(`Profile ${former} is called ${name} now.`);
+  console.error(`Profile ${former} renamed to ${name}.`);
 }
 
 async function refuseFixedName(
@@ -48,7 +48,7 @@ async function refuseFixedName(
   name: string,
 ): Promise<void> {
   if (name === 'default')
-    throw new UsageError('profile "default" keeps its name: instances that name no profile get it');
+    throw new UsageError('profile "default" cannot be renamed: instances that list no profile use it');
   const { items } = await clusterApi.list(instanceSets, { namespace }, signal);
   const set = items.find(({ spec }) => {
     const template = spec.template.spec as InstanceSpec; // admission has checked it as one

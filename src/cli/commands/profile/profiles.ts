@@ -62,7 +62,7 @@ export async function deleteProfile(connection: ClusterConnection, name: string)
   if (users.length > 0) {
     const names = users.map(({ metadata }) => metadata.name).join(', ');
     throw new UsageError(
-      `profile "${name}" is used by ${names}; "muster profile remove" takes it from an instance`,
+      `profile "${name}" is used by ${names}; "muster profile remove" removes it from an instance`,
     );
   }
   await clusterApi.delete(profiles, { namespace, name }, {}, signal);

@@ -39,7 +39,7 @@ export function readPoolSettings(settings: Readonly<Record<string, string>>): ob
     const [field, read] = keys.get(key) ?? [];
     if (field === undefined)
       throw new UsageError(
-        `a storage pool has no setting "${key}"; there are ${[...keys.keys(), 'source'].join(', ')}`,
+        `a storage pool has no setting "${key}"; valid keys: ${[...keys.keys(), 'source'].join(', ')}`,
       );
     const value = read === undefined ? text : read(text, key);
     const [outer = '', inner] = field.split('.');
@@ -60,11 +60,12 @@ function readCephfsPath(value: string): object {
 }
 
 function readCount(value: string, key: string): number {
-  if (!/^\d+$/.test(value)) throw new UsageError(`${key} is a whole number, not "${value}"`);
+  if (!/^\d+$/.test(value)) throw new UsageError(`${key} must be an integer, not "${value}"`);
   return Number(value);
 }
 
 function readSwitch(value: string, key: string): boolean {
-  if (value !== 'true' && value !== 'false') throw new UsageError(`${key} is true or false, not "${value}"`);
+  if (value !== 'true' && value !== 'false')
+    throw new UsageError(`${key} must be true or false, not "${value}"`);
   return value === 'true';
 }

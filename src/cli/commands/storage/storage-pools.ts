@@ -33,7 +33,7 @@ export async function listPools(
 async function getPool({ clusterApi, signal }: ClusterConnection, name: string): Promise<StoragePool> {
   const pool = await clusterApi.get(storagePools, { name }, signal);
   if (pool !== undefined) return pool;
-  throw new UsageError(`there is no storage pool "${name}"; "muster storage list" shows them`);
+  throw new UsageError(`storage pool "${name}" not found; "muster storage list" lists them`);
 }
 
 /** What each member has of it. */
@@ -63,7 +63,7 @@ export async function createPool(
   const { source, ...others } = Object.fromEntries(readKeyValues(words));
   const settings = readPoolSettings(others);
   if ((source === undefined) !== (target === undefined))
-    throw new UsageError('source=... is what one member has: name it with --target MEMBER');
+    throw new UsageError('source=... is member-specific: pass --target MEMBER');
   const { apiVersion, kind } = storagePools;
   const members = target === undefined ? {} : { members: [{ name: target, source }] };
   const spec = {
@@ -74,7 +74,7 @@ export async function createPool(
   const pool = { apiVersion, kind, metadata: { name }, spec };
   const created = await connection.clusterApi.create(storagePools, pool, connection.signal);
   await waitUntilMade(connection, storagePools, created, `muster storage delete ${name}`);
-  console.error(`Storage pool ${name} is there on every member that is online`);
+  console.error(`Storage pool ${name} is ready on all online members`);
 }
 
 /** The API says which settings can be changed. */
@@ -85,13 +85,13 @@ export async function changePool(
 ): Promise<void> {
   const { source, ...others } = Object.fromEntries(readKeyValues(words));
   if (source !== undefined)
-    throw new UsageError(`a source is one member's: see spec.members in "kubectl edit storagepool ${name}"`);
+    throw new UsageError(
+      `the source is member-specific: see spec.members in "kubectl edit storagepool ${name}"`,
+    );
   const spec = readPoolSettings(others);
   await getPool(connection, name);
   await connection.clusterApi.mergePatch(storagePools, { name }, { spec }, {}, connection.signal);
-  console.error(
-    `Storage pool ${name} is changed; "muster storage info ${name}" says what each member has made of it`,
-  );
+  console.error(`Storage pool ${name} updated; "muster storage info ${name}" shows its state on each member`);
 }
 
 export async function deletePool(connection: ClusterConnection, name: string): Promise<void> {
@@ -104,7 +104,7 @@ export async function deletePool(connection: ClusterConnection, name: string): P
     throw new UsageError(`storage pool "${name}" is used by ${some}; move or delete them first`);
   }
   await clusterApi.delete(storagePools, { name }, {}, signal);
-  console.error(`Storage pool ${name} is deleted as soon as nothing uses it`);
+  console.error(`Storage pool ${name} will be deleted when nothing uses it`);
 }
 
 /** From the specs, because the condition InUse lags, and counts what is being deleted. */

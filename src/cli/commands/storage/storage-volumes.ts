@@ -70,7 +70,7 @@ export async function printVolume(
     Pool: spec.pool,
     Member: status?.member,
     Deleted:
-      metadata.deletionTimestamp && `${metadata.deletionTimestamp}; it goes as soon as nothing uses it`,
+      metadata.deletionTimestamp && `${metadata.deletionTimestamp}; it will be deleted when nothing uses it`,
     Waiting: ready?.status === 'False' ? ready.message : undefined,
     Content: spec.contentType ?? 'filesystem',
     Size: spec.size,
@@ -97,7 +97,7 @@ export async function createVolume(
   const created = await makeVolume(connection, name, spec);
   if (target !== undefined) await waitForVolume(connection, created);
   const where = target ?? 'the member of the first instance that uses it';
-  console.error(`Volume ${name} is made on ${where}`);
+  console.error(`Volume ${name} created on ${where}`);
 }
 
 export async function changeVolume(
@@ -147,7 +147,7 @@ export async function deleteVolume(
   const users = await listUsers(connection, found);
   if (users.length > 0) {
     throw new UsageError(
-      `volume "${volume}" is used by ${users.join(', ')}; "muster volume detach" takes it from an instance`,
+      `volume "${volume}" is used by ${users.join(', ')}; "muster volume detach" detaches it from an instance`,
     );
   }
   await clusterApi.delete(storageVolumes, { namespace, name: found.metadata.name }, {}, signal);
@@ -187,7 +187,7 @@ export async function attachVolume(
   } = await getInstance(connection, instance);
   const { metadata, spec } = await getVolumeFor(connection, pool, volume, status?.member);
   const { path, device = volume } = readPlace(spec, place);
-  if (devices[device] !== undefined) throw new UsageError(`${instance} has a device ${device} already`);
+  if (devices[device] !== undefined) throw new UsageError(`${instance} already has a device ${device}`);
   const disk = { path, volume: metadata.name };
   await tellHindrance(connection, await changeDevice(connection, instance, device, { type: 'disk', disk }));
 }
@@ -199,7 +199,7 @@ function readPlace(
   const [last, device] = place.toReversed();
   if (contentType === 'filesystem') {
     if (last?.startsWith('/') === true && place.length <= 2) return { path: last, device };
-    throw new UsageError('say where it is mounted inside, such as /srv');
+    throw new UsageError('specify the mount path in the instance, such as /srv');
   }
   if (last?.startsWith('/') !== true && place.length <= 1) return { device: last };
   throw new UsageError(`a volume of the content type ${contentType} has no path: the guest mounts it`);
@@ -223,8 +223,8 @@ export async function detachVolume(
   if (found.length === 0) throw new UsageError(`${instance} itself has no device with volume ${volume}`);
   if (metadata.deletionTimestamp !== undefined) {
     throw new UsageError(
-      `volume "${volume}" was deleted, and its files go with its last user; save what you need, ` +
-        `and then say "muster device remove ${instance} ${found[0] ?? ''}"`,
+      `volume "${volume}" was deleted, and its files are removed when the last instance detaches it; ` +
+        `save what you need, then run "muster device remove ${instance} ${found[0] ?? ''}"`,
     );
   }
   for (const name of found) await changeDevice(connection, instance, name, null);
@@ -243,7 +243,7 @@ export async function snapshotVolume(
   const snapshot = given ?? chooseName(await listSnapshots(connection, found));
   const name = nameVolumeSnapshot(metadata.name, snapshot);
   await takeSnapshotOf(connection, { of: { kind: 'StorageVolume', name: metadata.name }, name, expiry });
-  console.error(`${volume}/${snapshot} keeps ${volume} as it is now`);
+  console.error(`Snapshot ${volume}/${snapshot} created`);
 }
 
 /** A wish that waited for a running instance would erase the volume at its next stop, which may be months away. */
@@ -260,7 +260,7 @@ export async function restoreVolume(
   const users = await listUsers(connection, stored, ({ spec }) => wantsRunning(spec));
   if (users.length > 0)
     throw new UsageError(
-      `volume "${volume}" is in use, and stays as it is; first "muster stop ${users.join(' ')}"`,
+      `volume "${volume}" is in use, and was not changed; run "muster stop ${users.join(' ')}" first`,
     );
   const restore = { snapshot: found.metadata.name, request: new Date(systemClock.now()).toISOString() };
   const wish = { spec: { restore } };
@@ -274,7 +274,7 @@ export async function restoreVolume(
   await waitUntilReady(connection, storageVolumes, changed, ({ status }) =>
     isDeepStrictEqual(status?.restored, restore),
   );
-  console.error(`${volume} is as it was when ${volume}/${snapshot} was taken`);
+  console.error(`Volume ${volume} restored from snapshot ${volume}/${snapshot}`);
 }
 
 async function changeDevice(

@@ -39,9 +39,9 @@ export async function copyVolume(
   flags: SizeFlags & TargetFlags & TransferFlags & { readonly destinationTarget?: string },
 ): Promise<void> {
   if (namesLink(source, target) && flags.size === false)
-    throw new UsageError('--no-size is served only within a cluster');
+    throw new UsageError('--no-size is supported only within a cluster');
   if (namesLink(source, target)) return transferVolume(connection, 'Copy', [source, target], flags);
-  if (flags.refresh === true) throw new UsageError('--refresh is served only between clusters');
+  if (flags.refresh === true) throw new UsageError('--refresh is supported only between clusters');
   await allOrNothing(connection, (own) => copyBeside(own, source, target, flags));
 }
 
@@ -67,7 +67,7 @@ async function copyBeside(
   const created = await makeVolume(connection, name, spec, member);
   await waitForVolume(connection, created);
   if (isPassing) await removeSnapshot(connection, taken);
-  console.error(`${target} holds what ${source} does`);
+  console.error(`Volume ${target} copied from ${source}`);
 }
 
 function parseWords(source: string, target: string) {
@@ -110,8 +110,7 @@ export async function importVolume(
   const { volume, disk, snapshots } = await (type === 'iso'
     ? indexIso(archive, file, pool)
     : readIndex(archive, file));
-  if (volume === undefined)
-    throw new UsageError(`${file} holds an instance; for that there is "muster import"`);
+  if (volume === undefined) throw new UsageError(`${file} contains an instance; use "muster import"`);
   await requirePlace(connection, pool, target);
   const name = given ?? volume.name;
   const { contentType, shared, size, description, snapshots: schedule } = volume.spec;
@@ -142,7 +141,7 @@ export async function importVolume(
       { of, name: nameVolumeSnapshot(of.name, one.name), member },
       keepIfExpired(one),
     );
-  console.error(`Volume ${name} is on ${member ?? 'its member'} with ${snapshots.length} snapshots`);
+  console.error(`Volume ${name} imported on ${member ?? 'its member'} with ${snapshots.length} snapshots`);
 }
 
 /** It expires, in case this program does not live to delete it. */

@@ -41,7 +41,8 @@ export async function moveVolume(
 
 function parseWord(word: string): readonly [pool: string, name: string] {
   const [pool = '', name = '', ...more] = word.split('/');
-  if (pool === '' || name === '' || more.length > 0) throw new UsageError('write POOL/VOLUME twice');
+  if (pool === '' || name === '' || more.length > 0)
+    throw new UsageError('write POOL/VOLUME for both the source and the target');
   return [pool, name];
 }
 
@@ -53,7 +54,7 @@ async function moveToMember(
   const { clusterApi, signal } = connection;
   const { name } = volume.metadata;
   const from = volume.status?.member;
-  if (from === member) throw new UsageError(`volume ${name} is on member ${member} already`);
+  if (from === member) throw new UsageError(`volume ${name} is already on member ${member}`);
   const request = (to: string | undefined) =>
     clusterApi.mergePatch(storageVolumes, volume.metadata, { spec: { member: to ?? null } }, {}, signal);
   const waitFor = (changed: StorageVolume, isDone: (seen: StorageVolume) => boolean) =>

@@ -21,8 +21,8 @@ export async function askMaas(server: MaasServer, request: MaasRequest, limitMs 
     throw new Error(doing, { cause: error });
   });
   if (status === 200) return parseAnswer(text, doing);
-  const advice = status === 401 ? ' (the key is not taken, or the clocks differ)' : '';
-  const message = `${doing}: it answers ${status}${advice}: ${cleanMaasText(server, text)}`;
+  const advice = status === 401 ? ' (the key was rejected, or the clocks differ)' : '';
+  const message = `${doing}: it returned ${status}${advice}: ${cleanMaasText(server, text)}`;
   // A gateway that fails says nothing of what the server behind it has done.
   throw status < 500 && status !== 408 && status !== 429 ? new HostRefused(message) : new Error(message);
 }
@@ -68,6 +68,6 @@ function parseAnswer(text: string, doing: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new Error(`${doing}: the answer is no JSON; the URL of a MAAS server usually ends with /MAAS`);
+    throw new Error(`${doing}: the response is not JSON; the URL of a MAAS server usually ends with /MAAS`);
   }
 }

@@ -21,13 +21,13 @@ export function findMaasUrlProblem(text: string): string | undefined {
   const isPlain = url !== null && url.username + url.password + url.search + url.hash === '';
   return isPlain && ['http:', 'https:'].includes(url.protocol)
     ? undefined
-    : 'the URL of a MAAS server is like https://maas.example:5443/MAAS';
+    : 'the URL of a MAAS server looks like https://maas.example:5443/MAAS';
 }
 
 export function findMaasKeyProblem(key: string): string | undefined {
   return /^[\w-]+:[\w-]+:[\w-]+$/.test(key)
     ? undefined
-    : 'an API key of MAAS has three parts with colons between them; "maas apikey --username NAME" prints one';
+    : 'a MAAS API key has three parts separated by colons; "maas apikey --username NAME" prints one';
 }
 
 export async function storeMaasServer(

@@ -35,9 +35,7 @@ export async function openMaasSource(
 ): Promise<HostSource> {
   // A server that passes over the filter would offer other people's machines for release.
   if ((await listMachines(server, randomUUID())).length > 0)
-    throw new Error(
-      `MAAS at ${server.url} lists machines for an agent that has none; nothing is done with it`,
-    );
+    throw new Error(`MAAS at ${server.url} ignores the agent_name filter, so it is not safe to use`);
   const change = (machine: Machine, op: string, form: Form) =>
     askMaas(server, { path: `machines/${machine.id}/?op=${op}`, form });
   return {
@@ -85,7 +83,7 @@ async function findMachine(server: MaasServer, { name, claim }: HostRecord): Pro
 
 async function listMachines(server: MaasServer, claim: string): Promise<readonly Machine[]> {
   const answer = await askMaas(server, { path: `machines/?agent_name=${agentOf(claim)}` });
-  if (!Array.isArray(answer)) throw new Error(`MAAS at ${server.url} answers with no list of machines`);
+  if (!Array.isArray(answer)) throw new Error(`MAAS at ${server.url} did not return a list of machines`);
   return answer.map((one) => readMachine(server, one));
 }
 
@@ -99,9 +97,7 @@ function readMachine(server: MaasServer, answer: unknown): Machine {
   } = isJsonObject(answer) ? answer : {};
   // It becomes part of a path.
   if (typeof id !== 'string' || !/^[\w-]{1,64}$/.test(id) || typeof status !== 'string')
-    throw new Error(
-      `MAAS at ${server.url} answers with a machine that has no proper system_id and status_name`,
-    );
+    throw new Error(`MAAS at ${server.url} returned a machine without a valid system_id and status_name`);
   return {
     id,
     hostname: readText(server, rest['hostname']) || id,
@@ -140,7 +136,7 @@ async function explainMachine(
         .join(' ')
         .trim(),
     );
-  const log = `what cloud-init has said is in /var/log/cloud-init-output.log on ${hostname}`;
+  const log = `the output of cloud-init is in /var/log/cloud-init-output.log on ${hostname}`;
   return [
     `the last events of ${hostname} in MAAS:`,
     ...lines.toReversed(),

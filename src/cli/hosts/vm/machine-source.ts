@@ -31,7 +31,7 @@ export async function openMachineSource(
     where: { source: 'vm', placeId, place: `namespace ${namespace} at ${endpoint.server}`, namespace },
     observe: async (host) => judgeMachine(await find(host)),
     async start(host, userData) {
-      if (shape === undefined) throw new Error('nobody has said what the machine is to be like');
+      if (shape === undefined) throw new Error('no VM settings were given');
       const { volumes, instance } = buildMachine(host, shape, userData);
       for (const volume of volumes) await ensure(connection, storageVolumes, volume);
       await ensure(connection, instances, instance);
@@ -48,7 +48,7 @@ export async function openMachineSource(
 }
 
 function judgeMachine(instance: Instance | undefined): HostState {
-  if (instance === undefined) return { kind: 'unstarted', message: 'there is no machine' };
+  if (instance === undefined) return { kind: 'unstarted', message: 'the VM does not exist' };
   const { status, metadata } = instance;
   const addresses = (status?.addresses ?? [])
     .filter((one) => one.interface === 'eth0')
@@ -59,7 +59,7 @@ function judgeMachine(instance: Instance | undefined): HostState {
     return { ...known, kind: 'failed', message: 'cloud-init has failed' };
   const progress = judgeProgress(instance);
   if (progress.kind === 'done')
-    return { ...known, kind: 'started', message: `the machine is ${status?.state ?? 'there'}` };
+    return { ...known, kind: 'started', message: `the VM is ${status?.state ?? 'there'}` };
   return {
     ...known,
     kind: progress.isStalled ? 'failed' : 'started',
@@ -77,7 +77,7 @@ async function ensure<T extends KubernetesObject>(
   if (found?.metadata.labels?.[claimLabel] === labels?.[claimLabel]) return;
   if (found !== undefined)
     throw new HostRefused(
-      `there is another ${resource.kind} ${name}; take another name, or another --namespace`,
+      `${resource.kind} ${name} already exists; choose another name, or another --namespace`,
     );
   try {
     await clusterApi.create(resource, object, signal);
@@ -121,7 +121,7 @@ async function removeClaimed<T extends KubernetesObject>(
     if (left === undefined) return;
     if (performance.now() > endMs)
       throw new Error(
-        `${resource.kind} ${left.metadata.name} is not gone after ${removalMs / 1_000} s; "kubectl describe" says why`,
+        `${resource.kind} ${left.metadata.name} was not deleted after ${removalMs / 1_000} s; "kubectl describe" shows why`,
       );
     await sleep(lookEveryMs, undefined, { signal });
   }

@@ -37,7 +37,7 @@ export async function readMachineShape(
   };
   if (flags.image === undefined)
     throw new UsageError(
-      '--image is missing: one of a virtual machine with cloud-init, such as images:debian/13/cloud',
+      '--image is missing: pass a VM image with cloud-init, such as images:debian/13/cloud',
     );
   await requireExisting(connection, namespace, [
     ['storage pool', storagePools, [storage]],
@@ -70,8 +70,8 @@ async function requireOneNetwork(connection: ClusterConnection, name: string): P
   if (spec?.type !== 'bridge' || (spec.bridge?.mode ?? 'standard') !== 'standard') return;
   if (((await listIfAllowed(connection, members, namespace))?.length ?? 0) <= 1) return;
   throw new UsageError(
-    `each member has a bridge ${name} by itself, and hosts on two of them would not reach each other: ` +
-      'pass --target MEMBER, or a --network that spans the members',
+    `each member has its own bridge ${name}, so hosts on different members could not reach each ` +
+      'other: pass --target MEMBER, or a --network that spans the members',
   );
 }
 
@@ -83,5 +83,5 @@ async function findImage(connection: ClusterConnection, word: string): Promise<s
     ({ metadata }) => metadata.name === word,
   );
   if (image === undefined || imageType(image) === 'virtual-machine') return word;
-  throw new UsageError(`image "${word}" is for containers; a host needs one of a virtual machine`);
+  throw new UsageError(`image "${word}" is for containers; a host needs a VM image`);
 }

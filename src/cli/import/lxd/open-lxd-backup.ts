@@ -18,13 +18,13 @@ export async function openLxdBackup(source: Source, indexText: string): Promise<
   const hasTpm = Object.values(instance?.expanded_devices ?? {}).some((device) => device['type'] === 'tpm');
   const isStateful = snapshots.some(({ stateful }) => stateful === true);
   return {
-    what: 'an export of LXD or Incus',
+    what: 'an LXD or Incus export',
     instance,
     volume,
     snapshots,
     left: [
-      ...(type === 'virtual-machine' ? ['the variables of its UEFI firmware'] : []),
-      ...(hasTpm ? ['what its TPM holds'] : []),
+      ...(type === 'virtual-machine' ? ['its UEFI variables'] : []),
+      ...(hasTpm ? ['its TPM state'] : []),
       ...(isStateful ? ['the memory in its stateful snapshots'] : []),
     ],
     async read(reading) {
@@ -59,6 +59,6 @@ async function completeIndex(source: Source, text: string): Promise<LxdIndex> {
     if (whole.instance !== undefined) return whole;
   }
   throw new Error(
-    'it does not say what the instance is; export it with LXD 5.0 or later, or without --optimized-storage',
+    'it has no instance configuration; export it with LXD 5.0 or later, or without --optimized-storage',
   );
 }

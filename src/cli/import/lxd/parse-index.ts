@@ -29,7 +29,7 @@ export function parseLxdIndex(text: string, backupYaml?: string): LxdIndex {
     throw new Error(`its index has version ${showText(version)}, and this release reads 1 and 2`);
   const type = textOf(index['type']) || 'container';
   if (type !== 'container' && type !== 'virtual-machine' && type !== 'custom')
-    throw new Error(`it holds a ${showText(type)}, which is not served`);
+    throw new Error(`it contains a ${showText(type)}, which is not supported`);
   const name = textOf(index['name']);
   const optimizedFor = index['optimized'] === true ? textOf(index['backend']) : undefined;
   if (type === 'custom') {
@@ -54,7 +54,7 @@ export function parseFields(text: string, file: string): Fields {
     return fieldsOf(parseYaml(text, { maxAliases: 0 }));
   } catch (error) {
     const [why = ''] = String(error instanceof Error ? error.message : error).split('\n', 1);
-    throw new Error(`${file} is not the YAML of LXD or Incus`, { cause: showText(why) });
+    throw new Error(`${file} is not valid LXD or Incus YAML`, { cause: showText(why) });
   }
 }
 
@@ -80,7 +80,7 @@ function readSnapshots(index: Fields, described: unknown): readonly LxdSnapshot[
   const names = listOf(index['snapshots']).map(textOf);
   if (names.length > mostSnapshots) throw new Error(`it has more than ${mostSnapshots} snapshots`);
   if (new Set(names).size < names.length || names.some((name) => !/^[^/]+$/.test(name)))
-    throw new Error('its index names a snapshot twice, or by what is no name');
+    throw new Error('its index has a duplicate or invalid snapshot name');
   const known = new Map(
     listOf(described).map((one) => [textOf(fieldsOf(one)['name']).split('/').at(-1), one]),
   );
@@ -96,11 +96,11 @@ export function readIdRanges(config: Values | null | undefined): readonly IdRang
   const text = config?.['volatile.last_state.idmap'] ?? config?.['volatile.idmap.last'] ?? '';
   const ranges = listOf(text === '' ? [] : JSON.parse(text)).map(fieldsOf);
   // The kernel takes no more.
-  if (ranges.length > 680) throw new Error('its map of ids is too long');
+  if (ranges.length > 680) throw new Error('its ID map is too long');
   return ranges.map(({ Isuid, Isgid, Hostid, Nsid, Maprange }) => {
     const [hostId, insideId, count] = [Hostid, Nsid, Maprange].map((id) => {
       if (typeof id === 'number' && id >>> 0 === id) return id;
-      throw new Error('its map of ids has an invalid number');
+      throw new Error('its ID map has an invalid number');
     }) as [number, number, number]; // three were given
     return { isUser: Isuid === true, isGroup: Isgid === true, hostId, insideId, count };
   });

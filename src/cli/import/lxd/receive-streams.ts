@@ -20,11 +20,11 @@ const plainWay = 'export it without --optimized-storage';
 export function requireReceiver(optimizedFor: string, { isBlock }: Layout): OpenReceiver {
   if (optimizedFor !== 'btrfs' && optimizedFor !== 'zfs')
     throw new Error(
-      `it holds streams of the driver "${showText(optimizedFor)}", which is not served; ${plainWay}`,
+      `it contains streams of the driver "${showText(optimizedFor)}", which is not supported; ${plainWay}`,
     );
   if (process.getuid?.() !== 0)
     throw new Error(
-      `it holds streams of ${optimizedFor}, which only root can read, on a host with its tools; or ${plainWay}`,
+      `it contains ${optimizedFor} streams, which need root and the driver's tools on this host; or ${plainWay}`,
     );
   if (optimizedFor === 'btrfs') return openBtrfs;
   return isBlock ? openZfsVolumes : openZfsDatasets;

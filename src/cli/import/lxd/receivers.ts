@@ -48,7 +48,7 @@ const zfs = {
 
 const requireZfsType = (type: string): string => `
     if [ "$(zfs list -H -r -o type "$0/disk")" != ${type} ]; then
-      echo 'nested datasets and zfs.block_mode are not served; export it without --optimized-storage'
+      echo 'nested datasets and zfs.block_mode are not supported; export it without --optimized-storage'
       exit 1
     fi`;
 
@@ -92,7 +92,7 @@ function openReceiver({ packageName, open, receive }: Scripts): OpenReceiver {
   return async (signal) => {
     const name = `muster-import-${randomBytes(6).toString('hex')}`;
     const holder = await hold(open, name).catch((cause: unknown) => {
-      throw new Error(`making a file system for its streams, which takes the package ${packageName}`, {
+      throw new Error(`creating a file system for its streams, which requires the package ${packageName}`, {
         cause,
       });
     });

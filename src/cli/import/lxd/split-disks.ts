@@ -108,7 +108,7 @@ function createPlacer({ folders, isBlock, root }: Layout): (entry: Entry) => Pla
     if (name === undefined) return { disk, name: within(folder, entry.name) ?? '' };
     const target = entry.type === 'link' ? within(top, entry.target) : entry.target;
     if (target === undefined)
-      throw new Error(`${showName(entry.name)} is a hard link to what is not on its disk`);
+      throw new Error(`${showName(entry.name)} is a hard link to a file outside its disk`);
     return { disk, name, entry: { ...entry, name, target } };
   };
 }

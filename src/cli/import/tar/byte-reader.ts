@@ -9,7 +9,7 @@ export interface ByteReader {
 }
 
 export function cutOff(): Error {
-  return new Error('it is cut off');
+  return new Error('it is truncated');
 }
 
 export function createByteReader(chunks: AsyncIterator<Buffer>): ByteReader {

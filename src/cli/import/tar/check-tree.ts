@@ -20,14 +20,16 @@ export function createTreeCheck(): (entry: Pick<Entry, 'name' | 'target' | 'type
   return ({ name, target, type }) => {
     const known = isDirectory.get(name);
     if (known === true && type === 'directory') return;
-    if (name === '') throw new Error('its root is no directory');
+    if (name === '') throw new Error('its root is not a directory');
     if (known !== undefined) throw new Error(`it has ${showName(name)} twice`);
     if (type === 'link' && isDirectory.get(target) !== false)
-      throw new Error(`${showName(name)} is a hard link to ${showName(target)}, which is no file before it`);
+      throw new Error(
+        `${showName(name)} is a hard link to ${showName(target)}, which is not an earlier file in the archive`,
+      );
     let parent = parentOf(name);
     for (; !isDirectory.has(parent); parent = parentOf(parent)) remember(parent, true);
     if (isDirectory.get(parent) === false)
-      throw new Error(`${showName(name)} lies below ${showName(parent)}, which is no directory`);
+      throw new Error(`${showName(name)} is below ${showName(parent)}, which is not a directory`);
     remember(name, type === 'directory');
   };
 }

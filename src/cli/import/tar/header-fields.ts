@@ -43,7 +43,7 @@ export function parseRecords(text: string): readonly (readonly [string, string])
     const record = text.slice(at + digits.length + 1, end - 1);
     const equals = record.indexOf('=');
     if (digits === '' || text[end - 1] !== '\n' || equals < 1)
-      throw damaged('an extended header is not whole');
+      throw damaged('an extended header is truncated');
     records.push([record.slice(0, equals), record.slice(equals + 1)]);
     at = end;
   }

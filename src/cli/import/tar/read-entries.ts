@@ -33,7 +33,7 @@ export async function* readEntries(reader: ByteReader): AsyncGenerator<Entry> {
     await reader.exactly(paddedBytes(storedBytes) - storedBytes);
   }
   for (let rest; (rest = await reader.some(Infinity)) !== undefined;)
-    if (!isZero(rest)) throw damaged('it goes on after its end');
+    if (!isZero(rest)) throw damaged('it has data after its end marker');
 }
 
 async function* readPieces(reader: ByteReader, extents: readonly Extent[]): AsyncGenerator<Piece> {
@@ -73,7 +73,7 @@ function describe(
 ): Omit<Entry, 'content' | 'sizeBytes'> {
   const name = cleanName(records.get('GNU.sparse.name') ?? records.get('path') ?? readName(header));
   const type = types.get(header.toString('latin1', 156, 157));
-  if (type === undefined) throw new Error(`${showName(name)} is of a type that is not served`);
+  if (type === undefined) throw new Error(`${showName(name)} has an unsupported file type`);
   const target = records.get('linkpath') ?? readString(header, 157, 100);
   const mtime = records.get('mtime') ?? String(readNumber(header, 136, 12));
   const readId = (key: string, at: number): number =>
@@ -102,6 +102,6 @@ export function cleanName(name: string): string {
   if (name.length > longestName) throw new Error(`the name ${showName(name)}… is too long`);
   const parts = name.split('/').filter((part) => part !== '' && part !== '.');
   if (parts.includes('..') || name.includes('\0'))
-    throw new Error(`the name ${showName(name)} leads out of it`);
+    throw new Error(`the path ${showName(name)} points outside the archive`);
   return parts.join('/');
 }

@@ -29,7 +29,7 @@ export async function readLayout(
     return check(readCount(records.get('GNU.sparse.realsize') ?? ''), extents, storedBytes - mapBytes);
   }
   if (records.has('GNU.sparse.size'))
-    throw new Error('it has sparse files in the format 0.0 or 0.1 of GNU tar, which is not served');
+    throw new Error("it has sparse files in GNU tar's format 0.0 or 0.1, which is not supported");
   return { sizeBytes: storedBytes, extents: [{ at: 0, lengthBytes: storedBytes }] };
 }
 
@@ -61,7 +61,7 @@ async function readPaxMap(reader: ByteReader): Promise<{ extents: readonly Exten
   let [rest, mapBytes] = ['', 0];
   while (numbers.length < 1 + 2 * (numbers[0] ?? 0)) {
     if ((numbers[0] ?? 0) > mostExtents) throw new Error(`a sparse file has more than ${mostExtents} parts`);
-    if (rest.length > 20) throw damaged('the map of a sparse file is not whole');
+    if (rest.length > 20) throw damaged('the map of a sparse file is truncated');
     const lines = (rest + (await reader.exactly(tarBlockBytes)).toString('latin1')).split('\n');
     mapBytes += tarBlockBytes;
     rest = lines.pop() ?? '';

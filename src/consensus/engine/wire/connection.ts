@@ -175,7 +175,7 @@ class WireConnection implements DatabaseConnection {
       answer = message;
       return true;
     });
-    if (answer === undefined) throw new Error('dqlite gave no answer');
+    if (answer === undefined) throw new Error('dqlite did not respond');
     return answer;
   }
 

@@ -28,7 +28,7 @@ export class MessageReader {
       const code = this.uint64();
       throw new DatabaseError(code, this.text());
     }
-    assert.equal(message.type, expected, 'unexpected type of answer from dqlite');
+    assert.equal(message.type, expected, 'unexpected response type from dqlite');
   }
 
   bigUint64(): bigint {
@@ -49,7 +49,7 @@ export class MessageReader {
 
   text(): string {
     const end = this.#body.indexOf(0, this.#offset);
-    assert(end >= 0, 'a text without an end from dqlite');
+    assert(end >= 0, 'unterminated string from dqlite');
     const value = this.#body.toString('utf8', this.#offset, end);
     this.#offset += alignToWord(end + 1 - this.#offset);
     return value;
@@ -115,7 +115,7 @@ export class MessageReader {
         this.#offset += wordBytes;
         return null;
       default:
-        throw new assert.AssertionError({ message: `unknown type of value ${type} from dqlite` });
+        throw new assert.AssertionError({ message: `unknown value type ${type} from dqlite` });
     }
   }
 }

@@ -23,7 +23,7 @@ export class RequestWriter {
 
   /** UTF-8, ended by a zero byte, padded to a word. A zero inside would shift every field after it. */
   text(value: string): this {
-    assert(!value.includes('\0'), 'a text for dqlite cannot hold a zero character');
+    assert(!value.includes('\0'), 'a string for dqlite cannot contain a NUL character');
     const at = this.#take(alignToWord(Buffer.byteLength(value) + 1));
     this.#bytes.write(value, at);
     return this;

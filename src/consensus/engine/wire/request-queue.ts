@@ -45,7 +45,7 @@ export class RequestQueue {
   deliver(message: Message): void {
     const current = this.#current;
     if (current === undefined) {
-      this.#broken(new Error(`dqlite sent a message of type ${message.type} that nobody asked for`));
+      this.#broken(new Error(`dqlite sent an unsolicited message of type ${message.type}`));
       return;
     }
     try {

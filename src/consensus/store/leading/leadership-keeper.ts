@@ -153,7 +153,7 @@ export class LeadershipKeeper {
         await this.#look();
       } catch (error) {
         hasFailed = true;
-        logger.warn({ cause: describeError(error) }, 'taking over leadership failed; trying again');
+        logger.warn({ cause: describeError(error) }, 'taking over leadership failed; retrying');
       }
       this.#restartStuckNode(hasFailed);
       for (const done of lookers) done();
@@ -169,7 +169,7 @@ export class LeadershipKeeper {
     const leaderId = this.#databaseLeaderId;
     const why = this.#stuck.look({ leaderId, isFollowing, hasFailed, isDiskFull, isSpare });
     if (why === undefined) return;
-    logger.warn({ why }, 'the database node is stuck and is started anew');
+    logger.warn({ why }, 'the database node is stuck; restarting it');
     restartNode();
   }
 
@@ -215,7 +215,12 @@ export class LeadershipKeeper {
     const isPatient = this.#term !== undefined && this.#isIrreplaceable;
     const { limitMs, attempts } = isPatient ? irreplaceablePoll : { limitMs: pollLimitMs, attempts: 1 };
     for (let attempt = 1; ; attempt += 1) {
-      using deadline = createDeadline(clock, limitMs, 'asking the database who leads', this.#closing.signal);
+      using deadline = createDeadline(
+        clock,
+        limitMs,
+        'asking the database for the leader',
+        this.#closing.signal,
+      );
       try {
         return await this.#readLeaderId(deadline.signal);
       } catch (error) {
@@ -261,7 +266,7 @@ export class LeadershipKeeper {
     }
     this.#term = term;
     targets.set(term);
-    logger.info({ term: term.term, revision: term.settledRevision }, 'this member leads the store');
+    logger.info({ term: term.term, revision: term.settledRevision }, 'this member is the store leader');
     this.#announce();
   }
 
@@ -271,7 +276,10 @@ export class LeadershipKeeper {
     const { logger, targets, clock } = this.#options;
     this.#term = undefined;
     targets.clear(term);
-    logger.info({ term: term.term, cause: describeError(reason) }, 'this member leads no longer');
+    logger.info(
+      { term: term.term, cause: describeError(reason) },
+      'this member is no longer the store leader',
+    );
     this.#announce();
     // What is in flight ends by its own limit; the next term must not wait for that.
     const ended = term.end(reason, { release });

@@ -70,10 +70,10 @@ function startSpells(): Spells {
 
 const limits: readonly (readonly [keyof Spells, number, string])[] = [
   // Longer than any election, and than a slow disk takes to write the next term.
-  ['failing', 10_000, 'it says that it leads, and takes no write'],
-  ['deaf', 15_000, 'it hears of no leader, while this member follows one'],
+  ['failing', 10_000, 'it reports that it is the leader, but accepts no writes'],
+  ['deaf', 15_000, 'it knows of no leader, although this member follows one'],
   // A few elections: a node that could not write says so to nobody.
-  ['afterFull', 3_000, 'its disk was full, and it hears of no leader since there is room'],
+  ['afterFull', 3_000, 'its disk was full, and it has found no leader since space was freed'],
   // Where most nodes have stopped there is no leader to follow. Once, since most often it is the others that are gone.
-  ['forlorn', 60_000, 'it has heard of no leader for long'],
+  ['forlorn', 60_000, 'it has had no leader for too long'],
 ];

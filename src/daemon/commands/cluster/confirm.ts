@@ -8,7 +8,7 @@ export async function confirmOrAbort(
 ): Promise<void> {
   console.error(explanation);
   if (yes) return;
-  if (!process.stdin.isTTY) throw new OperatorError('nobody is there to confirm this: pass --yes');
+  if (!process.stdin.isTTY) throw new OperatorError('stdin is not a terminal; pass --yes to confirm');
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   try {
     if ((await terminal.question('Do you want to proceed? (yes/no): ')).trim() === 'yes') return;

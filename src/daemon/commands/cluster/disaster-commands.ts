@@ -7,24 +7,22 @@ interface DataDirFlag {
 
 /** `musterd cluster …`: what is left when the API does not answer. Each action loads only what it needs. */
 export function addDisasterCommands(program: Command, dataDirOption: () => Option): void {
-  const cluster = program.command('cluster').description('look at the database and rescue it');
+  const cluster = program.command('cluster').description('inspect and recover the database');
   cluster
     .command('list-database')
     .alias('ls')
-    .description('list the members that hold the database, as this member knows them')
+    .description('list the database members, as this member knows them')
     .addOption(dataDirOption())
-    .addOption(
-      new Option('-o, --output <form>', 'form of the answer').choices(['text', 'json']).default('text'),
-    )
+    .addOption(new Option('-o, --output <form>', 'output format').choices(['text', 'json']).default('text'))
     .action(async (flags: DataDirFlag & { readonly output: 'json' | 'text' }) => {
       const { listDatabase } = await import('./list-database.ts');
       await listDatabase(flags);
     });
   cluster
     .command('recover-from-quorum-loss')
-    .description('make this stopped member the cluster again, when most of those with the database are lost')
+    .description('recover the cluster from this stopped member after quorum is permanently lost')
     .addOption(dataDirOption())
-    .option('-y, --yes', 'do not ask')
+    .option('-y, --yes', 'do not ask for confirmation')
     .action(async (flags: DataDirFlag & { readonly yes?: true }) => {
       const { recoverFromQuorumLoss } = await import('./recover.ts');
       await recoverFromQuorumLoss(flags);
@@ -32,13 +30,16 @@ export function addDisasterCommands(program: Command, dataDirOption: () => Optio
   cluster
     .command('restore <backup>')
     .description(
-      'bring a cluster up on this host, as its first member: from a directory or bucket of backups, or a file of the store',
+      'restore a cluster on this host as its first member, from a backup directory, bucket or store file',
     )
     .addOption(dataDirOption())
-    .requiredOption('--name <name>', 'name of this member; that of a member of the backup takes its place')
-    .requiredOption('--address <host:port>', 'where the others and clients reach this member')
-    .option('--listen <host:port>', 'where to listen, when that differs from the address')
-    .option('--id <backup>', 'which of the backups there; by default the newest, unless that is partial')
+    .requiredOption(
+      '--name <name>',
+      'name of this member; if the backup has a member with this name, it replaces that member',
+    )
+    .requiredOption('--address <host:port>', 'address at which other members and clients reach this member')
+    .option('--listen <host:port>', 'listen address, if it differs from the address')
+    .option('--id <backup>', 'the backup to use; default: the newest, unless it is partial')
     .option('--key-file <file>', 'the key of an encrypted backup')
     .action(async (file: string, flags: RestoreFlags) => {
       const { restoreBackup } = await import('./restore.ts');
@@ -50,7 +51,7 @@ export function addDisasterCommands(program: Command, dataDirOption: () => Optio
 function addEditCommands(cluster: Command, dataDirOption: () => Option): void {
   cluster
     .command('show')
-    .description('print what "edit" edits')
+    .description('print the member list that "edit" changes')
     .addOption(dataDirOption())
     .action(async (flags: DataDirFlag) => {
       const { showCluster } = await import('./edit.ts');
@@ -58,18 +59,20 @@ function addEditCommands(cluster: Command, dataDirOption: () => Option): void {
     });
   cluster
     .command('edit')
-    .description('edit addresses and roles of this stopped member as YAML, in $EDITOR or from standard input')
+    .description(
+      'edit member addresses and roles on this stopped member as YAML, in $EDITOR or from standard input',
+    )
     .addOption(dataDirOption())
-    .option('-y, --yes', 'do not ask')
+    .option('-y, --yes', 'do not ask for confirmation')
     .action(async (flags: DataDirFlag & { readonly yes?: true }) => {
       const { editCluster } = await import('./edit.ts');
       await editCluster(flags);
     });
   cluster
     .command('remove-raft-node <address-or-id>')
-    .description('remove a Raft node that belongs to no member from the running cluster')
+    .description('remove a leftover Raft node from the running cluster')
     .addOption(dataDirOption())
-    .option('-y, --yes', 'do not ask')
+    .option('-y, --yes', 'do not ask for confirmation')
     .action(async (node: string, flags: DataDirFlag & { readonly yes?: true }) => {
       const { removeRaftNode } = await import('./remove-raft-node.ts');
       await removeRaftNode(node, flags);

@@ -52,7 +52,7 @@ async function readLog(member: StoppedMember): Promise<LogSummary> {
   try {
     return await requireLog(member);
   } catch (error) {
-    if (error instanceof OperatorError && error.message.includes('holds no copy of the database')) {
+    if (error instanceof OperatorError && error.message.includes('has no copy of the database')) {
       return { configuration: [], lastTerm: 0, lastIndex: 0 };
     }
     throw error;
@@ -70,11 +70,13 @@ function listMembers({ peers }: StoppedMember, { configuration }: LogSummary): r
 
 function formatEdit(members: readonly EditableMember[], { lastTerm, lastIndex }: LogSummary): string {
   return (
-    `# Latest entry of the database on this member: term ${lastTerm}, index ${lastIndex}\n` +
-    '# "address" may be changed, with every daemon stopped: a file is written that the other members take.\n' +
-    '# "role" may be changed (voter, stand-by, spare) on ONE member, the one with the highest term and index: it\n' +
-    '# becomes the first member of a new epoch, and the others fill themselves from it when they start.\n' +
-    '# Nothing happens when nothing is changed.\n' +
+    `# Latest database entry on this member: term ${lastTerm}, index ${lastIndex}\n` +
+    '# "address" may be changed while all daemons are stopped: this writes a file to apply on the ' +
+    'other members.\n' +
+    '# "role" may be changed (voter, stand-by, spare) on ONE member, the one with the highest term ' +
+    'and index: it\n' +
+    '# becomes the first member of a new epoch, and the others copy its database when they start.\n' +
+    '# Save without changes to cancel.\n' +
     dump({ members })
   );
 }
@@ -101,7 +103,7 @@ function judge(before: readonly EditableMember[], draft: string): EditResult {
   try {
     return judgeEdit(before, load(draft));
   } catch (error) {
-    return { kind: 'refused', problem: `this is not YAML: ${describeError(error)}` };
+    return { kind: 'refused', problem: `invalid YAML: ${describeError(error)}` };
   }
 }
 
@@ -122,7 +124,7 @@ async function changeAddresses(
     address,
     ...(address === config.address ? {} : { isMoved: true }),
   });
-  tell('the addresses are changed on this member');
+  tell('the addresses were changed on this member');
 }
 
 /** Without the roles: a member that holds no copy of the database does not know them. */
@@ -135,7 +137,7 @@ async function writeForOthers({ dataDir }: StoppedMember, members: readonly Edit
     `# On every other member, with its daemon stopped: ${command}\n${text}`,
     0o600,
   );
-  tell(`take ${file} to every other member, and run there before you start it: ${command}`);
+  tell(`copy ${file} to every other member, and run this there before you start it: ${command}`);
 }
 
 async function changeRoles(
@@ -146,14 +148,13 @@ async function changeRoles(
   const { name, id } = member.config;
   await requireLog(member);
   if (members.find((one) => one.id === id)?.role !== 'voter') {
-    throw new OperatorError(
-      `change roles on a member that is a "voter" afterwards; ${name} would not be one`,
-    );
+    throw new OperatorError(`change roles on a member that will be a "voter"; ${name} would not be one`);
   }
   await refuseWhenAnswered(member);
   await confirmOrAbort(
-    `${name} becomes the first member of a new epoch. Do this on ONE member only. The others set their data aside,\n` +
-      'fill themselves from this one when they start, and get their roles by the rules of the cluster.\n',
+    `${name} becomes the first member of a new epoch. Do this on ONE member only. When the others ` +
+      'start, they set their\n' +
+      "data aside, copy this member's database, and get their roles automatically.\n",
     { operation: 'Cluster edit', yes },
   );
   const addressOf = new Map(members.map((one) => [one.name, one.address]));
@@ -162,6 +163,6 @@ async function changeRoles(
     address: addressOf.get(peer.name) ?? peer.address,
   });
   const { epoch, setAside } = await foundEpochHere(member, edit);
-  tell(`the cluster begins anew with ${name}, in epoch ${epoch}; start its daemon now`);
-  if (setAside !== undefined) tell(`the database as it was is kept in ${setAside}`);
+  tell(`the cluster restarts from ${name}, in epoch ${epoch}; start its daemon now`);
+  if (setAside !== undefined) tell(`the previous database is saved in ${setAside}`);
 }

@@ -33,7 +33,7 @@ export async function listDatabase({ dataDir: directory, output }: ListDatabaseF
   }
   if (nodes.length === 0) {
     const others = peers.map(({ name, address }) => `${name} (${address})`).join(', ');
-    process.stdout.write(`${config.name} is a spare: it holds no copy of the database. Members: ${others}\n`);
+    process.stdout.write(`${config.name} is a spare: it has no copy of the database. Members: ${others}\n`);
     return;
   }
   const rows = [

@@ -37,15 +37,15 @@ export function judgeEdit(before: readonly EditableMember[], edited: unknown): E
 function readMembers(before: readonly EditableMember[], edited: unknown): readonly EditableMember[] | string {
   const list =
     typeof edited === 'object' && edited !== null && 'members' in edited ? edited.members : undefined;
-  if (!Array.isArray(list)) return 'a list "members" is wanted';
+  if (!Array.isArray(list)) return 'expected a list "members"';
   const members: EditableMember[] = [];
   for (const [index, entry] of (list as readonly unknown[]).entries()) {
-    if (typeof entry !== 'object' || entry === null) return `members[${index}] is no member`;
+    if (typeof entry !== 'object' || entry === null) return `members[${index}] is not a member entry`;
     const given: Readonly<Record<string, unknown>> = { role: before[index]?.role ?? 'spare', ...entry };
     const unknown = Object.keys(given).find((key) => !fields.some((field) => field === key));
     if (unknown !== undefined) return `members[${index}] has the unknown field "${unknown}"`;
     const missing = fields.find((field) => !isText(given[field]));
-    if (missing !== undefined) return `members[${index}].${missing} is missing, or no text`;
+    if (missing !== undefined) return `members[${index}].${missing} is missing, or not a string`;
     const text = (field: (typeof fields)[number]): string => String(given[field]);
     members.push({ id: text('id'), name: text('name'), address: text('address'), role: text('role') });
   }
@@ -64,9 +64,9 @@ function findProblem(
   members: readonly EditableMember[],
 ): string | undefined {
   if (members.length < before.length)
-    return 'an edit removes no member: put its entry back, and remove it once the cluster runs';
+    return 'an edit cannot remove a member: restore its entry, and remove it once the cluster is running';
   if (members.length > before.length)
-    return 'an edit adds no member: take its entry out, and let its host join once the cluster runs';
+    return 'an edit cannot add a member: delete its entry, and join its host once the cluster is running';
   for (const [index, member] of members.entries()) {
     const problem = findChangeProblem(before[index], member);
     if (problem !== undefined) return problem;
@@ -83,10 +83,10 @@ function findChangeProblem(
   before: EditableMember | undefined,
   { id, name, address, role }: EditableMember,
 ): string | undefined {
-  if (id !== before?.id) return 'the id of a member cannot be edited, nor the order of the entries';
+  if (id !== before?.id) return 'member ids and the order of the entries cannot be changed';
   if (name !== before.name)
-    return 'a name cannot be edited: "muster cluster rename" changes it once the cluster runs';
-  if (!roles.includes(role)) return `there is no role "${role}"; there are ${roles.join(', ')}`;
+    return 'a name cannot be edited here: use "muster cluster rename" once the cluster is running';
+  if (!roles.includes(role)) return `unknown role "${role}"; use one of ${roles.join(', ')}`;
   if (before.role === 'spare' && role === 'voter')
     return 'a spare has no copy of the database, and cannot become a voter';
   const { problem } = parseAddress(address);
@@ -95,7 +95,7 @@ function findChangeProblem(
 
 function findVoterProblem(members: readonly EditableMember[]): string | undefined {
   const voterCount = members.filter(({ role }) => role === 'voter').length;
-  if (voterCount === 0) return 'at least one member has to be a voter';
-  if (voterCount < 2 && members.length > 2) return 'of three or more members, at least two have to be voters';
+  if (voterCount === 0) return 'at least one member must be a voter';
+  if (voterCount < 2 && members.length > 2) return 'with three or more members, at least two must be voters';
   return undefined;
 }

@@ -21,18 +21,19 @@ export async function recoverFromQuorumLoss({ dataDir, yes }: RecoverFlags): Pro
     await refuseWhenAnswered(member);
     const names = others.map(({ name }) => name).join(', ');
     await confirmOrAbort(
-      `This makes ${member.config.name} the only database member of the cluster, from its own copy (term ` +
-        `${log.lastTerm}, index ${log.lastIndex}).\n` +
-        'Do this on ONE member only, the one with the highest term and index, and only when the others that hold\n' +
-        'the database cannot be started any more. What was written and had not reached this member is lost.\n' +
+      `This makes ${member.config.name} the only database member of the cluster, from its own copy ` +
+        `(term ${log.lastTerm}, index ${log.lastIndex}).\n` +
+        'Do this on ONE member only, the one with the highest term and index, and only if the other ' +
+        'database\n' +
+        'members can never be started again. Writes that had not reached this member are lost.\n' +
         (others.length === 0
           ? 'The cluster has no other member.\n'
-          : `The other members (${names}) set their data aside and fill themselves from this one when they start.\n`),
+          : `When the other members (${names}) start, they set their data aside and copy this member's database.\n`),
       { operation: 'Recover', yes: yes === true },
     );
     const { epoch, setAside } = await foundEpochHere(member, (peer) => peer);
-    tell(`the cluster begins anew with ${member.config.name}, in epoch ${epoch}; start its daemon now`);
-    if (setAside !== undefined) tell(`the database as it was is kept in ${setAside}`);
+    tell(`the cluster restarts from ${member.config.name}, in epoch ${epoch}; start its daemon now`);
+    if (setAside !== undefined) tell(`the previous database is saved in ${setAside}`);
   });
 }
 
@@ -61,7 +62,7 @@ export async function refuseWhenAnswered(member: StoppedMember): Promise<void> {
   const living = answers.flat();
   if (living.length === 0) return;
   throw new OperatorError(
-    `these members are running: ${living.join(', ')}. Stop them first if the quorum is lost for good; if not, ` +
-      'start this member as usual',
+    `these members are running: ${living.join(', ')}. If quorum is permanently lost, stop them ` +
+      'first; otherwise start this member as usual',
   );
 }

@@ -25,8 +25,8 @@ export async function removeRaftNode(
   const endpoint = await readAdminEndpoint(dataDir);
   const wanted = /^\d+$|:/.test(given) ? given : `${given}:${defaultPort}`;
   await confirmOrAbort(
-    `This removes the Raft node ${wanted} from the configuration of the running cluster. Use it only for a node that ` +
-      'is left over; a member is removed by deleting its Member.',
+    `This removes the Raft node ${wanted} from the configuration of the running cluster. Use it only ` +
+      'for a leftover node; to remove a member, delete its Member.',
     { operation: 'Remove Raft node', yes: yes === true },
   );
   const path = `${raftNodesPath}/${encodeURIComponent(wanted)}`;
@@ -53,7 +53,7 @@ async function send(
     const body = JSON.parse(await text(response)) as Readonly<Record<string, unknown>>; // every answer there is an object
     return { code: response.statusCode ?? 0, body };
   } catch (error) {
-    throw new OperatorError(`the API at ${endpoint.server} cannot be asked`, { cause: error });
+    throw new OperatorError(`cannot reach the API at ${endpoint.server}`, { cause: error });
   } finally {
     connection.close();
   }

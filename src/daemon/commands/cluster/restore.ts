@@ -56,14 +56,14 @@ export async function restoreBackup(place: string, flags: RestoreFlags): Promise
   });
   if (label === undefined) return;
   const key = flags.keyFile === undefined ? '' : ` --key-file ${flags.keyFile}`;
-  tell(`after that, "muster backup restore ${place} --id ${label.id}${key}" brings the disks back`);
+  tell(`then restore the disks with "muster backup restore ${place} --id ${label.id}${key}"`);
 }
 
 function checkAddress(address: string): void {
   try {
     requireAddress(address);
   } catch (cause) {
-    throw new OperatorError('--address is HOST:PORT, with the port 8443 by custom', { cause });
+    throw new OperatorError('--address must be HOST:PORT; the usual port is 8443', { cause });
   }
 }
 
@@ -140,15 +140,15 @@ async function restore(
   };
   await writeMember(dataDir, { config, authority, member: { certPem, keyPem } }, systemClock);
   tell(
-    `the cluster begins anew on ${name}, in epoch ${epoch}; members of before can neither vote nor serve in it`,
+    `the cluster restarts from ${name}, in epoch ${epoch}; the previous members can neither vote nor serve in it`,
   );
   tell(
-    `start it for good with "muster init --data-dir ${dataDir.root}"; then let other hosts join with tokens`,
+    `start it as a service with "muster init --data-dir ${dataDir.root}"; then join other hosts with tokens`,
   );
 }
 
 function pinOf(publicKeyPem: string): string {
   const key = parsePublicKey(publicKeyPem);
-  if (key === undefined) throw new Error('the key that was just made is not an ECDSA P-256 key');
+  if (key === undefined) throw new Error('the generated key is not an ECDSA P-256 key');
   return pinOfKey(key);
 }

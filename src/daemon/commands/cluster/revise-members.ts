@@ -47,7 +47,7 @@ function takeOver(member: Member, { address }: Peer): Member {
 /** No controller looks whether a member without a host is online. Nor has it failed: nothing is healed, and no host switched off. */
 function strike(member: Member, nowMs: number): Member {
   const { id: _id, databaseRole: _role, publicKeySha256: _key, ceph: _ceph, ...status } = member.status ?? {};
-  const message = 'Not back since the cluster was restored from a backup';
+  const message = 'Not seen since the cluster was restored from a backup';
   setCondition(status, { type: 'Online', status: 'False', reason: 'NoHeartbeat', message }, nowMs);
   const shutDownAt = formatTimestamp(nowMs);
   return { ...member, status: { ...status, state: 'Offline', message, roles: [], shutDownAt } };

@@ -64,7 +64,7 @@ function holdBack({ metadata, spec: { schedule, ...spec }, status, ...rest }: Re
 /** Where Ceph has outlived the database, its keeper says so at its first look. */
 function doubtReport({ status, ...rest }: CephCluster): CephCluster {
   const problem =
-    'it has not answered since the cluster was restored; if it is lost, "muster cloud init --anew" makes another';
+    'it has not answered since the cluster was restored; if it is lost, "muster cloud init --anew" creates a new one';
   return { ...rest, status: { ...status, report: status?.report && { ...status.report, problem } } };
 }
 

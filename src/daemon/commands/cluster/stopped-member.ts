@@ -32,7 +32,7 @@ export async function withStoppedMember<T>(
   await requireSupportedVersion(dataDir);
   const config = await requireConfig(dataDir);
   if (await isDataDirLocked(dataDir)) {
-    throw new OperatorError(`musterd runs on ${directory}; stop it first`);
+    throw new OperatorError(`musterd is running on ${directory}; stop it first`);
   }
   await using _lock = await lockDataDir(dataDir);
   // A daemon that was killed leaves its helper behind for the moment that an orderly end takes.
@@ -63,8 +63,8 @@ export async function requireLog({
   const summary = check.kind === 'empty' ? undefined : await readLogSummary(database);
   if (summary?.configuration.some(({ id, role }) => id === config.id && role !== 'spare') !== true) {
     throw new OperatorError(
-      'this member holds no copy of the database; use one of the members that ' +
-        '"musterd cluster list-database" names',
+      'this member has no copy of the database; use one of the members that "musterd cluster ' +
+        'list-database" lists',
     );
   }
   return summary;

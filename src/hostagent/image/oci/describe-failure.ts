@@ -25,7 +25,7 @@ export function describeFailure(doing: string, error: HostError, trouble: Error 
 function advise(said: string): string {
   if (/lchown .*invalid argument/.test(said)) return '; owners above 65535 are not supported';
   return /unauthorized|is denied/.test(said)
-    ? `; if the name is right, log in by the Secret ${registrySecret}`
+    ? `; if the name is right, add credentials in the Secret ${registrySecret}`
     : '';
 }
 

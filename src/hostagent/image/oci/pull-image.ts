@@ -45,7 +45,7 @@ export type FindInRegistry = (wish: RegistryWish, tell: Tell, signal: AbortSigna
 const unpackScript = `cd "$1"; umask 022; export GOMAXPROCS=1
 cat >config; printf %s "$2" >metadata.yaml; touch -d '2 seconds ago' begun
 umoci --log=error raw unpack --image layout:image rootfs
-[ -d rootfs ] && [ ! -L rootfs ] || { echo its root is no folder >&2; exit 1; }
+[ -d rootfs ] && [ ! -L rootfs ] || { echo its root is not a directory >&2; exit 1; }
 rm -rf layout rootfs/${applicationFile}
 mv -T config rootfs/${applicationFile}
 for name in dev proc sys; do [ -d rootfs/$name ] && [ ! -L rootfs/$name ] || { rm -f rootfs/$name; mkdir rootfs/$name; }; done
@@ -66,7 +66,7 @@ const packWords = [
 
 export function createRegistryFinder(deps: WorkshopDeps): FindInRegistry {
   return async (wish, tell, signal) => {
-    tell('reading what it has');
+    tell('reading the index');
     const manifest = wish.manifest ?? (await findManifest(deps, wish, signal));
     const open: RegistryImage['open'] = (until) =>
       Promise.resolve(Readable.from(pull(deps, { ...wish, manifest }, tell, until), { objectMode: false }));
@@ -171,7 +171,7 @@ function readWith<T>(doing: string, json: string, read: (document: unknown) => T
 function describeImage(image: unknown, name: string, manifest: string) {
   const { os, architecture, variant, created, config: given } = isJsonObject(image) ? image : {};
   if (os !== 'linux' || typeof architecture !== 'string' || !/^\w{1,32}$/.test(architecture))
-    throw new Error('it is no image for Linux');
+    throw new Error('it is not a Linux image');
   const { User, Env, Entrypoint, Cmd, WorkingDir, StopSignal } = isJsonObject(given) ? given : {};
   const kept = { User, Env, Entrypoint, Cmd, WorkingDir, StopSignal };
   parseApplication(kept);

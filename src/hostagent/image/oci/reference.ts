@@ -17,7 +17,7 @@ export function parseReference(url: string, alias: string): Reference {
   const [, path = '', tag = ':latest', digest] =
     /^([^:@]+)(:\w[\w.-]{0,127})?(@sha256:[0-9a-f]{64})?$/.exec(alias) ?? [];
   if (!path.split('/').every((step) => stepPattern.test(step))) {
-    const form = 'write NAME, NAME:TAG or NAME@sha256:DIGEST, the name in small letters';
+    const form = 'write NAME, NAME:TAG or NAME@sha256:DIGEST, with the name in lower case';
     throw new HostError('NotSupported', `looking for ${alias}: ${form}`);
   }
   const { host, pathname } = new URL(url);
@@ -117,7 +117,7 @@ function readAuths(text: string): Readonly<Record<string, unknown>> {
   } catch {
     // What the parser says has a piece of the secret in it.
   }
-  const advice = 'make it with "kubectl create secret docker-registry"';
+  const advice = 'create it with "kubectl create secret docker-registry"';
   throw new HostError(
     'NotSupported',
     `reading the credentials: they have no .dockerconfigjson with auths; ${advice}`,

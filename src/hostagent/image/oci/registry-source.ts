@@ -40,7 +40,7 @@ export async function openRegistrySource(
   if (registries === undefined || imageType(image) !== 'container')
     throw new HostError(
       'NotSupported',
-      `looking for ${name}: a registry has images for real containers only`,
+      `looking for ${name}: registry images are not available for simulated instances`,
     );
   const { url, caBundle } = server.spec;
   const config = await registries.readCredentials(metadata.namespace ?? 'default', signal);

@@ -127,7 +127,7 @@ async function runWatched(
       if (bavail * bsize < keptFreeBytes || (files > 0 && ffree < keptFreeFiles))
         throw new HostError('NoSpace', `${doing}: the disk of ${directory} is almost full`);
       if (Math.max(gate.countBytes(), freeBytes - bavail * bsize) > mostBytes)
-        throw new HostError('NotSupported', `${doing}: it takes more than ${mostBytes} bytes`);
+        throw new HostError('NotSupported', `${doing}: it needs more than ${mostBytes} bytes`);
       await clock.sleep(lookEveryMs, until);
     }
   };

@@ -42,7 +42,7 @@ export async function* download(
       signal.throwIfAborted();
       if (isHostError(cause, 'NotSupported')) throw cause;
       if (place.mark === undefined || cuts === mostCuts) {
-        const doing = `fetching ${wanted.url}: it was cut off after ${place.received} bytes`;
+        const doing = `fetching ${wanted.url}: the connection closed after ${place.received} bytes`;
         throw place.received === 0 ? cause : new HostError('Unavailable', doing, { cause });
       }
     }
@@ -66,7 +66,7 @@ async function* receive(
   if (received > 0 && !continuesAt(answer, received)) {
     answer.body.destroy();
     place.mark = undefined;
-    throw new Error('its server does not go on from there');
+    throw new Error('its server cannot resume the download');
   }
   const totalBytes = sizeBytes ?? received + Number(answer.headers['content-length'] ?? Number.NaN);
   for await (const chunk of answer.body as AsyncIterable<Buffer>) {

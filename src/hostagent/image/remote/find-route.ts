@@ -10,7 +10,7 @@ import { isPublicAddress } from './is-public-address.ts';
 /** Who chose a URL: an administrator, a server that an administrator named, or a tenant. */
 export type Chooser = 'administrator' | 'remote' | 'tenant';
 
-const advice = 'an administrator can let everybody have images from there with an ImageRemote';
+const advice = 'an administrator can allow images from there with an ImageRemote';
 const privateSuffixes = /(^[^.]*|\.(arpa|corp|home|internal|intranet|lan|local|localdomain|localhost))$/;
 
 /** Returns how to reach `url`. Throws if it is not public, unless an administrator chose it (ADR 52, ADR 207). */

@@ -61,7 +61,7 @@ export function parseExpression(source: string, charge: (value: TemplateValue) =
   }
   const tokens = [...(source.match(tokenPattern) ?? [])];
   const refuse = (token = 'its end'): never => {
-    throw new TemplateError(`"${source}" is not understood at ${token}`);
+    throw new TemplateError(`"${source}" has a syntax error at ${token}`);
   };
   const take = (token: string): boolean => tokens[0] === token && tokens.shift() !== undefined;
   const join =

@@ -51,7 +51,7 @@ export async function writeTemplates(
   if (known === undefined && found !== mark) {
     return {
       reason: 'ImageNotHere',
-      message: `image ${spec.image ?? ''}, which has its templates, is on its way to this member`,
+      message: `image ${spec.image ?? ''}, which has its templates, is being copied to this member`,
     };
   }
   const warn = (path: string) => (error: unknown) => {

@@ -44,7 +44,7 @@ function describeOverrides({ user, group, mode }: Partial<FileOwner>): readonly 
 export function parseFileEntry(line: string): FileEntry {
   const [, type, mode = '', user, group, size, time, name = ''] =
     /^(directory|file|other|symlink) ([0-7]+) (\d+) (\d+) (-?\d+) (-?\d+) (.*)$/s.exec(line) ?? [];
-  if (type === undefined) throw new Error('a line that describes no file');
+  if (type === undefined) throw new Error('a malformed directory entry');
   return {
     name,
     type: type as FileEntry['type'], // one of those in the expression

@@ -5,7 +5,7 @@ import type { InstanceSpec } from '../driver.ts';
 export function listTies({ devices }: Pick<InstanceSpec, 'devices'>): readonly string[] {
   return devices.flatMap((device) => {
     if (device.type === 'drive') return [`the disk ${device.name}`];
-    if (device.type === 'directory') return [`the folder at ${device.path}`];
+    if (device.type === 'directory') return [`the shared directory at ${device.path}`];
     if (device.type === 'pci') return [`the PCI device ${device.address}`];
     return device.type === 'node' ? [`the device ${device.source}`] : [];
   });
@@ -17,7 +17,7 @@ export function refuseTies(spec: InstanceSpec, doing: string): void {
   if (ties.length > 0)
     throw new HostError(
       'NotSupported',
-      `${doing}: ${ties.join(', ')} cannot go with its memory; detach that first, or do without the memory`,
+      `${doing}: ${ties.join(', ')} cannot be saved with its memory state; detach that first, or omit the memory state`,
     );
 }
 

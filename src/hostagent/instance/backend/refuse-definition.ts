@@ -6,11 +6,11 @@ export function refuseDefinition(known: InstanceSpec, spec: InstanceSpec): void 
   if (known.uid !== spec.uid) {
     throw new HostError(
       'InUse',
-      `defining ${spec.name}: another instance of this name is here, ${known.uid}`,
+      `defining ${spec.name}: this member has another instance with this name, ${known.uid}`,
     );
   }
   if (known.epoch > spec.epoch) {
-    const newer = `epoch ${known.epoch} was seen here, epoch ${spec.epoch} is older`;
+    const newer = `this member has seen epoch ${known.epoch}, and epoch ${spec.epoch} is older`;
     throw new HostError('Busy', `defining ${spec.name}: ${newer}`);
   }
 }

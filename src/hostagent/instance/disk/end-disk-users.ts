@@ -24,7 +24,7 @@ export async function endDiskUsers(
         stored,
         'Warning',
         'DiskSevered',
-        'was killed: the process that served one of its disks has ended',
+        'was killed: the process that served one of its disks exited',
       );
   }
 }

@@ -140,7 +140,7 @@ export interface InstanceDisksDeps {
   readonly endUsers?: (path: string, signal: AbortSignal) => Promise<void>;
 }
 
-export const making = 'making its disk';
+export const making = 'creating its disk';
 const removing = 'removing its disk';
 
 const spareOf = (volume: string): string => `${volume}.spare`;
@@ -172,7 +172,7 @@ export function createInstanceDisks({
     if (place === undefined)
       throw new HostError(
         'NotFound',
-        `looking for a volume: this member has no pool ${pool}; "muster storage list" shows the pools`,
+        `looking for a volume: this member has no pool ${pool}; "muster storage list" lists the pools`,
       );
     return place;
   }

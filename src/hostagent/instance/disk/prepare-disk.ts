@@ -116,7 +116,7 @@ export async function prepareDisk(
     } as const;
     await remember(disk);
     if (known?.isMade === false && !isRenamed) {
-      deps.events.record(stored, 'Normal', 'Created', `made its root disk from ${sayOrigin(stored)}`);
+      deps.events.record(stored, 'Normal', 'Created', `created its root disk from ${sayOrigin(stored)}`);
     }
     return { kind: 'ready', rootfs, disk };
   }
@@ -235,7 +235,7 @@ async function findOrigin(
     return {
       kind: 'blocked',
       reason: 'Renaming',
-      message: `waits for ${spec.renamedFrom} to stop and hand over its disk`,
+      message: `waiting for ${spec.renamedFrom} to stop and hand over its disk`,
     };
   }
   if (beginsEmpty(spec) || (spec.from ?? spec.image) === undefined)
@@ -261,8 +261,8 @@ async function findOrigin(
 
 function sayAwaited(name: string, image: Image | undefined, memberName: string): string {
   const part = image?.status?.members?.find((one) => one.name === memberName);
-  if (part?.state !== 'Failed') return `image ${name} is on its way to this member`;
-  return `image ${name} cannot be brought to this member: ${part.message ?? ''}`;
+  if (part?.state !== 'Failed') return `image ${name} is being copied to this member`;
+  return `image ${name} cannot be copied to this member: ${part.message ?? ''}`;
 }
 
 function diskOf(record: FoundRecord | undefined): DiskRecord | undefined {
@@ -292,8 +292,9 @@ async function findReplacement(
 function sayMissing({ events }: PrepareDiskDeps, stored: Instance, pool: string): Blocked {
   const reason = 'RootDiskGone';
   const message =
-    `its root disk was made here and is not in pool ${pool} now. None is made anew: it would be empty. ` +
-    'It goes on when the disk is back; if it is lost, "muster backup restore" brings that of a backup, or delete the instance and make it again';
+    `its root disk was created on this member and is missing from pool ${pool}. An empty one is not ` +
+    'created in its place. The instance continues when the disk is back; if the disk is lost, run ' +
+    '"muster backup restore", or delete and recreate the instance';
   if (findCondition(stored.status, 'Prepared')?.reason !== reason) {
     events.record(stored, 'Warning', reason, message);
   }

@@ -35,8 +35,7 @@ export async function rebuildDisk(
   const { stored, hostName, volume, known, parts, remember } = order;
   const { image: name = '', rebuild } = stored.spec;
   if (parts.isProtectedFromDeletion === true) {
-    const message =
-      'its security.protectedFromDeletion keeps it from being rebuilt: take that away, or spec.rebuild';
+    const message = 'security.protectedFromDeletion blocks the rebuild: unset it, or remove spec.rebuild';
     return { kind: 'blocked', reason: 'ProtectedFromDeletion', message };
   }
   const image = parts.imageDigest === undefined ? undefined : await disks.findImage(parts.imageDigest);
@@ -44,7 +43,7 @@ export async function rebuildDisk(
     return {
       kind: 'blocked',
       reason: 'ImageNotHere',
-      message: `it is rebuilt when image ${name} is on this member`,
+      message: `it will be rebuilt when image ${name} is on this member`,
     };
   const doing = `rebuilding it from image ${name}`;
   if (!(await killFor(deps, order, 'Rebuilding', doing, signal)))
@@ -64,7 +63,7 @@ export async function rebuildDisk(
         // Also one that nobody has asked for by a word has to tell a standby copy that it is of the disk before.
         const rebuilt = rebuild ?? digest;
         await remember({ ...known, imageDigest: digest, sizeBytes: undefined, rebuilt, newFrom: 'image' });
-        events.record(stored, 'Normal', 'Rebuilt', `made its root disk anew from image ${name}`);
+        events.record(stored, 'Normal', 'Rebuilt', `rebuilt its root disk from image ${name}`);
       },
     },
   );

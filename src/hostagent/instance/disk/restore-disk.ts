@@ -53,10 +53,10 @@ export async function restoreDisk(
   const snapshot = informers.snapshots.get(formatKey({ namespace, name: restore.snapshot }));
   const place = snapshot && locateSnapshot(snapshot);
   if (place?.volume !== volume || snapshot?.status?.takenAt === undefined) {
-    const message = `cannot go back to snapshot ${restore.snapshot}: ${name} has none of that name`;
+    const message = `cannot restore snapshot ${restore.snapshot}: ${name} has no such snapshot`;
     return { kind: 'blocked', reason: 'SnapshotNotFound', message };
   }
-  const doing = `going back to snapshot ${restore.snapshot}`;
+  const doing = `restoring snapshot ${restore.snapshot}`;
   if (!(await killFor({ driver, events }, { stored, hostName }, 'Restoring', doing, signal))) {
     return { kind: 'preparing', progress: `${doing}: stopping it` };
   }
@@ -71,7 +71,7 @@ export async function restoreDisk(
       },
       async after() {
         await remember();
-        events.record(stored, 'Normal', 'Restored', `has the disk of snapshot ${restore.snapshot} again`);
+        events.record(stored, 'Normal', 'Restored', `was restored from snapshot ${restore.snapshot}`);
       },
     },
   );

@@ -55,8 +55,8 @@ export class ContainerLifecycle {
     const { ids: found, isStoredAsInside } = await this.readIds(spec, signal);
     const isPrivileged = spec.isPrivileged === true;
     if (isPrivileged && !isStoredAsInside) {
-      const advice = 'make it anew, or copy it into a pool on btrfs';
-      const message = `starting container ${name} with root of the host: the files of its disk belong to other users; ${advice}`;
+      const advice = 'recreate it, or copy it into a btrfs pool';
+      const message = `starting container ${name} as privileged: the files on its disk have shifted owners; ${advice}`;
       throw new HostError('NotSupported', message);
     }
     const ids = isPrivileged ? { ...found, base: 0 } : takeIds(found, spec);
@@ -133,7 +133,8 @@ export class ContainerLifecycle {
   async delete(name: string, signal: AbortSignal): Promise<void> {
     const observed = await this.#deps.observer.observe(name, signal);
     if (observed === undefined) return;
-    if (observed.state !== 'Stopped') throw new HostError('InUse', `deleting container ${name}: it runs`);
+    if (observed.state !== 'Stopped')
+      throw new HostError('InUse', `deleting container ${name}: it is running`);
     const { cgroups = [] } = (await this.#deps.states.load(name)) ?? {};
     await Promise.all([
       this.#deps.tools.removeLinks([...linksOf(observed.spec), ...linksOf(observed.runsWith)], signal),

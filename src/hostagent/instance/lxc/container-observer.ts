@@ -132,7 +132,7 @@ export class ContainerObserver {
       (found) => found.isDirectory(),
       (error: unknown) => {
         if (systemCodeOf(error) === 'ENOENT') return false;
-        throw hostErrorFrom(error, `looking at container ${name}`);
+        throw hostErrorFrom(error, `inspecting container ${name}`);
       },
     );
   }

@@ -185,7 +185,7 @@ class LxcDriver implements InstanceDriver {
       return await this.#deps.sessions.open(describeConsole(this.#deps.directory, name), signal);
     } catch (error) {
       signal.throwIfAborted();
-      throw new HostError('InUse', `taking the console of ${name}`, { cause: error });
+      throw new HostError('InUse', `attaching to the console of ${name}`, { cause: error });
     }
   }
 
@@ -239,5 +239,5 @@ function requireRunning(name: string, observed: InstanceObservation | undefined)
   if (observed?.spec === undefined)
     throw new HostError('NotFound', `opening a session in ${name}: this member has no such instance`);
   if (observed.state === 'Running' && !observed.isFrozen) return observed.spec;
-  throw new HostError('Busy', `opening a session in ${name}: it does not run, or is frozen`);
+  throw new HostError('Busy', `opening a session in ${name}: it is not running, or is frozen`);
 }

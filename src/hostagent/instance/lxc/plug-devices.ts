@@ -188,6 +188,6 @@ const pidOfHook = '$LXC_PID';
 function quote(word: string): string {
   if (word === pidOfHook) return `"${word}"`;
   if (/[\n\r\0]/.test(word))
-    throw new HostError('NotSupported', `plugging a device: ${JSON.stringify(word)} has a line break`);
+    throw new HostError('NotSupported', `attaching a device: ${JSON.stringify(word)} has a line break`);
   return quoteForShell(word);
 }

@@ -74,7 +74,7 @@ export class RunningContainers {
   ): Promise<void> {
     const { init, start } = (await this.#deps.states.load(name)) ?? {};
     if (init === undefined || start === undefined || !(await isAlive(init)))
-      throw new HostError('Busy', `giving a device to ${name}: it does not run`);
+      throw new HostError('Busy', `attaching a device to ${name}: it is not running`);
     const had = start.spec.devices.find(({ id }) => id === device.id);
     const places = await this.#placesOf(name);
     const commands = hasOnlyOtherMtu(had, device)

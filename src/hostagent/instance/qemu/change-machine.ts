@@ -80,7 +80,7 @@ async function addMemory(
   if (slot >= liveRoom.memorySlots || addedBytes + size > liveRoom.memoryBytes)
     throw new HostError(
       'NotSupported',
-      'adding memory: it has no room for so much more while it runs; that takes effect at the next start',
+      'adding memory: that much cannot be hot-plugged; the change takes effect at the next start',
     );
   const id = `memory${slot}`;
   if (await has(monitor, '/objects', id, signal)) await monitor.ask('object-del', { id }, signal);
@@ -104,7 +104,7 @@ async function growDisk(monitor: Monitor, bytes: number, signal: AbortSignal): P
   const has = `${Math.ceil(present / mebibyte)}MiB`;
   throw new HostError(
     'NotSupported',
-    `sizing the root disk: it has ${has} and cannot shrink; give it at least that size`,
+    `resizing the root disk: it has ${has} and cannot shrink; set at least that size`,
   );
 }
 

@@ -19,7 +19,7 @@ const probeMs = 15_000;
 
 /** Why this host runs no virtual machines; undefined where it does. */
 export function findMachineLack(): string | undefined {
-  if (machine() !== 'x86_64') return 'virtual machines are served on x86_64 only';
+  if (machine() !== 'x86_64') return 'virtual machines are supported only on x86_64';
   const missing = needed.filter(([path]) => !existsSync(path)).map(([, name]) => name);
   return missing.length === 0 ? undefined : `this member lacks the packages ${missing.join(', ')}`;
 }

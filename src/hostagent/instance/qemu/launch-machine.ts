@@ -72,7 +72,7 @@ export async function launchMachine(
   const pid = Number(await commands.run(inJail(jail, words, [...places, ...options], 'start'), signal));
   try {
     const process = await identifyProcess(pid);
-    if (process === undefined) throw new HostError('CommandFailed', 'QEMU ended at once');
+    if (process === undefined) throw new HostError('CommandFailed', 'QEMU exited immediately');
     await refuseEndedLease(cgroup.of(spec.name));
     await throttleDisk(monitor, spec.limits, signal);
     if (resumed === undefined) await growMachine(monitor, spec, signal);

@@ -23,7 +23,7 @@ export function assignSlots(
   before: Slots,
   devices: readonly Pick<NicSpec, 'id' | 'name'>[],
   count = mostMachineNics,
-  what = 'a network card',
+  what = 'a NIC',
 ): Slots {
   const waiting = devices
     .filter(({ id }) => !before.includes(id))

@@ -155,7 +155,7 @@ export class Machine {
 
   /** See `MachineMemory`. */
   async withMemorySaved(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    if (this.#isMemoryInUse) throw new HostError('Busy', 'saving its memory: that is being done already');
+    if (this.#isMemoryInUse) throw new HostError('Busy', 'saving its memory: that is already in progress');
     this.#isMemoryInUse = true;
     this.#sent = undefined;
     using _ = { [Symbol.dispose]: () => (this.#isMemoryInUse = false) };
@@ -169,7 +169,7 @@ export class Machine {
     if (!isInTime)
       throw new HostError(
         'Unavailable',
-        'copying it with its memory: that took too long, and the machine went on',
+        'copying it with its memory: that took too long, and the VM was resumed',
       );
   }
 
@@ -214,17 +214,17 @@ export class Machine {
 
   async #requireRun(doing: string): Promise<Required<MachineState>> {
     const run = await this.findRun();
-    if (run === undefined) throw new HostError('Busy', `${doing}: the machine does not run`);
+    if (run === undefined) throw new HostError('Busy', `${doing}: the VM is not running`);
     return run;
   }
 
   async #beforeRun(signal: AbortSignal): Promise<void> {
     this.#sent = undefined;
     const { isTwin, spec, unconnected = [] } = (await this.#requireRun('resuming it')).start;
-    if (isTwin === true) throw new HostError('Busy', 'resuming it: the other cluster has not let it go');
+    if (isTwin === true) throw new HostError('Busy', 'resuming it: the other cluster has not released it');
     // It has just arrived, and its people are waiting.
     if (unconnected.length > 0 && (await this.pauses.readStatus(signal)) === 'paused') return;
-    this.#sending.abort(new HostError('Busy', 'the machine goes on here'));
+    this.#sending.abort(new HostError('Busy', 'the VM was resumed on this member'));
     await giveUpSending(this.tools);
     this.#dueMs = Infinity;
     await forgetMemory(this.tools, spec, signal);
@@ -262,7 +262,7 @@ export class Machine {
       if (spec.keepsMemory !== true) return undefined;
       throw new HostError(
         'NotSupported',
-        'going on with its saved memory ("muster start --force" unsets statefulStop, and it boots instead)',
+        'resuming from its saved memory ("muster start --force" unsets statefulStop, and boots it instead)',
         { cause },
       );
     }
@@ -284,7 +284,7 @@ export class Machine {
   /** Snapshots come from another worker than changes do, and memory has to be saved with the hardware that is written down. */
   async #change(work: () => Promise<void>): Promise<void> {
     if (this.#isMemoryInUse || this.pauses.isStill)
-      throw new HostError('Busy', 'changing the machine: that waits until its snapshot is taken');
+      throw new HostError('Busy', 'changing the VM: waiting until its snapshot is taken');
     const done = work();
     this.#changed = done.catch(() => undefined);
     await done;
@@ -318,7 +318,7 @@ export class Machine {
   async #plug(device: DeviceSpec, signal: AbortSignal): Promise<void> {
     const had = (await this.findRun())?.start.spec.devices.find(({ id }) => id === device.id);
     if (had?.type === 'nic' && !isDeepStrictEqual(had, device)) await this.#unplug(had, signal);
-    const run = await this.#requireRun('giving it a device');
+    const run = await this.#requireRun('attaching a device');
     const devices = [...run.start.spec.devices.filter(({ id }) => id !== device.id), device];
     const slots = assignSlots(run.slots, nicsOf({ devices }));
     const spec = { ...run.start.spec, devices };
@@ -402,7 +402,7 @@ export class Machine {
 
   async #delete(signal: AbortSignal): Promise<void> {
     if ((await this.observe(signal)).state !== 'Stopped')
-      throw new HostError('InUse', `deleting virtual machine ${this.#name}: it runs`);
+      throw new HostError('InUse', `deleting virtual machine ${this.#name}: it is running`);
     await this.#clear(signal);
     await rm(this.tools.home, { recursive: true, force: true });
     this.#state = undefined;

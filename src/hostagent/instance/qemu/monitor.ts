@@ -115,7 +115,7 @@ export class Monitor {
         if (message['id'] === id) return readAnswer(execute, message);
       }
     }
-    throw new HostError('Unavailable', `asking QEMU for ${execute}: it gave no answer`);
+    throw new HostError('Unavailable', `asking QEMU for ${execute}: it did not respond`);
   }
 }
 

@@ -159,7 +159,7 @@ class QemuDriver implements MachineDriver {
 
   async console(name: string, signal: AbortSignal): Promise<Session> {
     const { tools } = await this.#findRunning(name, signal);
-    if (this.#takenConsoles.has(name)) throw new HostError('InUse', `taking the console of ${name}`);
+    if (this.#takenConsoles.has(name)) throw new HostError('InUse', `attaching to the console of ${name}`);
     this.#takenConsoles.add(name);
     const opened = connectIn(tools.home, 'console').then((socket) => toSocketSession(socket, signal));
     const leave = (): boolean => this.#takenConsoles.delete(name);
@@ -197,7 +197,7 @@ class QemuDriver implements MachineDriver {
   #find(name: string): Machine {
     const machine = this.#machines.get(name);
     if (machine === undefined)
-      throw new HostError('NotFound', `${name} is no virtual machine of this member`);
+      throw new HostError('NotFound', `${name} is not a virtual machine on this member`);
     return machine;
   }
 
@@ -205,6 +205,6 @@ class QemuDriver implements MachineDriver {
     const machine = this.#find(name);
     const { isFrozen, state } = await machine.observe(signal);
     if (state === 'Running' && !isFrozen) return machine;
-    throw new HostError('Busy', `opening a session in ${name}: it does not run, or is frozen`);
+    throw new HostError('Busy', `opening a session in ${name}: it is not running, or is frozen`);
   }
 }

@@ -139,7 +139,7 @@ function without(devices: readonly DeviceSpec[], { id }: DeviceSpec): readonly D
 
 async function remove(store: SimStore, name: string): Promise<void> {
   if (store.host.instances.get(name)?.running !== undefined)
-    throw new HostError('InUse', `deleting ${name}: it runs`);
+    throw new HostError('InUse', `deleting ${name}: it is running`);
   await store.change(({ instances }) => instances.delete(name));
 }
 

@@ -18,7 +18,7 @@ export function createSimSessions(
     const state = stateOf(name);
     if (state === undefined)
       throw new HostError('NotFound', `opening a session in ${name}: this member has no such instance`);
-    if (state === 'Busy') throw new HostError('Busy', `opening a session in ${name}: it does not run`);
+    if (state === 'Busy') throw new HostError('Busy', `opening a session in ${name}: it is not running`);
   };
   return {
     open: async (name, { words }, signal) => {
@@ -36,7 +36,7 @@ export function createSimSessions(
     },
     console: async (name, signal) => {
       refuse(name, signal);
-      if (consoles.has(name)) throw new HostError('InUse', `taking the console of ${name}`);
+      if (consoles.has(name)) throw new HostError('InUse', `attaching to the console of ${name}`);
       consoles.add(name);
       signal.addEventListener('abort', () => consoles.delete(name), { once: true });
       return Promise.resolve(openSession(['cat'], signal));

@@ -108,7 +108,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   if (root?.pool === undefined) {
     return blocked(
       'NoRootDisk',
-      'no disk device has the path "/" and names a pool: add one, for instance to a profile',
+      'there is no root disk: add a disk device with the path "/" and a pool, for example to a profile',
     );
   }
   const pool = world.getPool(root.pool);

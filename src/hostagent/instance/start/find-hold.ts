@@ -9,10 +9,10 @@ export function findHold(
   { getProfile, getVolume, isStandby }: Pick<InstanceWorld, 'getProfile' | 'getVolume' | 'isStandby'>,
 ): string | undefined {
   if (instance.spec.hold === adoptionHold) return 'kept stopped by "muster adopt": its original may run';
-  if (instance.spec.hold !== undefined) return 'kept stopped while its disk travels between clusters';
+  if (instance.spec.hold !== undefined) return 'kept stopped while its disk is transferred between clusters';
   if (isStandby === true) return 'kept stopped: its namespace is a standby';
   const held = [...expandPresent(instance, getProfile).devices.values()]
     .map(({ disk }) => disk?.volume)
     .find((name) => name !== undefined && getVolume(name)?.spec.hold !== undefined);
-  return held && `kept stopped while volume ${held} travels between clusters`;
+  return held && `kept stopped while volume ${held} is transferred between clusters`;
 }

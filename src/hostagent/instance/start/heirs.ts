@@ -31,11 +31,11 @@ export function createHeirCheck(ask: AskLinked, memberName: string, clock: Clock
     if (heir === undefined || allowed.has(`${heir} ${name}`)) return undefined;
     const answer = await hear(heir);
     if (typeof answer === 'string')
-      return `its heir, cluster ${heir}, may have taken over, and cannot be asked; if you know that it has not, "muster project promote-replica ${name} --no-heir": ${briefLine(answer, mostSaidChars)}`;
+      return `its failover target (heir), cluster ${heir}, is unreachable and may have taken over; if you are sure that it has not, run "muster project promote-replica ${name} --no-heir": ${briefLine(answer, mostSaidChars)}`;
     if (!answer.namespaces.includes(name))
-      return `its heir, cluster ${heir}, does not stand by for namespace ${name}: it may have taken over`;
+      return `its failover target (heir), cluster ${heir}, is not a standby for namespace ${name}: it may have taken over`;
     if (!answer.members.includes(memberName))
-      return `its heir, cluster ${heir}, does not know this member yet`;
+      return `its failover target (heir), cluster ${heir}, does not know this member yet`;
     allowed.add(`${heir} ${name}`);
     return undefined;
   };

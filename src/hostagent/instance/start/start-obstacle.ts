@@ -31,7 +31,7 @@ export async function findStartObstacle(
 ): Promise<DeviceTrouble | undefined> {
   const { name, namespace = 'default' } = stored.metadata;
   const answerMs = isRestart ? restartAnswerMs : startAnswerMs;
-  using deadline = createDeadline(clock, answerMs, 'asking for its placement', signal);
+  using deadline = createDeadline(clock, answerMs, 'checking its placement', signal);
   const [current, home] = await Promise.all([
     clusterApi.get(resource, { name, namespace }, deadline.signal),
     askNamespace(clusterApi, namespace, deadline.signal),
@@ -40,7 +40,7 @@ export async function findStartObstacle(
     throw error;
   });
   if (current === undefined || !isSamePlacement(stored, current, memberName) || isHeldStill(current)) {
-    return { reason: 'PlacementChanged', message: 'its placement has changed in the meantime' };
+    return { reason: 'PlacementChanged', message: 'its placement has changed' };
   }
   if (current.spec.hold !== undefined) return { reason: heldReason, message: 'a transfer keeps it stopped' };
   if (readReplicaState(home).mode === 'standby')

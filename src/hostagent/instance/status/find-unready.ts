@@ -34,9 +34,9 @@ export async function findUnready(
   if (setUp !== 0) return sayCloudInit(setUp);
   const { command, port } = resolution.kind === 'resolved' ? resolution.parts.readiness : {};
   if (port !== undefined && !(await driver.isListening(hostName, port)))
-    return { reason: 'NotListening', message: `nothing inside listens at port ${port} yet` };
+    return { reason: 'NotListening', message: `nothing in the instance is listening on port ${port} yet` };
   if (command === undefined || ask({ subject: 'readiness', command }) === 0) return undefined;
-  return { reason: 'NotReady', message: `${command[0] ?? ''} inside has not ended with 0 yet` };
+  return { reason: 'NotReady', message: `${command[0] ?? ''} has not exited with 0 yet` };
 }
 
 function chooseQuestion({ observed }: Pass, hasAddresses: boolean): Question | undefined {
@@ -50,7 +50,7 @@ function sayCloudInit(exitCode: number | undefined): InstanceFacts['unready'] {
     return { reason: 'CloudInitRunning', message: 'cloud-init has not finished yet' };
   return {
     reason: 'CloudInitFailed',
-    message: 'cloud-init has failed: "cloud-init status --long" inside says why',
+    message: 'cloud-init failed: run "cloud-init status --long" in the instance for details',
   };
 }
 

@@ -64,7 +64,7 @@ function judgeReady({ isFailureLasting, prepared, refusal }: InstanceFacts, read
   return {
     status: 'False',
     reason,
-    message: isAsBefore ? `stays as it was: ${message}` : message,
+    message: isAsBefore ? `unchanged: ${message}` : message,
     isStalled: true,
   };
 }
@@ -142,14 +142,15 @@ function sayRunning(facts: InstanceFacts): Saying {
   const { failure, hold, observed, wait, wantsFrozen, wantsRunning } = facts;
   if (observed?.state === 'Running') {
     if (wait?.reason === 'Stopping') return { status: 'True', reason: 'Stopping', message: wait.message };
-    const message = wantsFrozen === true ? 'frozen as wanted' : 'paused by its host: is its pool full?';
+    const message =
+      wantsFrozen === true ? 'frozen as requested' : 'paused by its host: check whether its pool is full';
     if (observed.isFrozen) return { status: 'True', reason: 'Frozen', message };
     return { status: 'True', reason: 'Running', message: '' };
   }
   if (failure !== undefined) return { status: 'False', reason: 'Failed', message: failure };
   if (wait !== undefined) return { status: 'False', reason: wait.reason, message: wait.message };
   if (hold !== undefined) return { status: 'False', reason: heldReason, message: hold };
-  if (!wantsRunning) return { status: 'False', reason: 'Stopped', message: 'stopped as wanted' };
+  if (!wantsRunning) return { status: 'False', reason: 'Stopped', message: 'stopped as requested' };
   return { status: 'False', reason: 'NotStarted', message: '' };
 }
 

@@ -50,7 +50,7 @@ export function createReadyProbes(
   const workers = { count: 0 };
 
   async function ask({ name, question }: Probe): Promise<number> {
-    using deadline = createDeadline(clock, answerMs, `asking whether ${name} is ready`);
+    using deadline = createDeadline(clock, answerMs, `checking whether ${name} is ready`);
     const program = { words: question.command, environment: {}, user: 0, group: 0 };
     const session = await driver.open(name, program, deadline.signal);
     session.stdin.end();

@@ -148,7 +148,7 @@ function sayBlocked(
   const before = findCondition(stored.status, 'Prepared');
   const isAsWanted = before?.status === 'True' && before.observedGeneration === stored.metadata.generation;
   const status = isAsWanted ? 'True' : 'False';
-  return { status, reason, message: `runs as it was started: ${message}`, isStalled };
+  return { status, reason, message: `running with its previous configuration: ${message}`, isStalled };
 }
 
 /** What was changed and does not hold yet. */
@@ -166,6 +166,6 @@ function sayPool(actual: string | undefined, named: string, wanted = named): Say
     return { status: 'True', reason: 'MoveNeeded', message };
   }
   if (actual === undefined || actual === named) return { status: 'True', reason: 'Prepared', message: '' };
-  const message = `its root disk is in pool ${actual}, and comes to pool ${named} only by a move: "muster move NAME --storage ${named}"`;
+  const message = `its root disk is in pool ${actual}; to move it to pool ${named}, run "muster move NAME --storage ${named}"`;
   return { status: 'True', reason: 'MoveNeeded', message };
 }

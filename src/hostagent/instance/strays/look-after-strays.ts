@@ -160,11 +160,11 @@ async function remove(
   } catch (error) {
     signal.throwIfAborted();
     // Another instance of the name, which may be placed here, need not wait for that.
-    logger.warn({ instance: id, err: error }, 'what a deleted instance left here cannot be removed yet');
+    logger.warn({ instance: id, err: error }, 'cannot remove the leftovers of a deleted instance yet');
     return restingRecheckMs;
   }
   if ((await records.get(id)) === undefined) {
-    logger.info({ instance: id }, 'removed what a deleted instance left here');
+    logger.info({ instance: id }, 'removed the leftovers of a deleted instance');
   }
   return undefined;
 }

@@ -94,7 +94,7 @@ export class AddressBook {
       if (isForRouters(spec.ipv4, reserved))
         throw new HostError(
           'InUse',
-          `taking address ${reserved} on network ${spec.name}: it is in spec.uplink.ovnRanges; choose another`,
+          `reserving address ${reserved} on network ${spec.name}: it is in spec.uplink.ovnRanges; choose another`,
         );
       return reserved;
     }
@@ -118,7 +118,7 @@ export class AddressBook {
     if (free !== undefined) return free;
     throw new HostError(
       'NoSpace',
-      `choosing an address on network ${name}: all ${countRanges(ranges)} are taken on this member; a larger subnet has more`,
+      `choosing an address on network ${name}: all ${countRanges(ranges)} are in use on this member; use a larger subnet`,
     );
   }
 
@@ -129,7 +129,7 @@ export class AddressBook {
     const whose = gateway.includes(address)
       ? 'it is the gateway’s'
       : 'another instance on this member has it';
-    throw new HostError('InUse', `taking address ${address} on network ${name}: ${whose}; choose another`);
+    throw new HostError('InUse', `reserving address ${address} on network ${name}: ${whose}; choose another`);
   }
 }
 
@@ -151,8 +151,10 @@ function listIpv6({ ipv6 }: NetworkSpec, hwaddr: string, reserved: string | unde
 function refuseForeignIpv6({ name, ipv6 }: NetworkSpec, address: string): void {
   const isLinkLocal = containsSubnet('fe80::/10', address);
   if (!isLinkLocal && (ipv6 === undefined || containsSubnet(ipv6.address, address))) return;
-  const why = isLinkLocal ? 'a link-local one follows from the MAC address' : `it has ${ipv6?.address ?? ''}`;
-  throw new HostError('InUse', `taking address ${address} on network ${name}: ${why}`);
+  const why = isLinkLocal
+    ? 'a link-local address is derived from the MAC address'
+    : `it has ${ipv6?.address ?? ''}`;
+  throw new HostError('InUse', `reserving address ${address} on network ${name}: ${why}`);
 }
 
 function isForRouters(ipv4: Ipv4Spec | undefined, address: string): boolean {
@@ -165,5 +167,5 @@ function refuseOutside(network: string, subnet: string, address: string): void {
   const value = parseIpv4(address);
   if (first <= value && value <= last) return;
   const between = `${formatIpv4(first)} to ${formatIpv4(last)}`;
-  throw new HostError('InUse', `taking address ${address} on network ${network}: it has ${between}`);
+  throw new HostError('InUse', `reserving address ${address} on network ${network}: it has ${between}`);
 }

@@ -101,6 +101,6 @@ function flagsOf(address: string): string {
 function foreign({ name, interface: networkInterface }: NetworkRef): HostError {
   return new HostError(
     'InUse',
-    `setting up network ${name}: the host has an interface ${networkInterface} of its own; name the network differently`,
+    `setting up network ${name}: the host already has an interface ${networkInterface}; choose another network name`,
   );
 }

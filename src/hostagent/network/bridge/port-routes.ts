@@ -68,11 +68,11 @@ export class PortRoutes {
       const gateway = findGateway(network, seat, subnet);
       const other = taken.find((one) => overlaps(one, subnet));
       if (other !== undefined)
-        refusal = new HostError('InUse', `routing ${subnet}: this member has a route to ${other} already`);
+        refusal = new HostError('InUse', `routing ${subnet}: this member already has a route to ${other}`);
       else if (gateway === undefined)
         refusal = new HostError(
           'NoSpace',
-          `routing ${subnet}: its network gives the card no address to route it to`,
+          `routing ${subnet}: the NIC has no address on its network to route it to`,
         );
       else gateways.set(subnet, gateway);
     }

@@ -87,15 +87,15 @@ export async function removeTunnel(commands: CommandRunner, id: string, signal: 
 const advice = [
   [
     /Unknown device type|not supported/,
-    'the kernel lacks its module (vxlan, ip_gre or ip6_gre); take another spec.bridge.mode',
+    'the kernel lacks its module (vxlan, ip_gre or ip6_gre); choose another spec.bridge.mode',
   ],
-  [/already exists|File exists/, 'another tunnel of this host has its id; set another spec.bridge.tunnelId'],
-  [/already in use/, 'another program of this host has its UDP port; set another spec.bridge.tunnelPort'],
+  [/already exists|File exists/, 'another tunnel on this host uses its ID; set another spec.bridge.tunnelId'],
+  [/already in use/, 'another program on this host uses its UDP port; set another spec.bridge.tunnelPort'],
 ] as const;
 
 function explain(cause: unknown): never {
   const known = advice.find(([words]) => isHostError(cause, 'CommandFailed') && words.test(cause.message));
   throw known === undefined
     ? cause
-    : new HostError('NotSupported', `making a tunnel: ${known[1]}`, { cause });
+    : new HostError('NotSupported', `creating a tunnel: ${known[1]}`, { cause });
 }

@@ -38,7 +38,7 @@ export function createOvnDriver(deps: OvnDriverDeps): NetworkDriver {
       const remedy = `set spec.bridge.mtu to ${state.largestMtu}, or raise the MTU of the hosts`;
       throw new HostError(
         'NotSupported',
-        `packets of ${mtu} bytes do not fit into this member's tunnels; ${remedy}`,
+        `packets of ${mtu} bytes do not fit in this member's tunnels; ${remedy}`,
       );
     },
     render: ({ uid }) => [{ id: 'owner', text: uid, digest: uid }],
@@ -65,7 +65,7 @@ export function createOvnDriver(deps: OvnDriverDeps): NetworkDriver {
         case 'deleteNetwork':
           for (const id of await ports.list(network)) await ports.remove(network, id, signal);
           if ((await ports.list(network)).length > 0)
-            throw new HostError('InUse', 'interfaces of instances are on it');
+            throw new HostError('InUse', 'instance NICs are attached to it');
           await rm(join(deps.directory, network.name), { recursive: true, force: true });
       }
     },

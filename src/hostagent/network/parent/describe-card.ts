@@ -78,26 +78,27 @@ function isDirect({ isMachine, nic }: CardWish, type: ParentType, isUnfiltered: 
 
 function sayBarred({ namespace = defaultNamespace }: ObjectName, network: Network): string | undefined {
   if (admitsNamespace(network, namespace)) return undefined;
-  return `is not for the namespace ${namespace}; who may change the Network can add it to its spec.namespaces`;
+  return `is not available to namespace ${namespace}; an administrator can add it to spec.namespaces of the Network`;
 }
 
 function sayUnserved({ isMachine, nic }: CardWish, type: ParentType): string | undefined {
   if (isMachine && type === 'physical')
-    return 'is for containers; give a virtual machine the parent as a pci device';
-  if (isMachine && type === 'ipvlan') return 'is for containers; take one of the type macvlan or routed';
+    return 'is only for containers; for a virtual machine, pass the parent through as a pci device';
+  if (isMachine && type === 'ipvlan')
+    return 'is only for containers; use a network of type macvlan or routed';
   const fields = listGiven(nic, [...unserved[type], 'acls']);
-  if (fields.length > 0) return `is of the type ${type}, whose cards have no ${fields.join(', ')}`;
+  if (fields.length > 0) return `is of type ${type}, whose NICs do not support ${fields.join(', ')}`;
   if (
     nic.ipv6Address !== undefined &&
     (nic.ipv6Address.includes('%') || overlaps('fe80::/10', nic.ipv6Address))
   )
-    return 'takes no link-local ipv6Address: that follows from the MAC address';
+    return 'does not accept a link-local ipv6Address: that is derived from the MAC address';
   return type === 'routed' ? sayUnroutable(nic) : undefined;
 }
 
 function sayUnroutable(nic: InstanceDeviceNic): string | undefined {
   if (listGiven(nic, addresses).length === 0)
-    return 'is routed: the card needs an ipv4Address or an ipv6Address';
+    return 'is routed: the NIC needs an ipv4Address or an ipv6Address';
   if (listGiven(nic, ['ipv4Routes']).length > 0 && nic.ipv4Address === undefined)
     return 'is routed: ipv4Routes need an ipv4Address';
   if (listGiven(nic, ['ipv6Routes']).length > 0 && nic.ipv6Address === undefined)
@@ -127,14 +128,14 @@ function sayDenied(
       .map((address) => `the address ${address}`),
   ];
   if (all.length === 0) return undefined;
-  return `does not allow it ${all.join(', ')}; who may change the Network can, in its spec.grants`;
+  return `does not grant it ${all.join(', ')}; an administrator can add that to spec.grants of the Network`;
 }
 
 function sayUnguarded(nic: InstanceDeviceNic, type: ParentType, isUnfiltered: boolean): string | undefined {
   const hasTags = listGiven(nic, ['taggedVlans']).length > 0;
   if (isUnfiltered || !(hasTags || type === 'ipvlan' || type === 'physical')) return undefined;
-  const what = hasTags ? 'tagged frames' : `a card of the type ${type}`;
-  return `cannot hold ${what} to its own addresses; who may change the Network can name the instance in its spec.unfilteredInstances`;
+  const what = hasTags ? 'tagged frames' : `a NIC of type ${type}`;
+  return `cannot restrict ${what} to its own addresses; an administrator can add the instance to spec.unfilteredInstances of the Network`;
 }
 
 function listGiven(nic: InstanceDeviceNic, fields: readonly Field[]): readonly Field[] {

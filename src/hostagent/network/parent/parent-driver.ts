@@ -84,7 +84,7 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
       const lack = `this member has no ${type === 'host-bridge' ? 'bridge' : 'interface'} ${network.parent ?? ''}`;
       throw new HostError(
         'NotFound',
-        `setting up network ${network.name}: ${lack}; make it, or name another parent`,
+        `setting up network ${network.name}: ${lack}; create it, or choose another parent`,
       );
     }
   }

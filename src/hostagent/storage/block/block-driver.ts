@@ -73,7 +73,7 @@ async function requireModest(
   if (sizeBytes > mostBytes)
     throw new HostError(
       'NoSpace',
-      `giving a volume ${sayBytes(sizeBytes)}: pool ${pool.name} is smaller; ask for at most ${sayBytes(mostBytes)}`,
+      `resizing a volume to ${sayBytes(sizeBytes)}: pool ${pool.name} is smaller; request at most ${sayBytes(mostBytes)}`,
     );
 }
 
@@ -96,7 +96,7 @@ function createSizes(files: PoolFiles, devices: BlockDevices): FixedSizes {
       const [, blocks] =
         /^Block count: +(\d+)$/m.exec(await files.run('dumpe2fs', ['-h', '--', device], signal)) ?? [];
       if (blocks === undefined)
-        throw new HostError('CommandFailed', `measuring ${device}: dumpe2fs tells no block count`);
+        throw new HostError('CommandFailed', `measuring ${device}: dumpe2fs reported no block count`);
       return Number(blocks) * blockBytes;
     },
     async grow(pool, disk, sizeBytes, signal) {
@@ -118,7 +118,7 @@ function createSizes(files: PoolFiles, devices: BlockDevices): FixedSizes {
           if (least === undefined) throw error;
           throw new HostError(
             'NoSpace',
-            `shrinking a volume to ${sayBytes(sizeBytes)}: what it holds needs ${sayBytes(Number(least) * blockBytes)}`,
+            `shrinking a volume to ${sayBytes(sizeBytes)}: its data needs ${sayBytes(Number(least) * blockBytes)}`,
           );
         });
       if (hadBytes > sizeBytes) await devices.resize(pool, disk, sizeBytes, signal);

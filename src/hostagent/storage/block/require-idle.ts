@@ -9,5 +9,5 @@ export async function requireIdle(
   device: string,
 ): Promise<void> {
   if ((await files.run(diskProgram, ['idle', device], signal)) !== '')
-    throw new HostError('Busy', `letting go of ${name} in pool ${pool.name}: it is still mounted somewhere`);
+    throw new HostError('Busy', `releasing ${name} in pool ${pool.name}: it is still mounted somewhere`);
 }

@@ -137,14 +137,14 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
 
   async function makeFile(pool: PoolRef, sizeBytes: number | undefined, signal: AbortSignal): Promise<void> {
     const { name, source, uid } = pool;
-    if ((await files.list(source, signal)).length > 0) throw occupied(pool, 'there is a file already');
+    if ((await files.list(source, signal)).length > 0) throw occupied(pool, 'the file already exists');
     // That of a try that was killed may hold the room that this one needs.
     await files.run('rm', ['-f', '--', draftOf(pool)], signal, formatMs);
     const size = sizeBytes ?? (await chooseFileSize(files, pool, signal));
     if (size < leastMebibytes * 1024 ** 2)
       throw new HostError(
         'NotSupported',
-        `creating pool ${name}: btrfs needs a size of ${leastMebibytes}MiB at least`,
+        `creating pool ${name}: btrfs needs a size of at least ${leastMebibytes}MiB`,
       );
     const uuid = uid.slice(0, ownChars) + crypto.randomUUID().slice(ownChars);
     const args = [source, `${size}`, uuid, name, draftOf(pool), `${isPreallocated(pool)}`];
@@ -214,7 +214,10 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       const others = await files.list(directory, signal);
       if (others.length > 0) {
         const names = others.slice(0, 5).join(', ');
-        throw new HostError('InUse', `deleting pool ${pool.name}: somebody has put ${names} into it`);
+        throw new HostError(
+          'InUse',
+          `deleting pool ${pool.name}: it contains ${names}, which Muster did not create`,
+        );
       }
       await script(unmountScript, [directory, isDisk ? 'disk' : 'file'], signal, formatMs);
       await (isDisk ? script(wipeScript, [place], signal, formatMs) : files.run('rm', ['--', place], signal));
@@ -246,14 +249,14 @@ function draftOf({ source, uid }: PoolRef): string {
 function stillHeld({ name, source }: PoolRef): HostError {
   return new HostError(
     'InUse',
-    `mounting pool ${name} anew: the kernel has made it read-only, as after a full disk below ${source}, ` +
-      'and it is still in use; stop the instances that have their disk or a volume in it',
+    `remounting pool ${name}: the kernel made it read-only, for example because the disk under ` +
+      `${source} was full, and it is still in use; stop the instances that have a disk or volume in it`,
   );
 }
 
 function sayNoBtrfs({ name, source }: PoolRef, type: string): string {
   return (
-    `using ${source} for pool ${name}: it is on ${type}, not on btrfs; name a folder on btrfs, a disk (/dev/...), ` +
-    'a file to be made (....img), or no source at all'
+    `using ${source} for pool ${name}: it is on ${type}, not on btrfs; use a directory on btrfs, a ` +
+    'disk (/dev/...), a new loop file (....img), or no source'
   );
 }

@@ -18,7 +18,7 @@ export function explainLogin(access: Access | undefined, error: unknown): never 
   const { configFile, user } = readLogin(access);
   throw new HostError(
     error.code,
-    `reaching Ceph: this member cannot read ${configFile}; each member needs that file, and the keyring of client.${user}`,
+    `connecting to Ceph: this member cannot read ${configFile}; each member needs that file, and the keyring of client.${user}`,
     { failed: error.failed },
   );
 }

@@ -6,8 +6,8 @@ const dangers = {
   MON_DOWN: 'a monitor is down',
   OSD_DOWN: 'an OSD is down',
   OSD_NEARFULL: 'an OSD is nearly full',
-  OSD_BACKFILLFULL: 'an OSD is too full to take over from another',
-  OSD_FULL: 'an OSD is full, and writes wait',
+  OSD_BACKFILLFULL: 'an OSD is too full for backfill',
+  OSD_FULL: 'an OSD is full, and writes are blocked',
   PG_DAMAGED: 'a scrub has found damaged data',
 };
 

@@ -25,13 +25,13 @@ export async function createPool(tools: CephTools): Promise<void> {
   if (dataPool !== undefined && !known.includes(dataPool))
     throw new HostError(
       'NotFound',
-      `making pool ${pool.name}: Ceph has no OSD pool ${dataPool} for its data`,
+      `creating pool ${pool.name}: Ceph has no OSD pool ${dataPool} for its data`,
     );
   if (!known.includes(osdPool)) return makeOsdPool(tools);
   if (pool.settings?.takeOver !== true) {
     throw new HostError(
       'InUse',
-      `making pool ${pool.name}: Ceph has an OSD pool ${osdPool} already; spec.takeOver allows its use, and leaves alone what it holds`,
+      `creating pool ${pool.name}: Ceph already has an OSD pool ${osdPool}; set spec.takeOver to use it and keep its contents`,
     );
   }
   await rbd(['namespace', 'create']);

@@ -108,7 +108,7 @@ export async function removeImage(
   const untilMs = clock.monotonicMs() + forgetClientMs;
   while ((await unlessSaid(/still has watchers/, remove())) === undefined) {
     if (clock.monotonicMs() > untilMs)
-      throw new HostError('Busy', `removing ${image}: a client of Ceph has it open; "rbd status" names it`);
+      throw new HostError('Busy', `removing ${image}: a Ceph client has it open; "rbd status" shows which`);
     await clock.sleep(retryMs, signal);
   }
 }

@@ -102,6 +102,6 @@ function sayHeld({ pool }: CephTools, disk: Disk, holder: Holder | undefined): H
   const who = holder === undefined ? 'another member' : `member ${holder.description}`;
   return new HostError(
     'InUse',
-    `using ${disk.name} in pool ${pool.name}: ${who} has it, and has to let go or be healed first`,
+    `using ${disk.name} in pool ${pool.name}: ${who} has it locked, and must release it or be healed first`,
   );
 }

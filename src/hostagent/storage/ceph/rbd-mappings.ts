@@ -72,7 +72,8 @@ export class RbdMappings {
   async resize(tools: CephTools, disk: Disk, sizeBytes: number): Promise<void> {
     const device = await this.map(tools, disk, false);
     const known = await this.#records.get(keyOf(tools, disk));
-    if (known === undefined) throw new HostError('Busy', `resizing ${disk.name}: it was let go meanwhile`);
+    if (known === undefined)
+      throw new HostError('Busy', `resizing ${disk.name}: it was unmapped in the meantime`);
     await clients[known.client].resize(await this.#describe(tools, known), device, sizeBytes);
   }
 
@@ -131,7 +132,7 @@ async function close(mapping: Mapping, { client, disk }: MappingRecord): Promise
     device !== undefined &&
     (await mapping.files.run(diskProgram, ['idle', device], mapping.signal, answerMs)) !== ''
   )
-    throw new HostError('Busy', `letting go of ${disk.name}: something still has ${device} mounted`);
+    throw new HostError('Busy', `unmapping ${disk.name}: ${device} is still mounted`);
   await clients[client].close(mapping, device);
 }
 

@@ -31,6 +31,6 @@ export async function growDiskIn(
   if (had > sizeBytes)
     throw new HostError(
       'NotSupported',
-      `sizing a block volume: it has ${sayBytes(had)} and cannot shrink; give it at least that size`,
+      `resizing a block volume: it has ${sayBytes(had)} and cannot shrink; set at least that size`,
     );
 }

@@ -17,7 +17,7 @@ const convertMs = 60 * 60_000;
 const mostMemoryBytes = 1024 ** 3;
 const mostDiskBytes = 2n ** 40n;
 const externalDataFile = 4n;
-const notAlone = 'it names a backing or data file; "qemu-img convert -O qcow2" makes one that stands alone';
+const notAlone = 'it refers to a backing or data file; flatten it with "qemu-img convert -O qcow2"';
 const tooLarge = 'it is larger than 1 TiB';
 
 /** Makes the disk in the jail's folder, from a file that everybody may read. */

@@ -21,9 +21,9 @@ interface DirDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
 
 const removalMs = 10 * 60_000;
 const noQuotas =
-  'the file system of this dir pool enforces no project quotas; mount it (ext4 or XFS) with prjquota, leave out the size, or take a pool on btrfs';
+  'the file system of this dir pool has no project quotas; mount it (ext4 or XFS) with prjquota, omit the size, or use a btrfs pool';
 const noProject =
-  'it was made without a project quota of its own; take a snapshot and restore it to give it one. The pool itself must not lie in a project';
+  'it was created without its own project quota; take a snapshot and restore it to add one. The pool itself must not be in a project';
 
 /** Plain folders: each volume and each snapshot is a full copy, stored with the ids of its container. */
 export function createDirDriver(deps: DirDriverDeps): StorageDriver {

@@ -23,7 +23,7 @@ async function listFaults(devices: string, folder: string): Promise<readonly str
       faults.push(`device ${id} of its btrfs is missing; see "btrfs filesystem show ${folder}"`);
     else if (/ [1-9]/.test(await readText(`${devices}/${id}/error_stats`)))
       faults.push(
-        `device ${id} of its btrfs has had errors; see "btrfs device stats ${folder}", whose --reset ends this warning`,
+        `device ${id} of its btrfs has had errors; see "btrfs device stats ${folder}", and clear this warning with its --reset`,
       );
   }
   return faults;

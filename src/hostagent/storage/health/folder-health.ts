@@ -7,7 +7,7 @@ import { readMounts } from '../read-mounts.ts';
 import { readBtrfsHealth } from './btrfs-health.ts';
 
 const readOnlyFault =
-  'its btrfs is read-only, as after a full or failing disk; see to that disk, and stop the instances that use the pool. Only a pool in a file is then mounted anew by itself';
+  'its btrfs is read-only, probably after a full or failing disk; fix the disk, and stop the instances that use the pool. Only a pool in a loop file is then remounted automatically';
 
 /** Of the file system that a path without links is in. It reads what the kernel has counted: no program runs, and no pool's disk is asked. */
 export function readFolderHealth(path: string): Promise<PoolHealth> {

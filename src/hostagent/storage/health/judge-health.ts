@@ -23,17 +23,17 @@ export function judgeHealth(
     ...faults.map((message): Warning => ({ reason: 'Faulty', message })),
     ...failingDisks.map((disk): Warning => ({
       reason: 'DiskFailing',
-      message: `SMART says that ${disk} is failing; replace it`,
+      message: `SMART reports that ${disk} is failing; replace it`,
     })),
     ...ifFull(
       metadataPercent ?? 0,
       'MetadataNearlyFull',
-      `the metadata of the thin pool has reached ${warnPercent} %; "lvextend --poolmetadatasize" gives it more`,
+      `the thin pool's metadata is ${warnPercent} % full; enlarge it with "lvextend --poolmetadatasize"`,
     ),
     ...ifFull(
       (100 * usedBytes) / totalBytes,
       'NearlyFull',
-      `the pool has reached ${warnPercent} % of its size; delete or move volumes and snapshots, or give it more room`,
+      `the pool is ${warnPercent} % full; delete or move volumes and snapshots, or enlarge it`,
     ),
   ];
   return {

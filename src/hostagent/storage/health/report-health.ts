@@ -23,6 +23,6 @@ export async function reportHealth(
       events.record(stored, 'Warning', reason, `${memberName}: ${message}`);
   }
   if (before.length > 0 && now.length === 0)
-    events.record(stored, 'Normal', 'Healthy', `${memberName}: no warning is left`);
+    events.record(stored, 'Normal', 'Healthy', `${memberName}: no more warnings`);
   return health;
 }

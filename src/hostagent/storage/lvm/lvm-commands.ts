@@ -99,10 +99,10 @@ export async function change(
     if (said.includes('device-mapper target(s) not detected'))
       throw new HostError(
         'NotSupported',
-        `using pool ${pool.name}: the kernel of this member lacks a module for LVM; it takes dm_mod, and dm_thin_pool or for thick volumes dm_snapshot`,
+        `using pool ${pool.name}: this member's kernel lacks a module for LVM; it needs dm_mod, and dm_thin_pool (or dm_snapshot for thick volumes)`,
       );
     throw /insufficient free|reached threshold|out of data space/i.test(said)
-      ? new HostError('NoSpace', `using pool ${pool.name}: it has no room for that`, { cause })
+      ? new HostError('NoSpace', `using pool ${pool.name}: not enough free space`, { cause })
       : cause;
   });
 }

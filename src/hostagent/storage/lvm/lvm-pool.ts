@@ -28,10 +28,12 @@ export async function createPool(group: Group, sizeBytes: number | undefined): P
   const doing = `using volume group ${name} for pool ${pool.name}`;
   if (mark !== undefined) throw new HostError('InUse', `${doing}: it belongs to another pool`);
   if (group.isOwn) await createGroup(group, sizeBytes);
-  else if (found === undefined)
-    throw new HostError('NotFound', `${doing}: this member has none of that name`);
+  else if (found === undefined) throw new HostError('NotFound', `${doing}: it does not exist on this member`);
   else if (pool.settings?.takeOver !== true)
-    throw new HostError('InUse', `${doing}: it was not made for it; "takeOver: true" allows that`);
+    throw new HostError(
+      'InUse',
+      `${doing}: it was not created for this pool; set "takeOver: true" to use it`,
+    );
   // When it is full, a write fails at once; by itself it would hang for a minute first.
   if (group.thinPool !== undefined && (await ensureThinPool(group, group.thinPool)))
     await change(group, 'lvchange', '--errorwhenfull=y', `${name}/${group.thinPool}`);
@@ -52,15 +54,15 @@ async function prepareGround(group: Group, sizeBytes: number | undefined): Promi
   const { files, pool, signal } = group;
   if (lieOn(pool.source) === 'disk') return requireBlank(files, pool, signal);
   if (lieOn(pool.source) === 'folder') {
-    const advice = 'name a disk (/dev/...), a file to be made (....img), a volume group, or no source at all';
+    const advice = 'use a disk (/dev/...), a new loop file (....img), a volume group, or no source';
     throw new HostError(
       'NotSupported',
-      `using ${pool.source} for pool ${pool.name}: LVM cannot lie in a folder; ${advice}`,
+      `using ${pool.source} for pool ${pool.name}: LVM cannot use a directory; ${advice}`,
     );
   }
   const size = sizeBytes ?? (await chooseFileSize(files, pool, signal));
   if ((await script(group, makeFileScript, pool.source, `${size}`)) !== '')
-    throw occupied(pool, 'there is a file already');
+    throw occupied(pool, 'the file already exists');
 }
 
 /** Answers whether it is ours, and still queues writes when it is full. */
@@ -72,7 +74,7 @@ async function ensureThinPool(group: Group, thinPool: string): Promise<boolean> 
   if (found !== undefined)
     throw new HostError(
       'InUse',
-      `using ${name}/${thinPool} for pool ${pool.name}: it is no thin pool; name another in lvm.thinPool`,
+      `using ${name}/${thinPool} for pool ${pool.name}: it is not a thin pool; choose another in lvm.thinPool`,
     );
   const metadataSize = pool.settings?.lvm?.metadataSize;
   await change(
@@ -111,7 +113,7 @@ export async function deletePool(group: Group): Promise<void> {
   if (others.length > 0)
     throw new HostError(
       'InUse',
-      `deleting pool ${pool.name}: somebody has put ${others.slice(0, 5).join(', ')} into ${name}`,
+      `deleting pool ${pool.name}: Muster did not create ${others.slice(0, 5).join(', ')} in ${name}`,
     );
   if (found !== undefined) await change(group, 'vgremove', '--yes', '--force', name);
   await freeGround(group);

@@ -42,14 +42,14 @@ const thinFaults: Row = {
     'the thin pool is full, and writes to new blocks fail: delete something, or enlarge it with lvextend',
   metadata_read_only:
     'the thin pool cannot write its metadata: enlarge that with "lvextend --poolmetadatasize"',
-  failed: 'the thin pool has failed: see the log of the kernel, and "lvconvert --repair"',
+  failed: 'the thin pool has failed: see the kernel log, and "lvconvert --repair"',
 };
 
 export function readUsage(disks: readonly Row[], thin: Row | undefined): PoolUsage {
   const { vg_size: size, vg_free: free, vg_missing_pv_count: missing } = disks[0] ?? {};
   const devices = disks.flatMap(({ pv_name: name = '' }) => (name.startsWith('/') ? [name] : []));
   const faults = [
-    Number(missing) > 0 ? 'a disk of the volume group is missing: "pvs" tells which' : undefined,
+    Number(missing) > 0 ? 'a disk of the volume group is missing: "pvs" shows which' : undefined,
     thinFaults[thin?.['lv_health_status'] ?? ''],
   ].filter((fault) => fault !== undefined);
   if (thin === undefined)

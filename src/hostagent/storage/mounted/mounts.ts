@@ -81,7 +81,7 @@ async function dropMount(work: PoolWork, name: string): Promise<void> {
   if (!(await listMounted(work)).has(name)) return;
   await files.run('umount', ['--', folder], signal, flushMs).catch((cause: unknown) => {
     const isBusy = isHostError(cause) && cause.failed?.stderrTail.includes('busy') === true;
-    throw isBusy ? new HostError('Busy', `unmounting ${folder}: something uses it`, { cause }) : cause;
+    throw isBusy ? new HostError('Busy', `unmounting ${folder}: it is in use`, { cause }) : cause;
   });
   // Mount namespaces that began meanwhile have a copy of the mount, which goes with its folder.
   await rmdir(folder);

@@ -72,7 +72,7 @@ export async function deletePool(work: PoolWork): Promise<void> {
   const names = turn.disks.map(({ name }) => name);
   const kept = names.filter((name) => !name.startsWith(draftPrefix) && !name.startsWith(imagePrefix));
   if (kept.length > 0)
-    throw new HostError('InUse', `deleting pool ${pool.name}: it holds ${kept.slice(0, 5).join(', ')}`);
+    throw new HostError('InUse', `deleting pool ${pool.name}: it contains ${kept.slice(0, 5).join(', ')}`);
   for (const name of names) await discard(turn, name);
   await letGo(turn);
   await fileSystems.apply(pool, { action: 'deletePool' }, signal);

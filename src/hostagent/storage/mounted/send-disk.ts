@@ -53,7 +53,7 @@ function describeStream(work: PoolWork, name: string, call: StreamCall): Promise
   const { fileSystems, pool, signal } = work;
   const { streams } = fileSystems;
   if (streams === undefined)
-    throw new HostError('NotSupported', `sending ${name}: pool ${pool.name} makes no streams`);
+    throw new HostError('NotSupported', `sending ${name}: pool ${pool.name} does not support streams`);
   return inTurn(work, subjectOf(name), async (turn) => {
     await flush(turn, name);
     return streams.describeSending(pool, requireDisk(turn, name), call, signal);

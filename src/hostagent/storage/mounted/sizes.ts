@@ -66,7 +66,7 @@ async function resize(
     const doing = `resizing a volume from ${sayBytes(had)} to ${sayBytes(wanted)}`;
     throw new HostError(
       'Busy',
-      `${doing}: in pool ${pool.name} that waits until no running instance uses it`,
+      `${doing}: in pool ${pool.name}, this waits until no running instance uses it`,
     );
   } finally {
     const now = await look(turn);
@@ -92,7 +92,7 @@ export async function makeRoom(turn: Turn, name: string, wanted: DiskRoom): Prom
     if (roomForDisk({ diskBytes }) <= sizeBytes) return sizeBytes;
     throw new HostError(
       'NoSpace',
-      `making room for a disk of ${sayBytes(wanted.diskBytes)}: it has ${sayBytes(diskBytes)} and cannot shrink; give it at least that size`,
+      `resizing for a disk of ${sayBytes(wanted.diskBytes)}: it has ${sayBytes(diskBytes)} and cannot shrink; set at least that size`,
     );
   });
   return folder;

@@ -98,7 +98,7 @@ async function rename(turn: Turn, volume: string, to: string): Promise<void> {
   const { disks, fileSystems, ids, pool, signal } = turn;
   const isNamed = findDisk(turn, to) !== undefined;
   if (isNamed && findDisk(turn, volume) !== undefined)
-    throw new HostError('InUse', `renaming ${volume}: pool ${pool.name} has ${to} already`);
+    throw new HostError('InUse', `renaming ${volume}: pool ${pool.name} already has ${to}`);
   const own = isNamed ? [] : [requireDisk(turn, volume)];
   const snapshots = disks.filter(({ name }) => parseSnapshot(name)?.volume === volume);
   requireRoomToRename(

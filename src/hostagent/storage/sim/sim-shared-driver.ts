@@ -115,7 +115,7 @@ function deletePool(pool: PoolRef): void {
 
 function create(pool: PoolRef, name: string, from: VolumeOrigin): void {
   if (!existsSync(locate(pool, from)))
-    throw new HostError('NotFound', `making ${name}: there is no such ${from.kind}`);
+    throw new HostError('NotFound', `creating ${name}: there is no such ${from.kind}`);
   writeFileSync(join(pool.source, name), '', { flag: 'a' });
 }
 

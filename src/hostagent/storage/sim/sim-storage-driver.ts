@@ -195,7 +195,7 @@ async function createVolume(
 
 function requireOrigin(pool: SimPool, from: VolumeOrigin): void {
   if (!hasOrigin(pool, from))
-    throw new HostError('NotFound', `making a volume: there is no such ${from.kind}`);
+    throw new HostError('NotFound', `creating a volume: there is no such ${from.kind}`);
 }
 
 function hasOrigin({ snapshots, volumes }: SimPool, from: VolumeOrigin): boolean {

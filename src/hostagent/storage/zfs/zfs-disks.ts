@@ -97,7 +97,7 @@ export function sweep(work: DiskWork): Promise<void> {
 
 export async function requireUnused(work: ZfsWork, { id, name }: Disk): Promise<void> {
   if ((await runScript(work, busyScript, zpoolOf(work.pool), id)) !== '')
-    throw new HostError('Busy', `letting go of ${name}: something still has ${id} mounted`);
+    throw new HostError('Busy', `unmapping ${name}: ${id} is still mounted`);
 }
 
 /** Of what it holds itself: snapshots do not count. */
@@ -106,7 +106,7 @@ export async function limitDisk(work: ZfsWork, { id }: Disk, sizeBytes: number |
     if (sizeBytes === undefined || !hasSaid(error, /less than current used/)) throw error;
     throw new HostError(
       'NoSpace',
-      `limiting a volume to ${sayBytes(sizeBytes)}: it holds more; delete files first`,
+      `limiting a volume to ${sayBytes(sizeBytes)}: it contains more than that; delete files first`,
     );
   });
 }

@@ -62,7 +62,7 @@ async function createBelow(work: ZfsWork): Promise<void> {
   if (pool.settings?.takeOver !== true)
     throw new HostError(
       'InUse',
-      `${doing}: a zpool or dataset that is there is used only with spec.takeOver: true`,
+      `${doing}: an existing zpool or dataset is used only with spec.takeOver: true`,
     );
   const mark = await ask(work, 'zfs', ['get', '-H', '-o', 'value', markProperty, pool.source]);
   if (mark.trim() !== '-') throw new HostError('InUse', `${doing}: it belongs to another pool`);
@@ -75,12 +75,12 @@ async function createZpool(work: ZfsWork, sizeBytes: number | undefined): Promis
   if (lieOn(source) === 'folder')
     throw new HostError(
       'NotSupported',
-      `using ${source} for pool ${name}: name a disk (/dev/...), a file to be made (....img), a dataset, or no source at all`,
+      `using ${source} for pool ${name}: use a disk (/dev/...), a new loop file (....img), a dataset, or no source`,
     );
   if (isInFile(pool)) {
     const size = sizeBytes ?? (await chooseFileSize(files, pool, signal));
     if ((await runScript(work, makeFileScript, source, claimOf(pool), `${size}`)) !== '')
-      throw occupied(pool, 'there is a file already');
+      throw occupied(pool, 'the file already exists');
   } else await requireBlank(files, pool, signal);
   const properties = [
     ...[`comment=${commentOf(pool)}`, 'autotrim=on', 'cachefile=none'].flatMap((one) => ['-o', one]),
@@ -127,7 +127,7 @@ export async function deletePool(work: ZfsWork): Promise<void> {
   if (mark === pool.uid) {
     const paths = datasets.slice(0, 5).map(({ path }) => path);
     if (paths.length > 0)
-      throw new HostError('InUse', `deleting pool ${pool.name}: it holds ${paths.join(', ')}`);
+      throw new HostError('InUse', `deleting pool ${pool.name}: it contains ${paths.join(', ')}`);
     await (isTakenOver(pool) ? change(work, 'destroy', '-r', topOf(pool)) : destroyZpool(work));
   }
   if (isInFile(pool)) await runScript(work, removeFileScript, pool.source, claimOf(pool));

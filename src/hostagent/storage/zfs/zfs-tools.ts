@@ -12,7 +12,7 @@ export interface ZfsWork {
 // Each change waits until all that was written to the zpool is on its disks.
 export const changeMs = 10 * 60_000;
 const noModule = /ZFS modules|\/dev\/zfs/;
-export const needs = 'it takes the packages zfsutils-linux and zfs-dkms, 2.2 or later';
+export const needs = 'it needs the packages zfsutils-linux and zfs-dkms, 2.2 or later';
 
 /** Its source is a zpool or a dataset that somebody else has made. */
 export function isTakenOver({ source }: PoolRef): boolean {
@@ -46,7 +46,7 @@ export async function ask(
     if (isHostError(cause, 'NotFound') || hasSaid(cause, noModule))
       throw new HostError(
         'NotSupported',
-        `using pool ${pool.name}: this member has no ZFS for the kernel that it runs; ${needs}`,
+        `using pool ${pool.name}: this member has no ZFS module for its running kernel; ${needs}`,
       );
     if (hasSaid(cause, /out of space/))
       throw new HostError('NoSpace', `changing pool ${pool.name}`, { cause });

@@ -6,7 +6,7 @@ export function parseStatus(zpool: string, text: string): PoolHealth {
   const leaves = [...text.matchAll(/^\t +(\/\S+) +[A-Z]+ +(\d+ +\d+ +\d+)/gm)].map(
     ([, path = '', counts = '']) => ({ path, hasErrors: /[1-9]/.test(counts) }),
   );
-  const [state = 'in no known state', scrub] = [field('state'), field('scan')];
+  const [state = 'in an unknown state', scrub] = [field('state'), field('scan')];
   const faults = [
     ...(state === 'ONLINE' ? [] : [`zpool ${zpool} is ${state}`]),
     ...(/data errors,|Permanent errors/.test(field('errors') ?? '') ? [`zpool ${zpool} has lost data`] : []),

@@ -22,7 +22,7 @@ export async function requireDevice(work: ZfsWork, { id, name }: Disk): Promise<
   if (device !== '') return device;
   throw new HostError(
     'Unavailable',
-    `opening ${name}: ZFS has made no device for ${id}; "zfs get volmode" has to say dev`,
+    `opening ${name}: ZFS created no device for ${id}; "zfs get volmode" must show dev`,
   );
 }
 

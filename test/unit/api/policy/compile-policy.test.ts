@@ -62,7 +62,7 @@ describe('api/policy/compile-policy', () => {
     const addressSets = [buildAddressSet('shop/bad', ['10.0.0.1', '10.0.0.256'])];
     const sources = castSources({ acls, addressSets, networkAcls: ['base'], cardAcls: { db: ['a'] } });
     assert.deepEqual(compilePolicy(sources).problems, [
-      'NetworkACL muster-system/base does not exist, so nothing passes the cards that it should guard',
+      'NetworkACL muster-system/base does not exist, so the NICs that use it drop all traffic',
       'NetworkAddressSet shop/bad is missing or not ready, so rule shop/a ingress 1 stops everybody',
     ]);
   });
@@ -93,7 +93,7 @@ describe('api/policy/compile-policy', () => {
       const compiled = compilePolicy(castSources({ acls: [modest, greedy] }));
       assert.deepEqual(listClosed(compiled), ['rival']);
       assert([...compiled.sets.values()].flat().length < 53_000);
-      assert.match(compiled.problems.join(), /^the ACLs of namespace other come to more than[^,]*,[^,]*$/);
+      assert.match(compiled.problems.join(), /^the ACLs of namespace other exceed[^,]*,[^,]*$/);
     }).timeout(60_000);
 
     it('does not multiply its rules by its cards', () => {

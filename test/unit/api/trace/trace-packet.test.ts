@@ -97,15 +97,15 @@ describe('api/trace/trace-packet', () => {
   ];
   const [db, cache, vip] = [cast.db.ipv4, cast.cache.ipv4, '203.0.113.1'];
   const cases: readonly (readonly [string, Setting, Player | 'outside', string, RegExp])[] = [
-    ['stays on a member', {}, 'web', db, /bridges it within n1\nshop\/db: gets it/],
+    ['stays on a member', {}, 'web', db, /bridges it within n1\nshop\/db: receives it/],
     ['takes a tunnel', { lan: { bridge: { mode: 'gre' } } }, 'web', cache, /GRE tunnel from n1 to n2/],
-    ['takes one of OVN', { lan: ovn }, 'web', cache, /tunnel of OVN from n1 to n2/],
+    ['takes one of OVN', { lan: ovn }, 'web', cache, /sends it through an OVN tunnel from n1 to n2/],
     [
       'finds no way between standard bridges',
       { lan: {} },
       'web',
       cache,
-      /bridge.mode=vxlan joins them \[unreachable]$/,
+      /bridge.mode=vxlan connects them \[unreachable\]$/,
     ],
     [
       'finds one by wire',
@@ -119,14 +119,14 @@ describe('api/trace/trace-packet', () => {
       { lan: {}, cards: { isIsolated: true } },
       'web',
       db,
-      /isolated \[dropped]$/,
+      /isolated NICs \[dropped]$/,
     ],
     [
       'stops at one that does not run',
       { cards: { isRunning: false } },
       'web',
       db,
-      /does not run \[unreachable]$/,
+      /is not running \[unreachable]$/,
     ],
     [
       'stops at the router of a private OVN network',
@@ -135,14 +135,14 @@ describe('api/trace/trace-packet', () => {
       db,
       /router far: .*lan is private.*\[dropped]$/,
     ],
-    ['stops at an address of nobody', {}, 'web', '10.77.0.99', /no card with the address.*\[unreachable]$/],
+    ['stops at an address of nobody', {}, 'web', '10.77.0.99', /no NIC with the address.*\[unreachable\]$/],
     ['ends at the gateway', {}, 'web', '10.77.0.1', /as its gateway.*\[arrived]$/],
     [
       'stops who is not admitted',
       { lan: { namespaces: ['shop'] } },
       'rival',
       db,
-      /not for namespace other.*\[dropped]$/,
+      /not available to namespace other.*\[dropped\]$/,
     ],
     ['leaves by NAT', {}, 'web', outside.ipv4, /n1: routes it out from its own address \(NAT\)/],
     [
@@ -178,7 +178,7 @@ describe('api/trace/trace-packet', () => {
       { lan: { namespaces: ['shop'], peers: ['far'] }, far: { peers: ['lan'] } },
       'rival',
       db,
-      /its peer lan[^]*gets it/,
+      /its peer lan[^]*receives it/,
     ],
     [
       'is judged by its own address where it is translated',
@@ -213,21 +213,21 @@ describe('api/trace/trace-packet', () => {
       { forwards: forward(['db', 'cache']), acls: allowing({ ipBlock: { cidr: '0.0.0.0/0' } }, 8000) },
       'outside',
       vip,
-      /to 10.77.0.13, port 8000[^]*cache: gets it[^]*to 10.77.0.12[^]*db: gets it/,
+      /to 10.77.0.13, port 8000[^]*cache: receives it[^]*to 10.77.0.12[^]*db: receives it/,
     ],
     [
       'follows one into a private network',
       { lan: { namespaces: ['shop'] }, far: {}, forwards: forward(['db']) },
       'rival',
       vip,
-      /db: gets it/,
+      /db: receives it/,
     ],
     [
       'stops at one without targets',
       { forwards: forward([]) },
       'outside',
       vip,
-      /no target that is ready \[rejected]$/,
+      /no ready target \[rejected\]$/,
     ],
   ];
   for (const [name, setting, from, destination, want] of cases) {

@@ -72,16 +72,16 @@ describe('apiserver/audit/audit-policy', () => {
   }
 
   const bad = [
-    { text: 'kind: Policy', says: /apiVersion has to be audit\.k8s\.io\/v1/ },
-    { text: 'a: b', says: /p\.yaml is no audit policy/ },
+    { text: 'kind: Policy', says: /apiVersion must be audit\.k8s\.io\/v1/ },
+    { text: 'a: b', says: /p\.yaml is not an audit policy/ },
     {
       text: `${head}rules: [{ level: Everything }]`,
-      says: /rules\[0\]\.level has to be one of None, Metadata/,
+      says: /rules\[0\]\.level must be one of None, Metadata/,
     },
-    { text: `${head}rules: [{ level: None, user: [a] }]`, says: /rules\[0\]\.user is not known/ },
+    { text: `${head}rules: [{ level: None, user: [a] }]`, says: /rules\[0\]\.user is unknown/ },
     {
       text: `${head}rules: [{ level: None, users: a }]`,
-      says: /rules\[0\]\.users has to be a list of texts/,
+      says: /rules\[0\]\.users must be a list of strings/,
     },
   ];
   for (const { text, says } of bad) {

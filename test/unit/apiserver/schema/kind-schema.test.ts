@@ -152,7 +152,7 @@ describe('apiserver/schema/kind-schema', () => {
     },
     {
       given: { tier: 'iron' },
-      want: 'spec.tier: Unsupported value: "iron": not served by this release; served: "gold", "silver"',
+      want: 'spec.tier: Unsupported value: "iron": not supported by this release; supported: "gold", "silver"',
     },
     { given: { note: 'too long' }, want: 'spec.note: Too long: may not be more than 5 bytes' },
     {

@@ -99,7 +99,7 @@ describe('cli/cloud: the questions', () => {
   it('suggest the empty, whole disks that are built in, and the free interface', async () => {
     const survey = surveyOf();
     const wish = await interview(
-      answering({ 'IPv4 gateway': '192.0.2.1/24', 'Free addresses': '192.0.2.9-192.0.2.20' }),
+      answering({ 'IPv4 gateway': '192.0.2.1/24', 'Free uplink addresses': '192.0.2.9-192.0.2.20' }),
       survey,
       true,
     );
@@ -107,18 +107,21 @@ describe('cli/cloud: the questions', () => {
       'format /dev/disk/by-id/sdc of a (200.0GiB) for pool local-disk (btrfs)',
       'format /dev/disk/by-id/sdb of a (900.0GiB) for Ceph',
       'make StoragePool local-disk: btrfs on a',
-      'make CephCluster ceph: it does NOT outlast the loss of its disk until three members have disks',
+      'make CephCluster ceph: it does NOT survive the loss of its disk until three members have disks',
       'make StoragePool remote: ceph',
       'make StoragePool remote-fs: cephfs',
       'make Network uplink: eth1 of a',
-      'make Network default: OVN, with the way out by uplink',
-      'change Profile default: a root disk in the pool "remote" and a network card on "default"',
+      'make Network default: OVN, with the uplink uplink',
+      'change Profile default: a root disk in the pool "remote" and a NIC on "default"',
     ]);
   });
 
   it('take a bridge as the way out where no interface is named, in a subnet that no member has', async () => {
     const survey = surveyOf();
-    const { changes } = planCloud(await interview(answering({ Interface: 'none' }), survey, true), survey);
+    const { changes } = planCloud(
+      await interview(answering({ 'Uplink interface': 'none' }), survey, true),
+      survey,
+    );
     assert.match(
       JSON.stringify(changes.find(({ name }) => name === 'uplink')?.spec),
       /"bridge".*10\.250\.251\.1\/24/,
@@ -145,7 +148,7 @@ describe('cli/cloud: the questions', () => {
     });
     const plan = judge(await interview(answering({}, asked), survey, false), survey);
     assert.deepEqual(
-      asked.map((question) => question.includes(' of b ')),
+      asked.map((question) => / of b\b/.test(question)),
       [true, true, true],
     );
     assert.match(
@@ -173,31 +176,31 @@ describe('cli/cloud: a preseed', () => {
   const cases: readonly (readonly [string, RegExp, Survey?])[] = [
     ['{}', /systems is missing/],
     ['systems: [{ name: a }, { name: a }]', /names a twice/],
-    ['systems: [{ name: z }]', /z of the preseed is no member/],
+    ['systems: [{ name: z }]', /z in the preseed is not an/],
     [ofA('storge: {}'), /unknown field systems\[0\]\.storge/],
     [ofA('', 'session_passphrase: foo'), /16 characters/],
-    ['session_passphrase: hunter2hunter2hunter2\n x: [', /^(?![^]*hunter2)[^]*no YAML/],
+    ['session_passphrase: hunter2hunter2hunter2\n x: [', /^(?![^]*hunter2)[^]*invalid YAML/],
     [forCeph('/dev/sdx'), /a has no disk \/dev\/sdx/],
-    [forCeph('/dev/sda, wipe: true'), /cannot be had: it is mounted/],
-    [forCeph('/dev/sdd'), /holds gpt/],
+    [forCeph('/dev/sda, wipe: true'), /is not available: it is mounted/],
+    [forCeph('/dev/sdd'), /contains gpt/],
     [forCeph('/dev/sdd, wipe: true'), /^WIPE the gpt on/],
-    [forCeph('/dev/sdd, wipe: true', '/dev/sdd1'), /together with a part of it/],
-    [forCeph('/dev/sdb', '/dev/disk/by-id/sdb'), /named twice/],
+    [forCeph('/dev/sdd, wipe: true', '/dev/sdd1'), /together with one of its partitions/],
+    [forCeph('/dev/sdb', '/dev/disk/by-id/sdb'), /listed twice/],
     [
       'systems: [{ name: a }, { name: b }]\nstorage: { ceph: [{ find: type == sata }] }',
-      /of b is the very disk that a has/,
+      /of b is the same disk that a sees/,
       surveyOf({ hosts: ['a', 'b'].map((name) => host(name, { disks: [disk('wwn-0x1', 9)] })) }),
     ],
-    [forCeph('/dev/sdf'), /takes 2 GiB/],
+    [forCeph('/dev/sdf'), /2 GiB are required/],
     [forCeph('/dev/sdb, encrypt: true'), /does not encrypt/],
-    [forCeph('/dev/sdb'), /b has rbd 15.2.1, and it takes 16.2/, older({ rbd: '15.2.1' })],
+    [forCeph('/dev/sdb'), /b has rbd 15.2.1, but 16.2/, older({ rbd: '15.2.1' })],
     [
       forCeph('/dev/sdb'),
       /same release of Ceph, and a has 18.2.7, b has 16.2.15/,
       older({ ceph: '16.2.15' }),
     ],
     [ofA('', 'ovn: {}'), /b lacks ovn: install muster-cloud/, older({ ovn: undefined })],
-    [forCeph('/dev/sdb'), /name of the pool remote/, surveyOf({ pools: [buildPool('remote')] })],
+    [forCeph('/dev/sdb'), /the pool remote already exists/, surveyOf({ pools: [buildPool('remote')] })],
     [`${forCeph('/dev/sdb')}ceph: { public_network: 10.9.0.0/24 }`, /a has no address in 10.9.0.0\/24/],
     [
       ofA('', 'storage: { ceph: [{ find: size > 100GiB && type == sata }] }'),
@@ -211,16 +214,16 @@ describe('cli/cloud: a preseed', () => {
       /sdc.*local-disk.*\n.*sdb.*Ceph\nmake/,
     ],
     [ofA('', 'storage: { ceph: [{ find: type == nvme }] }'), /finds 0 empty disks on a/],
-    [ofA('', 'storage: { ceph: [{ find: colour == red }] }'), /"colour == red" is not understood/],
+    [ofA('', 'storage: { ceph: [{ find: colour == red }] }'), /"colour == red" is invalid/],
     [
       ofA('', 'storage: { ceph: [{ find: size > 100GiB, find_max: 1 }] }'),
       /^make StoragePool remote/,
       surveyOf({ ceph: buildCeph(), cephDisks: [buildCephDisk('asdc')] }),
     ],
     [uplink(''), /needs an IPv4 or an IPv6 gateway/],
-    [uplink('ipv4_gateway: 192.0.2.1'), /no address with a prefix/],
+    [uplink('ipv4_gateway: 192.0.2.1'), /not an address with a prefix/],
     [uplink('ipv4_gateway: 192.0.2.1/24, ipv4_range: 192.0.3.1-192.0.3.9'), /not within the subnet/],
-    [uplink('ipv4_gateway: 192.0.2.1/24, ipv4_range: 192.0.2.1-192.0.2.9'), /holds 192.0.2.1/],
+    [uplink('ipv4_gateway: 192.0.2.1/24, ipv4_range: 192.0.2.1-192.0.2.9'), /includes 192.0.2.1/],
     [
       ofA('ovn_uplink_interface: eth0', 'ovn: { ipv6_gateway: "2001:db8::1/64" }'),
       /eth0 of a has an address/,

@@ -32,7 +32,7 @@ describe('cli/commands/network-settings', () => {
     for (const values of [{}, { 'bridge.mtu': '1400', 'ipv4.nat': 'true' }])
       assert.throws(
         () => withSettings({ type: 'bridge' }, new Map(Object.entries(values)), 'n1'),
-        /leave --target out/,
+        /omit --target/,
       );
   });
 });

@@ -38,13 +38,13 @@ describe('cli/commands/policy-words', () => {
   });
 
   const refusals = [
-    ['source=10.0.0.1', /an action is one of allow, drop, reject/],
+    ['source=10.0.0.1', /an action must be one of allow, drop, reject/],
     ['action=allow destination=10.0.0.1', /for ingress has no "destination"/],
     ['action=allow source_port=1', /has no "source_port"/],
-    ['action=allow source=web', /"web" is no source or destination/],
-    ['action=allow source=', /empty part/],
-    ['action=allow destination_port=http', /is no port/],
-    ['action=allow protocol=icmp4 icmp_type=echo', /is a number/],
+    ['action=allow source=web', /"web" is not a valid source or destination/],
+    ['action=allow source=', /empty item/],
+    ['action=allow destination_port=http', /is not a port/],
+    ['action=allow protocol=icmp4 icmp_type=echo', /must be a number/],
     ['action=allow state=disabled', /one of enabled, logged/],
   ] as const;
   for (const [line, want] of refusals) {

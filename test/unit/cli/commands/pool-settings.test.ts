@@ -27,7 +27,7 @@ describe('cli/commands/pool-settings', () => {
     assert.throws(() => readPoolSettings({ 'source.wipe': 'true' }), /no setting "source.wipe"/);
     assert.throws(
       () => readPoolSettings({ 'lvm.use_thinpool': 'maybe' }),
-      /lvm.use_thinpool is true or false/,
+      /lvm.use_thinpool must be true or false/,
     );
   });
 });

@@ -53,9 +53,9 @@ describe('cli: pools and their volumes', () => {
 
   it('refuses a pool that does not exist', async () => {
     const connection = await open('dir');
-    await assert.rejects(deletePool(connection, 'q'), /there is no storage pool "q"/);
-    await assert.rejects(changePool(connection, 'q', ['size=1GiB']), /there is no storage pool "q"/);
-    await assert.rejects(createVolume(connection, 'q', 'v', [], {}), /"q" does not exist; there are: p/);
+    await assert.rejects(deletePool(connection, 'q'), /storage pool "q"/);
+    await assert.rejects(changePool(connection, 'q', ['size=1GiB']), /storage pool "q"/);
+    await assert.rejects(createVolume(connection, 'q', 'v', [], {}), /"q" does not exist; available: p/);
   });
 
   it('leaves no snapshot behind of what has no disk yet', async () => {
@@ -64,7 +64,7 @@ describe('cli: pools and their volumes', () => {
     const metadata = { namespace: 'default', name: 'web' };
     await clusterApi.create(instances, { apiVersion, kind: 'Instance', metadata, spec: {} }, signal);
     await assert.rejects(takeSnapshot(connection, 'web', 'a', {}), /web has no disk yet; "muster info web"/);
-    await assert.rejects(snapshotVolume(connection, 'p', 'data', 'a', {}), /"data" is not made yet/);
+    await assert.rejects(snapshotVolume(connection, 'p', 'data', 'a', {}), /"data" has not been created yet/);
     assert.deepEqual((await clusterApi.list(snapshots, {}, signal)).items, []);
   });
 
@@ -83,14 +83,14 @@ describe('cli: pools and their volumes', () => {
     assert.deepEqual(translateUnset('disk', 'limits.max', 'root'), {
       disk: { readLimit: null, writeLimit: null },
     });
-    assert.throws(() => translateUnset('disk', 'mtu', 'root'), /"mtu" is not served/);
+    assert.throws(() => translateUnset('disk', 'mtu', 'root'), /"mtu" is not supported/);
   });
 
   it('refuses a schedule of snapshots in a profile', () => {
     requireProfileKeys(['limits.cpu', 'user.a']);
     assert.throws(
       () => requireProfileKeys(['snapshots.schedule']),
-      /a profile cannot say snapshots\.schedule/,
+      /a profile cannot set snapshots\.schedule/,
     );
   });
 

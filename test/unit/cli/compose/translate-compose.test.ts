@@ -73,16 +73,16 @@ describe('cli/compose: translateCompose', () => {
   }
 
   const named: readonly (readonly [keys: string, note: RegExp])[] = [
-    ['cap_add: [NET_ADMIN]', /^cap_add: has no counterpart$/],
-    ['healthcheck: {interval: 5s}', /^healthcheck.interval: has no counterpart$/],
+    ['cap_add: [NET_ADMIN]', /^cap_add: is not supported$/],
+    ['healthcheck: {interval: 5s}', /^healthcheck.interval: is not supported$/],
     ['deploy: {resources: {reservations: {}}}', /^deploy.resources.reservations: /],
-    ['restart: "no"', /^restart: .*whenever it ends/],
-    ['depends_on: [db]', /^depends_on: all start at once/],
-    ['ports: [80]', /^ports: 80 is left out/],
-    ['volumes: ["./html:/srv"]', /^volumes: ".\/html:\/srv" is left out/],
-    ['environment: {a.b: c}', /^environment: .*names no environment variable/],
+    ['restart: "no"', /^restart: .*always restarted when it exits/],
+    ['depends_on: [db]', /^depends_on: all services start at once/],
+    ['ports: [80]', /^ports: 80 is ignored/],
+    ['volumes: ["./html:/srv"]', /^volumes: ".\/html:\/srv" is ignored/],
+    ['environment: {a.b: c}', /^environment: .*is not a valid environment variable/],
     ['env_file: [gone.env]', /^env_file: gone.env cannot be read/],
-    [`command: "'open"`, /^command: .* is not understood/],
+    [`command: "'open"`, /^command: .* is not valid/],
     ['user: $WHO', /^user: the variable WHO is not set/],
   ];
   for (const [keys, note] of named) {

@@ -62,12 +62,12 @@ describe('cli/doctor', () => {
     [
       'no ids',
       { subordinateIds: 0 },
-      /^bad containers: root may hand out 0 ids, and a container needs 65536$/,
+      /^bad containers: root has 0 subordinate IDs, and a container needs 65536$/,
     ],
     [
       'no user namespaces',
       { hasUserNamespaces: false },
-      /^bad containers: the kernel gives no user namespaces/,
+      /^bad containers: the kernel does not allow user namespaces/,
     ],
     ['little room', { freeBytes: 1024 ** 3 }, /^warning space: 1\.0 GiB free in \/var\/lib\/muster$/],
     ['no room', { freeBytes: 1024 }, /^bad space: 0\.0 GiB free/],
@@ -81,7 +81,7 @@ describe('cli/doctor', () => {
     [
       'no member',
       { member: undefined, isListening: undefined },
-      /^unknown member: .*"muster init" makes one$/,
+      /^unknown member: .*"muster init" creates one$/,
     ],
     ['somebody who is not root', { isRoot: false }, /^warning rights/],
   ];
@@ -127,17 +127,21 @@ describe('cli/doctor', () => {
   });
   const clusters: readonly [string, Partial<ClusterReading>, readonly RegExp[]][] = [
     ['a sound cluster', {}, []],
-    ['a database without a leader', { cluster: undefined }, [/^warning database: nobody leads; 3 of 3/]],
+    [
+      'a database without a leader',
+      { cluster: undefined },
+      [/^warning database: nobody is the leader; 3 of 3/],
+    ],
     [
       'a member that has no objects yet',
       { cluster: undefined, members: [], instances: [] },
-      [/^bad database: nobody leads; 0 of 0/, /^unknown objects: not checked/],
+      [/^bad database: nobody is the leader; 0 of 0/, /^unknown objects: not checked/],
     ],
     [
       'a voter that is away',
       { members: [n1, n2, offline] },
       [
-        /^warning database: n1 leads; 2 of 3 voters are online$/,
+        /^warning database: n1 is the leader; 2 of 3 voters are online$/,
         /^bad member n3: Offline: No heartbeat since/,
       ],
     ],
@@ -145,7 +149,7 @@ describe('cli/doctor', () => {
       'a lost quorum, of which no object knows',
       { lacksQuorum: true, unreachable: new Map([['n2', 'refused']]) },
       [
-        /^bad database: .* no majority of the voters \(n1, n2, n3\)/,
+        /^bad database: .* answered cannot reach a quorum of the voters \(n1, n2, n3\)/,
         /^bad member n2: does not answer: refused$/,
       ],
     ],
@@ -163,7 +167,7 @@ describe('cli/doctor', () => {
     [
       'a closed port',
       { unreachable: new Map([['n2', 'timeout']]) },
-      [/^warning member n2: Online, but not from here: timeout/],
+      [/^warning member n2: Online, but unreachable from here: timeout/],
     ],
     [
       'an exchange of the authority that goes on, and a member that has missed one',

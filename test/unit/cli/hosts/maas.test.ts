@@ -110,7 +110,7 @@ describe('cli/hosts: machines of MAAS', () => {
     it(`makes nothing twice when the answer to ${op} is lost`, async () => {
       spoil(op, (response) => response.destroy());
       assert.equal(await make(), undefined);
-      assert.match(world.told.join(), /the same command goes on/);
+      assert.match(world.told.join(), /the same command to continue/);
       assert.notEqual(await make(), undefined);
       assert.deepEqual(maas.changes, ['allocate a1', 'deploy a1']);
       assert.deepEqual(world.booted, [`${token} ${world.tokens}`], 'its token is the last one that was made');
@@ -120,7 +120,10 @@ describe('cli/hosts: machines of MAAS', () => {
   it('shows the events of a deployment that fails, and releases the machine', async () => {
     world.failure = 'curtin found no disk \u001b[2J';
     assert.equal(await make(), undefined);
-    assert.match(world.told.join('\n'), /node-a1 is Failed deployment\n[^]*found no disk[^]*nothing is left/);
+    assert.match(
+      world.told.join('\n'),
+      /node-a1 is Failed deployment\n[^]*found no disk[^]*the host was removed/,
+    );
     assert.deepEqual([maas.changes.at(-1), world.isForgotten], ['release a1', true]);
   });
 
@@ -145,14 +148,14 @@ describe('cli/hosts: machines of MAAS', () => {
 
   it('says that no machine fits', async () => {
     await make({ wishes: { constraints: [['zone', 'north']] } });
-    assert.match(world.told.join(), /answers 409: No available machine/);
+    assert.match(world.told.join(), /returned 409: No available machine/);
     assert.deepEqual([maas.changes, world.isForgotten], [[], true]);
   });
 
   it('does not repeat a refusal that repeats the secrets', async () => {
     spoil('deploy', (response) => response.writeHead(400).end(`bad ${maasKey} with ${btoa(token)}`));
     await make();
-    assert.match(world.told.join(), /answers 400: bad …:…:… with …/);
+    assert.match(world.told.join(), /returned 400: bad …:…:… with …/);
   });
 
   for (const [times, isReached] of [
@@ -180,19 +183,19 @@ describe('cli/hosts: machines of MAAS', () => {
 
   const send = (body: unknown) => (response: ServerResponse) => response.end(JSON.stringify(body));
   const hostile: readonly [string, (response: ServerResponse) => unknown, RegExp][] = [
-    ['a page of HTML', (response) => response.end('<html>'), /no JSON; .* ends with \/MAAS/],
-    ['no list', send({ machines: [] }), /no list of machines/],
-    ['a list of nothing', send([null]), /no proper system_id/],
-    ['a path as id', send([{ system_id: '../users', status_name: 'Ready' }]), /no proper system_id/],
+    ['a page of HTML', (response) => response.end('<html>'), /not JSON; .* ends with \/MAAS/],
+    ['no list', send({ machines: [] }), /did not return a list of machines/],
+    ['a list of nothing', send([null]), /without a valid system_id/],
+    ['a path as id', send([{ system_id: '../users', status_name: 'Ready' }]), /without a valid system_id/],
     [
       'all machines, whatever is asked',
       send([{ system_id: 'x', status_name: 'Deployed' }]),
-      /for an agent that has none/,
+      /ignores the agent_name filter, so it/,
     ],
     [
       'a redirection',
       (response) => response.writeHead(302, { location: 'http://127.0.0.1:1/' }).end(),
-      /answers 302/,
+      /returned 302/,
     ],
     ['too much', (response) => response.end(Buffer.alloc(9 * 2 ** 20)), /larger than/],
   ];
@@ -210,6 +213,6 @@ describe('cli/hosts: machines of MAAS', () => {
   });
 
   it('is refused with another secret', async () => {
-    await assert.rejects(openMaasSource({ url: maas.url, key: `${maasKey}x` }), /401 \(the key is not taken/);
+    await assert.rejects(openMaasSource({ url: maas.url, key: `${maasKey}x` }), /401 \(the key was rejected/);
   });
 });

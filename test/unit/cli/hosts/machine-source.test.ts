@@ -58,7 +58,7 @@ describe('cli/hosts: virtual machines', () => {
     ]);
     await assert.rejects(
       source.start(host, ''),
-      (error) => error instanceof HostRefused && error.message.includes('another Instance h1'),
+      (error) => error instanceof HostRefused && error.message.includes('Instance h1 already exists'),
     );
     await source.remove(host);
     assert.deepEqual(await listNames(), ['h1']);

@@ -7,12 +7,12 @@ const read = (flags: Partial<InstallFlags>) => readInstallation({ package: [], i
 
 describe('cli/hosts: user data', () => {
   const refusals: readonly [Partial<InstallFlags>, RegExp][] = [
-    [{}, /say in one way/],
-    [{ preinstalled: true, bundle: 'https://a.example/b.tar' }, /say in one way/],
-    [{ repository: 'https://a.example' }, /go together/],
-    [{ repository: 'https://a.example', repositoryKey: import.meta.filename }, /has to be a public key/],
-    [{ package: ['http://a.example/m.deb'] }, /end the URL with #sha256=/],
-    [{ bundle: 'https://a.example/m.tar#sha256=short' }, /end the URL with #sha256=/],
+    [{}, /choose exactly one way/],
+    [{ preinstalled: true, bundle: 'https://a.example/b.tar' }, /choose exactly one way/],
+    [{ repository: 'https://a.example' }, /must be used together/],
+    [{ repository: 'https://a.example', repositoryKey: import.meta.filename }, /must be a public key/],
+    [{ package: ['http://a.example/m.deb'] }, /append #sha256=/],
+    [{ bundle: 'https://a.example/m.tar#sha256=short' }, /append #sha256=/],
     [{ package: ['/tmp/m.deb'] }, /a URL with http or https/],
     [{ package: ['https://me:secret@a.example/m.deb'] }, /a password in the URL/],
     [{ preinstalled: true, install: ['--purge'] }, /the name of one package/],

@@ -54,7 +54,7 @@ describe('an instance of elsewhere in this cluster', () => {
       'a profile',
       { profiles: ['gpu'] },
       {},
-      /profile "gpu" does not exist here; there are: default; --profile/,
+      /profile "gpu" does not exist here; available: default; choose others with --profile/,
     ],
     ['the network of a card of its own', { devices: { eth0 } }, {}, /network "lxdbr0".*--network/],
     ['the network that is asked for', {}, { network: 'wan' }, /network "wan"/],
@@ -68,12 +68,12 @@ describe('an instance of elsewhere in this cluster', () => {
   it('keeps the size of its root disk in the pool of the profile, and says so', () => {
     const { spec, notes } = fit({ devices: { root: { ...root, size: '5GiB' } } });
     assert.deepEqual(spec.devices?.['root']?.disk, { path: '/', pool: 'local', size: '5GiB' });
-    assert(notes.includes('Its root disk was in pool tank, and is in local here'));
+    assert(notes.includes('Its root disk was in pool tank, and is now in local'));
   });
 
   it('names what its profiles gave it, or keeps that', () => {
     const instance = { expanded_config: { 'limits.cpu': '2' } };
-    assert.match(String(fit(instance).notes), /Its profiles gave it limits.cpu;/);
+    assert.match(String(fit(instance).notes), /Its original profiles set limits.cpu;/);
     const { spec } = fit(instance, { profiles: false, network: 'lan', storage: 'fast' });
     assert.deepEqual([spec.profiles, spec.resources], [[], { cpus: 2 }]);
   });

@@ -45,12 +45,12 @@ describe('the index of an export of LXD or Incus', () => {
   }
 
   for (const [text, why] of [
-    ['{a: &a [x, x], b: &b [*a, *a], config: [*b, *b]}', /not the YAML of LXD/],
-    ['['.repeat(100_000), /not the YAML of LXD/],
+    ['{a: &a [x, x], b: &b [*a, *a], config: [*b, *b]}', /not valid LXD/],
+    ['['.repeat(100_000), /not valid LXD/],
     ['config: {version: 3}', /version 3/],
-    ['type: bucket', /holds a bucket/],
-    ['snapshots: [a, a]', /twice/],
-    ['snapshots: [../a]', /no name/],
+    ['type: bucket', /contains a bucket/],
+    ['snapshots: [a, a]', /duplicate or invalid/],
+    ['snapshots: [../a]', /duplicate or invalid/],
   ] as const) {
     it(`is refused as ${text.slice(0, 50)}`, () => assert.throws(() => parseLxdIndex(text), why));
   }

@@ -33,14 +33,17 @@ describe('cli/init: where a member cannot be made', () => {
       { kind: 'join', by: { token }, address: '192.0.2.7:8443', memberConfig: [] },
       { daemon: { run: unused, start: unused }, dataDir, tell: () => undefined },
     );
-    await assert.rejects(joining, /this host is the member n6 already .* cannot become n7 besides/);
+    await assert.rejects(joining, /this host is already the member n6 \(.* cannot also be n7; to make it /);
   });
 
-  const unstarted = { run: () => assert.fail('nothing is to be made'), start: () => assert.fail('nor run') };
+  const unstarted = {
+    run: () => assert.fail('nothing is to be created'),
+    start: () => assert.fail('nor run'),
+  };
   const founding = { kind: 'bootstrap', name: 'n1', clientAddresses: [], objects: [] } as const;
   const unreachable: readonly [string, RegExp][] = [
     ['192.0.2.7:8443', /this host has no address 192\.0\.2\.7; it has /],
-    ['nowhere.invalid:8443', /the name nowhere\.invalid has no address/],
+    ['nowhere.invalid:8443', /the name nowhere\.invalid does not resolve/],
   ];
   for (const [address, message] of unreachable) {
     it(`makes no member that nobody could reach at ${address}`, async () => {
@@ -55,7 +58,7 @@ describe('cli/init: where a member cannot be made', () => {
     const { port } = other.address() as AddressInfo; // of a TCP server
     const deps = { daemon: unstarted, dataDir, tell: () => undefined };
     const carried = carryOut({ ...founding, address: `127.0.0.1:${port}` }, deps);
-    await assert.rejects(carried, /another program listens on port \d+ already/);
+    await assert.rejects(carried, /port \d+ is already/);
   });
 
   it('asks nothing on a host that is a member', () => {
@@ -72,7 +75,7 @@ describe('cli/init: where a member cannot be made', () => {
       ...{ secret: 'b'.repeat(64), expiresAt: '2030-01-01T00:00:00Z' },
     });
     const joining = joinHost({ dataDir, token, name: 'n8', lookupTimeout: 1, sessionTimeout: 1 });
-    await assert.rejects(joining, /lets a host in as n7, not as n8; .*"muster cluster add n8"/);
+    await assert.rejects(joining, /is for member n7, not n8; .*"muster cluster add n8"/);
   });
 
   it('tells an ordinary user at once what to do', async () => {
@@ -85,7 +88,7 @@ describe('cli/init: where a member cannot be made', () => {
     for (const way of ways) {
       process.seteuid?.(nobody);
       try {
-        await assert.rejects(way, /only root can make this host a member.*: run it as "sudo musterd? /);
+        await assert.rejects(way, /a member.*run "sudo musterd? /);
       } finally {
         process.seteuid?.(0);
       }

@@ -118,7 +118,7 @@ describe('cli/init/interview', () => {
   const local = (spec: object) => ({ 'StoragePool local': spec });
   const on = (source: string) => ({ members: [{ name: 'here', source }] });
   const profile = (devices: object) => ({
-    'Profile default': { description: 'A root disk and a network card', devices },
+    'Profile default': { description: 'A root disk and a NIC', devices },
   });
   const card = (network: string) => profile({ eth0: { type: 'nic', nic: { name: 'eth0', network } } });
   const remote = { 'local storage': 'no', 'remote storage': 'yes' };
@@ -257,7 +257,7 @@ describe('cli/init/interview', () => {
   });
 
   it('gives up where an answer leaves no way on', async () => {
-    await assert.rejects(ask({ ...withMaas, 'API key': 'half' }), /none of 3 answers would do/);
+    await assert.rejects(ask({ ...withMaas, 'API key': 'half' }), /no valid answer after 3 attempts/);
     const thin = ask(
       { backend: 'lvm', 'without thin': 'no' },
       [],
@@ -278,16 +278,14 @@ describe('cli/init/interview', () => {
     const fetchToken: JoinWays['fetchToken'] = (request) => {
       sent.push(request);
       return sent.length < 3
-        ? Promise.reject(new Error('the cluster does not take this password'))
+        ? Promise.reject(new Error('the cluster rejected this password'))
         : Promise.resolve(token);
     };
     const { preseed, told } = await ask(withPassword, [], { fetchToken });
     assert.equal(preseed.cluster?.clusterToken, token);
     const request = { name: 'n2', addressOfMember: '192.0.2.1:8443', fingerprint, password: 'open sesame' };
     assert.deepEqual(sent, [request, request, request]);
-    const refusals = told.filter(
-      (line) => line === 'That does not work: the cluster does not take this password',
-    );
+    const refusals = told.filter((line) => line === 'That failed: the cluster rejected this password');
     assert.equal(refusals.length, 2);
     assert(told.includes(`Cluster fingerprint: ${fingerprint}`));
     const { 'correct fingerprint': _not, ...unconfirmed } = withPassword;
@@ -315,24 +313,27 @@ describe('cli/init/interview', () => {
   });
 
   const wrong: readonly [Readonly<Record<string, string>>, RegExp][] = [
-    [{ 'IP address': '0.0.0.0' }, /nobody can reach a server at a wildcard address/],
+    [{ 'IP address': '0.0.0.0' }, /other members cannot connect to a wildcard address/],
     [{ 'IP address': '192.0.2.8' }, /this host has no address 192\.0\.2\.8:8443/],
-    [{ 'member name': 'Not_a_name' }, /is no name for a member/],
-    [{ backend: 'tape' }, /take one of btrfs, dir, lvm, zfs;/],
-    [{ 'empty block': 'yes', 'Path to': '/dev/sdz' }, /\/dev\/sdz is no block device/],
+    [{ 'member name': 'Not_a_name' }, /is not a valid member/],
+    [{ backend: 'tape' }, /choose one of btrfs, dir, lvm, zfs;/],
+    [{ 'empty block': 'yes', 'Path to': '/dev/sdz' }, /\/dev\/sdz is not a block device/],
     [{ 'Size in': '0.5' }, /write something like 20GiB/],
-    [{ backend: 'btrfs', 'Create a new': 'no', 'existing BTRFS': 'tank' }, /name it from the root/],
-    [{ 'use an existing bridge': 'yes', 'Name of the existing bridge': 'br9' }, /has no br9, but br0, eth0/],
+    [{ backend: 'btrfs', 'Create a new': 'no', 'existing BTRFS': 'tank' }, /write an absolute path/],
+    [
+      { 'use an existing bridge': 'yes', 'Name of the existing bridge': 'br9' },
+      /has no br9; it has br0, eth0/,
+    ],
     [{ 'Fan overlay': 'yes', underlay: '10.20.0.0/20' }, /a \/16 or \/24/],
     [{ 'Fan overlay': 'yes', underlay: '10.21.0.0/16' }, /no address in 10\.21\.0\.0/],
-    [{ ...withMaas, 'URL of': 'maas.example' }, /the URL of a MAAS server is like/],
-    [{ backend: 'dir', Directory: 'relative' }, /name it from the root/],
+    [{ ...withMaas, 'URL of': 'maas.example' }, /the URL of a MAAS server looks like/],
+    [{ backend: 'dir', Directory: 'relative' }, /write an absolute path/],
     [{ subnet: 'big' }, /write the gateway with a prefix/],
     [{ subnet: '10.20.30.1/33' }, /write the gateway with a prefix from 8 to 30/],
     [{ joining: 'yes', 'join token': 'rubbish' }, /this is not a join token; .* "muster cluster add NAME"/],
-    [{ ...withPassword, 'existing cluster member': '[::]' }, /nobody can reach a server at a wildcard/],
+    [{ ...withPassword, 'existing cluster member': '[::]' }, /other members cannot connect to a wildcard/],
     [{ ...withPassword, 'correct fingerprint': 'perhaps' }, /answer yes, no, or with the fingerprint/],
-    [{ ...withPassword, 'correct fingerprint': 'cd'.repeat(32) }, /somebody stands in between/],
+    [{ ...withPassword, 'correct fingerprint': 'cd'.repeat(32) }, /the connection is being intercepted/],
   ];
   for (const [answers, message] of wrong) {
     it(`explains ${JSON.stringify(answers)}`, async () => {

@@ -37,33 +37,33 @@ describe('cli: a tree that is pulled from a hostile instance', () => {
 
   const file = entry('0', 'log/a');
   for (const [what, entries, want] of [
-    ['a file beside it', [entry('0', '.profile')], /not asked for/],
-    ['a way up', [entry('5', 'log/../')], /not asked for/],
+    ['a file beside it', [entry('0', '.profile')], /not requested/],
+    ['a way up', [entry('5', 'log/../')], /not requested/],
     [
       'a way through a link',
       [entry('5', 'log/l/'), entry('2', 'log/l'), entry('0', 'log/l/a')],
-      /not asked for/,
+      /not requested/,
     ],
-    ['a way through what an earlier pull has left', [entry('0', 'log/l/a')], /not asked for/],
-    ['another name in a record', [entry('x', 'records', '17 path=.profile\n'), file], /not asked for/],
+    ['a way through what an earlier pull has left', [entry('0', 'log/l/a')], /not requested/],
+    ['another name in a record', [entry('x', 'records', '17 path=.profile\n'), file], /not requested/],
     [
       'another name in a record of GNU',
       [entry('x', 'records', '21 GNU.sparse.name=a\n'), file],
       /unknown form/,
     ],
     ['a prefix', [entry('0', 'log/a', '', '.ssh')], /unknown form/],
-    ['a device', [entry('4', 'log/sda')], /no file, directory/],
-    ['a hard link', [entry('1', 'log/key')], /no file, directory/],
+    ['a device', [entry('4', 'log/sda')], /not a file, directory/],
+    ['a hard link', [entry('1', 'log/key')], /not a file, directory/],
     [
       'a directory with content, which tar reads as entries',
       [entry('5', 'log/d/', 'x')],
-      /no file, directory/,
+      /not a file, directory/,
     ],
-    ['a file that tar takes for a directory', [entry('0', 'log/d/', 'x')], /not asked for/],
+    ['a file that tar takes for a directory', [entry('0', 'log/d/', 'x')], /not requested/],
   ] as const) {
     it(`is refused with ${what}`, () =>
       assert.rejects(check(Buffer.concat([entry('5', 'log/'), ...entries, tarEnd])), want));
   }
 
-  it('is refused without its end', () => assert.rejects(check(entry('5', 'log/')), /ends in the middle/));
+  it('is refused without its end', () => assert.rejects(check(entry('5', 'log/')), /is truncated/));
 });

@@ -14,11 +14,11 @@ describe('cli/instances/instance-config', () => {
   }
 
   const refused: readonly [string, RegExp][] = [
-    ['limits.nosuch', /no setting "limits.nosuch"; there are limits.cpu, .*, environment\.\*, user\.\*$/],
-    ['limits.memroy', /no setting "limits.memroy"; did you mean limits.memory\? There are limits.cpu, /],
+    ['limits.nosuch', /no setting "limits.nosuch"; valid keys: limits.cpu, .*, environment\.\*, user\.\*$/],
+    ['limits.memroy', /no setting "limits.memroy"; did you mean limits.memory\? Valid keys: limits.cpu, /],
     ['limits.mem', /did you mean limits.memory\?/],
-    ['boot.autostart', /is the field spec.running here$/],
-    ['environment.1ST', /names no environment variable/],
+    ['boot.autostart', /is not supported; use the field spec.running$/],
+    ['environment.1ST', /is not a valid environment variable/],
   ];
   for (const [key, want] of refused) {
     it(`refuses ${key}`, () => {

@@ -10,7 +10,7 @@ describe('cli/instances/remote-path', () => {
   });
 
   it('says how to write what others write with a colon', () => {
-    assert.throws(() => parseRemotePath('web:/etc/hosts'), /names no file .*; write web\/etc\/hosts$/);
+    assert.throws(() => parseRemotePath('web:/etc/hosts'), /is not a path in .*; write web\/etc\/hosts$/);
     assert.throws(() => parseRemotePath('web'), /write INSTANCE\/PATH/);
   });
 });

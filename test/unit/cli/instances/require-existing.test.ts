@@ -39,11 +39,11 @@ describe('cli/instances/require-existing', () => {
   const refused: readonly (readonly [Named, RegExp])[] = [
     [
       ['image', images, ['ubuntu:22.04']],
-      /^image "ubuntu:22.04" does not exist in namespace default; there are: busybox, old$/,
+      /^image "ubuntu:22.04" does not exist in namespace default; available: busybox, old$/,
     ],
     [['image', images, ['old']], /^image "old" is being deleted$/],
-    [['member', members, ['n1', 'n9']], /^member "n9" does not exist; there are: n1$/],
-    [['storage pool', storagePools, ['fast']], /^storage pool "fast" does not exist; there are: local$/],
+    [['member', members, ['n1', 'n9']], /^member "n9" does not exist; available: n1$/],
+    [['storage pool', storagePools, ['fast']], /^storage pool "fast" does not exist; available: local$/],
   ];
   for (const [named, message] of refused) {
     it(`refuses ${named[0]} ${named[2].join(', ')}`, async () => {
@@ -64,7 +64,8 @@ describe('cli/instances/require-existing', () => {
   });
 
   it('says that -n names no network', async () => {
-    const message = 'namespace "nonet" does not exist; there are: default; a network is named with --network';
+    const message =
+      'namespace "nonet" does not exist; available: default; to choose a network, use --network';
     await assert.rejects(requireNamespace(connection, 'nonet'), { message });
   });
 });

@@ -80,7 +80,7 @@ describe('cli/instances/set-running', () => {
   it('advises deleting a stalled instance only while it has no disk', async () => {
     const fresh = build('web', [stopped, stalled]);
     const used = { ...fresh, status: { ...fresh.status, imageDigest: 'sha256:1' } };
-    await assert.rejects(setRunning(connect([fresh]), fresh, true), /"muster delete web" gives up$/);
-    await assert.rejects(setRunning(connect([used]), used, true), /once that is mended$/);
+    await assert.rejects(setRunning(connect([fresh]), fresh, true), /"muster delete web"$/);
+    await assert.rejects(setRunning(connect([used]), used, true), /once that is fixed$/);
   });
 });

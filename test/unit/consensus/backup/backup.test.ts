@@ -43,7 +43,10 @@ describe('consensus/backup', () => {
     // The last of the closing blocks may go: the others say that the archive is whole.
     fc.assert(
       fc.property(fc.integer({ min: 0, max: archive.length - 1024 }), (length) => {
-        assert.throws(() => readBackup(archive.subarray(0, length)), /it ends after|it has no manifest/);
+        assert.throws(
+          () => readBackup(archive.subarray(0, length)),
+          /it is truncated after|it has no manifest/,
+        );
       }),
     );
   });
@@ -52,7 +55,7 @@ describe('consensus/backup', () => {
     const archive = await write(['/a', '/b']);
     const at = archive.indexOf('"key":"/b"');
     archive.write('"key":"/c"', at);
-    assert.throws(() => readBackup(archive), /changed or damaged: store\.jsonl/);
+    assert.throws(() => readBackup(archive), /changed or damaged: the checksum of store\.jsonl/);
   });
 
   it('refuses the backup of a later format', async () => {
@@ -60,7 +63,7 @@ describe('consensus/backup', () => {
     archive.write('muster-backup/2', archive.indexOf('muster-backup/1'));
     assert.throws(
       () => readBackup(archive),
-      /its format is muster-backup\/2, and muster-backup\/1 is wanted/,
+      /its format is muster-backup\/2, and muster-backup\/1 is expected/,
     );
   });
 });

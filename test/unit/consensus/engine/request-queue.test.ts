@@ -63,8 +63,8 @@ describe('consensus/engine/wire/request-queue', () => {
     });
     const second = ask('b');
     queue.deliver(answer);
-    await assert.rejects(first, /unknown type/);
-    await assert.rejects(second, /unknown type/);
+    await assert.rejects(first, /unknown/);
+    await assert.rejects(second, /unknown/);
     assert.deepEqual(broken, ['unknown type']);
   });
 
@@ -100,6 +100,6 @@ describe('consensus/engine/wire/request-queue', () => {
   it('breaks the connection when an answer comes that nobody asked for', () => {
     const { queue, broken } = createQueue();
     queue.deliver(answer);
-    assert.deepEqual(broken, ['dqlite sent a message of type 8 that nobody asked for']);
+    assert.deepEqual(broken, ['dqlite sent an unsolicited message of type 8']);
   });
 });

@@ -73,7 +73,7 @@ describe('consensus/peer/messages', () => {
 
   it('refuses a transaction id that could not stand in a statement', () => {
     const encoded = encodeTransaction({ conditions: [], operations: [] }, `x'); DROP TABLE log; --`);
-    assert.throws(() => decodeTransaction(...through(encoded)), /wrong form/);
+    assert.throws(() => decodeTransaction(...through(encoded)), /malformed id/);
   });
 
   const malformed: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
@@ -101,7 +101,7 @@ describe('consensus/peer/messages', () => {
 
   it('refuses a payload that is cut short', () => {
     const { fields } = encodeEntries([{ key: '/a', revision: 3, value: Buffer.from('xyz') }]);
-    assert.throws(() => decodeEntries(...through({ fields, payload: Buffer.from('x') })), /cut short/);
+    assert.throws(() => decodeEntries(...through({ fields, payload: Buffer.from('x') })), /truncated frame/);
   });
 
   it('carries a failure with its code', () => {

@@ -41,7 +41,7 @@ describe('consensus/space/disk-level', () => {
       return describeDisk(judgeDisk({ ...bytes, snapshotBytes: 0 }, 'ok'));
     };
     assert.equal(tell(30.7, 32), '30 MiB left where the database needs 64 MiB');
-    const full = '12 MiB left where the database needs 64 MiB, and 8 MiB set aside for deletions';
+    const full = '12 MiB left where the database needs 64 MiB, and 8 MiB reserved for deletions';
     assert.equal(tell(12.7, 8), full);
   });
 });

@@ -237,9 +237,9 @@ describe('failover: a device for a member of another cluster', () => {
 describe('failover: a member of the leader', () => {
   const cases = [
     ['starts when its heir knows it and stands by', estate, /^$/],
-    ['not when that has taken over', { ...estate, namespaces: [] }, /does not stand by/],
+    ['not when that has taken over', { ...estate, namespaces: [] }, /is not a standby/],
     ['not when that would not switch it off', { ...estate, members: ['n2'] }, /does not know this member/],
-    ['not on the word of an earlier release', { member: 'n1' }, /does not stand by/],
+    ['not on the word of an earlier release', { member: 'n1' }, /is not a standby/],
   ] as const;
   for (const [what, said, want] of cases) {
     it(what, async () => {
@@ -255,7 +255,7 @@ describe('failover: a member of the leader', () => {
     const seen = [];
     for (const ms of [0, 9_000, 1_000, 60_000]) {
       await clock.advance(ms);
-      seen.push((await check(buildShop('leader')))?.includes('cannot be asked'));
+      seen.push((await check(buildShop('leader')))?.includes('is unreachable'));
     }
     assert.deepEqual(seen, [true, true, undefined, undefined]);
   });

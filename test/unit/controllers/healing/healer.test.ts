@@ -75,7 +75,7 @@ describe('controllers/healing/healer', () => {
     const lead = openCluster({
       bootOf: ({ metadata }) => bootSettings({ priority: Number(metadata.name === '2') }),
     });
-    assert.match(await lead(60), /^abb .*default\/1 waits for instances of a higher boot priority/);
+    assert.match(await lead(60), /^abb .*default\/1 is waiting for instances with a higher boot priority/);
     assert.match(await lead(60), /^bbb/);
   });
 
@@ -107,7 +107,7 @@ describe('controllers/healing/healer', () => {
           ? { kind: 'none', reason: 'NoSuitableMember', message: 'no room' }
           : { kind: 'found', member: 'b', message: '' },
     });
-    assert.match(await lead(45), /^abb .*default\/1 has nowhere to go: no room/);
+    assert.match(await lead(45), /^abb .*default\/1: no room/);
   });
 
   it('needs no word of a member that has failed before it took up what it was handed', async () => {

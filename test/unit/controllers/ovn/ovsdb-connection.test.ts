@@ -18,7 +18,7 @@ describe('controllers/ovn/ovsdb-connection', () => {
     ['says nothing', () => undefined, /timeout/],
     ['hangs up', (socket) => socket.end(), /has closed the connection/],
     ['speaks another language', (socket) => socket.write('{nonsense}'), /does not speak OVSDB/],
-    ['follows', (socket) => socket.write(follows), /does not lead/],
+    ['follows', (socket) => socket.write(follows), /is not the leader/],
   ] satisfies [string, (socket: Socket) => unknown, RegExp][]) {
     it(`gives up on a server that ${name}`, async () => {
       await using server = createServer((socket) =>

@@ -48,12 +48,12 @@ describe('controllers/transfer/move-live', () => {
     ['goes on with that', at('End', 'Ended'), at('Receive', 'Received'), /^Snapshots$/],
     ['not with that of an earlier run', at('End', 'Ended', 'then'), at('Receive', 'Received'), /^waits$/],
     ['fails when it has gone on', at('End', 'Failed'), at('Receive', 'Received'), /^here: Failed/],
-    ['and when the copy is let go', at('Send', 'Offered'), buildMachine(), /taken the hold off/],
+    ['and when the copy is let go', at('Send', 'Offered'), buildMachine(), /the hold on/],
     [
       'and the original',
       buildMachine({}, at('End', 'Ended').status),
       at('Receive', 'Received'),
-      /taken the hold off/,
+      /the hold on/,
     ],
   ] as const;
   for (const [what, original, copy, want] of cases)
@@ -65,7 +65,7 @@ describe('reconcilers/transfer/live', () => {
   const cases = [
     ['a machine that runs', buildMachine(), /^$/],
     ['a container', buildInstance('web'), /is a container.*without --live/],
-    ['a frozen machine', buildMachine({}, { state: 'Frozen' }), /does not run/],
+    ['a frozen machine', buildMachine({}, { state: 'Frozen' }), /is not running/],
     ['one with a volume', buildMachine({ devices }), /its volumes \(data\)/],
   ] as const;
   for (const [what, one, want] of cases)

@@ -126,7 +126,12 @@ describe('hostagent/bgp: whom a member talks to', () => {
       /^$/,
       1,
     ],
-    ['the older network keeps its AS number', { ...bgp, asn: 1 }, /speaks as AS 65000, as network first/, 1],
+    [
+      'the older network keeps its AS number',
+      { ...bgp, asn: 1 },
+      /already uses AS 65000, for network first/,
+      1,
+    ],
     [
       'and its settings',
       { ...bgp, peers: [{ ...peer, asn: 2 }] },

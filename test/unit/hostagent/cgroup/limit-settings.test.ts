@@ -52,7 +52,7 @@ describe('hostagent/cgroup/limit-settings', () => {
 
   const refused = [
     { name: 'a CPU that the host does not have', limits: { cpuSet: '0-4000000000' }, why: /has 0-7/ },
-    { name: 'swap without memory on v1', limits: { swapBytes: 0 }, why: /a limit of the memory as well/ },
+    { name: 'swap without memory on v1', limits: { swapBytes: 0 }, why: /a memory limit/ },
     { name: 'what no controller can hold', limits: { processCount: 5 }, why: /no pids cgroup controller/ },
   ];
   for (const { name, limits, why } of refused) {

@@ -36,8 +36,8 @@ describe('hostagent/exec/command-error', () => {
       ending: { kind: 'timedOut' },
       isStuck: true,
       want:
-        '[Timeout] running ip took longer than 500 ms, and cannot be killed: ' +
-        'it waits for a disk or a device that does not answer',
+        '[Timeout] running ip took longer than 500 ms, and cannot be killed: it is waiting for a disk or ' +
+        'device that does not respond',
     },
     {
       name: 'knows a full disk',
@@ -53,7 +53,7 @@ describe('hostagent/exec/command-error', () => {
     {
       name: 'knows a signal',
       ending: { kind: 'signalled', signal: 'SIGSEGV' },
-      want: '[CommandFailed] running ip was ended by SIGSEGV',
+      want: '[CommandFailed] running ip was killed by SIGSEGV',
     },
   ];
   for (const { name, ending, isStuck = false, stderr = '', want } of cases) {
@@ -101,7 +101,7 @@ describe('hostagent/exec/broker-protocol', () => {
 
   it('refuses an argument that would become two', () => {
     const evil = { program: 'echo', args: ['a\0b'], timeoutMs: 1, outputLimitBytes: 1 };
-    assert.throws(() => encodeRun({ id: 1, command: evil }), /an argument of echo holds a NUL/);
+    assert.throws(() => encodeRun({ id: 1, command: evil }), /an argument of echo contains a NUL/);
   });
 });
 

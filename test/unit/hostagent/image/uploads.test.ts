@@ -13,7 +13,7 @@ describe('hostagent/image/uploads', () => {
     const taken = uploads.take(key);
     await clock.advance(10_000);
     const second = uploads.offer(key, source);
-    const both = Promise.all([first, assert.rejects(second, /does not want it now/)]);
+    const both = Promise.all([first, assert.rejects(second, /is not expecting an upload/)]);
     await clock.advance(30_000);
     taken?.settle?.();
     await both;

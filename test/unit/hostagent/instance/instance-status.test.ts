@@ -159,7 +159,7 @@ describe('hostagent/instance/instance-status', () => {
     assert.deepEqual(ready, {
       status: 'False',
       reason: 'ProfileNotFound',
-      message: 'stays as it was: profile "x" does not exist',
+      message: 'unchanged: profile "x" does not exist',
       isStalled: true,
     });
   });

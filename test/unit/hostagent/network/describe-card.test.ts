@@ -25,23 +25,23 @@ describe('hostagent/network/parent/describe-card', () => {
     [{ type: 'macvlan', ...open }, {}, 'paired', true],
     [{ type: 'macvlan' }, { vlan: 29 }, 'paired'],
     [{ type: 'macvlan', vlan: 30 }, { vlan: 30 }, 'paired'],
-    [{ type: 'macvlan' }, { vlan: 30 }, /does not allow it the VLAN 30;/],
-    [{ type: 'macvlan' }, { isolated: true }, /have no isolated/],
+    [{ type: 'macvlan' }, { vlan: 30 }, /does not grant it the VLAN 30;/],
+    [{ type: 'macvlan' }, { isolated: true }, /do not support isolated/],
     [{ type: 'macvlan' }, { isolated: false, ipv4Routes: [] }, 'paired'],
-    [{ type: 'macvlan' }, { acls: ['web'] }, /have no acls/],
-    [{ type: 'macvlan' }, { priority: 3 }, /does not allow it the priority 3/],
-    [{ type: 'macvlan' }, { ipv6Address: 'fe80::1' }, /no link-local/],
-    [{ type: 'macvlan', namespaces: ['other'] }, {}, /not for the namespace default/],
-    [{ type: 'host-bridge' }, { taggedVlans: [10] }, /cannot hold tagged frames/],
+    [{ type: 'macvlan' }, { acls: ['web'] }, /do not support acls/],
+    [{ type: 'macvlan' }, { priority: 3 }, /does not grant it the priority 3/],
+    [{ type: 'macvlan' }, { ipv6Address: 'fe80::1' }, /does not accept a link-local/],
+    [{ type: 'macvlan', namespaces: ['other'] }, {}, /not available to namespace default/],
+    [{ type: 'host-bridge' }, { taggedVlans: [10] }, /cannot restrict tagged frames/],
     [{ type: 'host-bridge', ...open }, { taggedVlans: [10, 11] }, /the VLAN 11;/],
     [{ type: 'host-bridge', ...open }, { vlan: 10, taggedVlans: [20] }, 'paired'],
     [{ type: 'physical' }, {}, /spec.unfilteredInstances/],
     [{ type: 'physical', ...open }, {}, 'direct'],
-    [{ type: 'physical', ...open }, { ingressLimit: '1Mbit' }, /have no ingressLimit/],
+    [{ type: 'physical', ...open }, { ingressLimit: '1Mbit' }, /do not support ingressLimit/],
     [{ type: 'physical', ...open }, {}, /as a pci device/, true],
     [{ type: 'ipvlan' }, {}, /spec.unfilteredInstances/],
-    [{ type: 'ipvlan', ...open }, { hwaddr: '02:00:00:00:00:01' }, /have no hwaddr/],
-    [{ type: 'ipvlan', ...open }, {}, /is for containers/, true],
+    [{ type: 'ipvlan', ...open }, { hwaddr: '02:00:00:00:00:01' }, /do not support hwaddr/],
+    [{ type: 'ipvlan', ...open }, {}, /is only for containers/, true],
     [{ type: 'routed' }, {}, /needs an ipv4Address or/],
     [{ type: 'routed' }, { ipv4Address: '192.0.2.15', ipv6Address: '2001:db8::5' }, 'paired'],
     [{ type: 'routed', ...open }, { ipv4Address: '192.0.2.16' }, /the address 192.0.2.16;/],
@@ -64,7 +64,7 @@ describe('hostagent/network/parent/describe-card', () => {
   });
 
   it('has no VLAN on a managed bridge', () => {
-    assert.throws(() => cardOf({ type: 'bridge' }, { vlan: 10 }), /has no VLANs/);
+    assert.throws(() => cardOf({ type: 'bridge' }, { vlan: 10 }), /does not support VLANs/);
   });
 
   it('leaves out a member without a parent, unless the network needs none', () => {

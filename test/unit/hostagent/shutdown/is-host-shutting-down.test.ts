@@ -27,7 +27,7 @@ async function ask(answers: readonly Answer[]): Promise<boolean> {
 }
 
 describe('hostagent/shutdown/is-host-shutting-down', () => {
-  const failure = new Error('the command broker ended');
+  const failure = new Error('the command broker exited');
   const cases: readonly (readonly [string, readonly Answer[], boolean])[] = [
     ['believes a prompt "stopping"', ['stopping\n'], true],
     ['takes any other state for a plain stop', ['degraded\n', 'stopping\n'], false],

@@ -8,7 +8,7 @@ const signal = new AbortController().signal;
 const slow = { name: 'slow', uid: 'u1', source: '/srv/slow' };
 const good = { name: 'good', uid: 'u2', source: '/srv/good' };
 const isSilent = (error: unknown): boolean =>
-  isHostError(error, 'Timeout') && /does not answer/.test(error.message);
+  isHostError(error, 'Timeout') && /does not respond/.test(error.message);
 
 describe('hostagent/storage/guard-driver', () => {
   const build = () => {

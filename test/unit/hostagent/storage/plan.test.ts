@@ -52,7 +52,7 @@ describe('hostagent/storage/plan: a pool that was made', () => {
     {
       name: 'is missing when nothing is there',
       observed: absent,
-      want: /made at \/srv\/fast, and nothing there/,
+      want: /created at \/srv\/fast, but its files are missing/,
     },
     {
       name: 'is missing when another one is there',

@@ -16,26 +16,26 @@ describe('hostagent: the update of a host', () => {
   const cases: readonly (readonly [string, Partial<UpdateFacts>, string])[] = [
     ['begins', {}, 'update Updating'],
     ['begins again for another request', record('Failed', 'old'), 'update Updating'],
-    ['does not begin in service', { isEvacuated: false }, 'waits until the member is evacuated'],
-    ['does not end an earlier one', { run: { state: 'Running' } }, 'waits for an earlier update to end'],
+    ['does not begin in service', { isEvacuated: false }, 'waiting until the member is evacuated'],
+    ['does not end an earlier one', { run: { state: 'Running' } }, 'waiting for an earlier update to finish'],
     ['runs', { ...record('Updating'), run: { state: 'Running' }, needsReboot: true }, 'Updating'],
     [
       'fails',
       { ...record('Updating'), run: { state: 'Failed', message: 'apt' }, needsReboot: true },
       'Failed apt',
     ],
-    ['loses its power', { ...record('Updating'), bootId: 'second' }, 'Failed its update was cut short'],
+    ['loses its power', { ...record('Updating'), bootId: 'second' }, 'Failed its update was interrupted'],
     ['needs no reboot', { ...through, needsReboot: false }, 'Done'],
     ['reboots', through, 'reboot Rebooting'],
     [
       'does not reboot while another is away',
       { ...through, obstacle: 'b is away' },
-      'its reboot waits: b is away',
+      'its reboot is delayed: b is away',
     ],
     [
       'does not reboot in service',
       { ...through, isEvacuated: false },
-      'its reboot waits: the member is not evacuated',
+      'its reboot is delayed: the member is not evacuated',
     ],
     ['does not ask twice for the reboot', { ...through, ...record('Rebooting') }, 'Rebooting'],
     [

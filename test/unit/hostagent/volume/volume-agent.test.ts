@@ -19,7 +19,7 @@ function buildMember(reason: string, status: StorageVolume['status'], known?: Vo
     events: { record: () => undefined },
     records: { get: () => host.record, put: (_id: string, record: VolumeRecord) => (host.record = record) },
     disks: {
-      find: () => (host.isPoolMade ? '/pool/data' : assert.fail('is its disk mounted?')),
+      find: () => (host.isPoolMade ? '/pool/data' : assert.fail('check that its disk is mounted. The pool')),
       isPoolMade: () => host.isPoolMade,
       isShared: () => true,
       isBusy: () => host.isBusy,

@@ -59,12 +59,12 @@ const cases: readonly Case[] = [
   {
     title: 'a name of another host',
     addresses: ['far.example:8443'],
-    problem: /far\.example is 192\.0\.2\.9, and no interface/,
+    problem: /far\.example is 192\.0\.2\.9, which no interface/,
   },
   {
     title: 'a name of nobody',
     addresses: ['no.example:8443'],
-    problem: /the name no\.example has no address$/,
+    problem: /the name no\.example does not resolve$/,
   },
 ];
 

@@ -88,7 +88,7 @@ describe('daemon/authority/change-exchange', () => {
     await advance('finish');
     const done = read();
     assert(done.finishedAt !== undefined && !JSON.stringify(done).includes('PRIVATE'));
-    assert.match(await refusalOf(beginExchange(deps, 0, signal)), /has still to follow the last exchange/);
+    assert.match(await refusalOf(beginExchange(deps, 0, signal)), /has not finished the last CA rotation/);
     const followed = { ...deps, authority: { certPem: newCert, keyPem: keys.new } };
     assert.equal((await beginExchange(followed, 0, signal)).formerCert, newCert);
   });
@@ -96,14 +96,14 @@ describe('daemon/authority/change-exchange', () => {
   it('goes back from the first two steps, and from no other', async () => {
     for (const before of [[], ['Signing']] as const) {
       const { deps, advance } = await buildWorld();
-      assert.equal(await refusalOf(cancelExchange(deps, signal)), 'the authority is not being exchanged');
+      assert.equal(await refusalOf(cancelExchange(deps, signal)), 'no CA rotation is in progress');
       await beginExchange(deps, 0, signal);
       for (const move of before) await advance(move);
       assert.equal((await cancelExchange(deps, signal)).step, 'Returning');
       assert.equal((await cancelExchange(deps, signal)).step, 'Returning');
       assert.match(
         await refusalOf(beginExchange(deps, 0, signal)),
-        /it was cancelled, and members are on the way back/,
+        /it was cancelled, and members are rolling back/,
       );
       for (const move of ['Canceled', 'finish'] as const) await advance(move);
       assert.equal((await beginExchange(deps, 0, signal)).step, 'Trusted');
@@ -111,7 +111,7 @@ describe('daemon/authority/change-exchange', () => {
     const { deps, advance } = await buildWorld();
     await beginExchange(deps, 0, signal);
     for (const move of ['Signing', 'Ended'] as const) await advance(move);
-    assert.match(await refusalOf(cancelExchange(deps, signal)), /cannot be cancelled any more/);
+    assert.match(await refusalOf(cancelExchange(deps, signal)), /cannot be cancelled/);
   });
 
   it('takes a step once, and only for the leader', async () => {
@@ -126,14 +126,14 @@ describe('daemon/authority/change-exchange', () => {
   });
 
   const wrong: readonly (readonly [string, RegExp])[] = [
-    ['', /the body has to be/],
-    ['[1]', /there is no field "0"/],
-    ['{"action":"stop"}', /the body has to be/],
-    ['{"action":"begin","endsInSeconds":-1}', /a whole number from 0 to/],
-    ['{"action":"begin","endsInSeconds":1.5}', /a whole number from 0 to/],
-    ['{"action":"begin","endsInSeconds":"30d"}', /a whole number from 0 to/],
-    ['{"action":"cancel","endsInSeconds":5}', /the body has to be/],
-    ['{"action":"begin","key":"x"}', /there is no field "key"/],
+    ['', /the body must be/],
+    ['[1]', /unknown field "0"/],
+    ['{"action":"stop"}', /the body must be/],
+    ['{"action":"begin","endsInSeconds":-1}', /an integer from 0 to/],
+    ['{"action":"begin","endsInSeconds":1.5}', /an integer from 0 to/],
+    ['{"action":"begin","endsInSeconds":"30d"}', /an integer from 0 to/],
+    ['{"action":"cancel","endsInSeconds":5}', /the body must be/],
+    ['{"action":"begin","key":"x"}', /unknown field "key"/],
   ];
   for (const [body, want] of wrong) {
     it(`refuses ${body === '' ? 'an empty body' : body}`, () => {

@@ -70,7 +70,7 @@ describe('daemon/authority: a member in an exchange', () => {
   it('says that it has missed it when nobody has the key for it any more', () => {
     const duty = planOwnDuty(finished('Ended'), undefined, former.certPem);
     assert(duty.kind === 'missed');
-    assert.match(duty.problem, /remove this member, and let its host join again/);
+    assert.match(duty.problem, /remove this member, and join its host again/);
   });
 
   const states: readonly (readonly [ExchangeStep, string, string, string])[] = [

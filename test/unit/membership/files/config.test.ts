@@ -21,13 +21,16 @@ describe('daemon/config', () => {
   const refused = [
     {
       timing: { networkLatencyMs: 1 },
-      want: /timing\.networkLatencyMs has to be a number from 5 to 500, not 1/,
+      want: /timing\.networkLatencyMs must be a number from 5 to 500, not 1/,
     },
     {
       timing: { readLeaseMs: '10' },
-      want: /timing\.readLeaseMs has to be a number from 0 to 10000, not "10"/,
+      want: /timing\.readLeaseMs must be a number from 0 to 10000, not "10"/,
     },
-    { timing: { latency: 1 }, want: /timing\.latency is not known; known are networkLatencyMs, readLeaseMs/ },
+    {
+      timing: { latency: 1 },
+      want: /timing\.latency is unknown; valid keys are networkLatencyMs, readLeaseMs/,
+    },
   ];
   for (const { timing, want } of refused) {
     it(`refuses ${JSON.stringify(timing)}`, () => {

@@ -123,7 +123,7 @@ describe('daemon/join/accept-join', () => {
     await clock.advance(3 * 3_600_000);
     assert.match(await refusalOf(join(deps, request)), /^403 .*expired at 2026-01-01T03:00:00Z/);
     assert.deepEqual((await clusterApi.list(secrets, {})).items, []);
-    assert.match(await refusalOf(join(deps, request)), /^403 .*used, replaced .* or never made/);
+    assert.match(await refusalOf(join(deps, request)), /^403 .*used, was replaced .* or never existed/);
   });
 
   const refused = [
@@ -134,11 +134,15 @@ describe('daemon/join/accept-join', () => {
       change: { address: first.address },
       want: /^409 .*address 192.0.2.1:8443: n1/,
     },
-    { name: 'an address where nobody is', change: { address: '[::]:8443' }, want: /^400 .*nobody can reach/ },
+    {
+      name: 'an address where nobody is',
+      change: { address: '[::]:8443' },
+      want: /^400 .*other members cannot connect to/,
+    },
     {
       name: 'a name without an address',
       change: { address: 'gone:8443' },
-      want: /^400 nobody can reach a member at gone:8443: the name gone has no address/,
+      want: /^400 other members cannot connect to gone:8443: the name gone does not resolve/,
     },
     { name: 'an address that is none', change: { address: 'here' }, want: /^400 address: / },
     {
@@ -147,7 +151,7 @@ describe('daemon/join/accept-join', () => {
         version: '0.9.0',
         featureLevels: { newest: ownFeatureLevels.newest + 2, oldest: ownFeatureLevels.newest + 1 },
       },
-      want: /^409 the cluster runs Muster 0\.1\.0; the joining host's 0\.9\.0 is newer than .*upgrade the others/,
+      want: /^409 the cluster runs Muster 0\.1\.0; the joining host's 0\.9\.0 is too new for .*upgrade the others/,
     },
     { name: 'a key that is none', change: { version: '' }, want: /^400 .*version is missing/ },
   ];

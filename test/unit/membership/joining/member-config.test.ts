@@ -53,16 +53,16 @@ describe('daemon/join/member-config', () => {
 
   const problems: readonly [string, MemberConfigEntry, RegExp | undefined][] = [
     ['an entry that fits', entry(), undefined],
-    ['an unknown pool', entry({ name: 'fast' }), /no storage pool "fast"; there are local, plain/],
+    ['an unknown pool', entry({ name: 'fast' }), /storage pool "fast"; available: local, plain/],
     [
       'an unknown network',
       entry({ entity: 'network', name: 'x', key: 'parent' }),
-      /no network "x"; there are front/,
+      /no network "x"; available: front/,
     ],
     [
       'a key that is the same everywhere',
       entry({ key: 'driver' }),
-      /"driver" is no setting .*; there are source/,
+      /"driver" is not a member-specific setting .*; valid keys: source/,
     ],
     ['an empty value', entry({ value: '' }), /the "source" of storage pool "local" is empty/],
   ];

@@ -64,7 +64,7 @@ describe('daemon/standing/judge-standing', () => {
     const expelled = { ...answer('removed'), isReleased: true } as const;
     assert.deepEqual(decideStart([expelled], 1), {
       kind: 'stay down',
-      because: 'member n1 says that this member was removed from the cluster',
+      because: 'member n1 reports that this member was removed from the cluster',
       isReleased: true,
     });
     assert.equal('isReleased' in decideStart([answer('removed')], 1), false);

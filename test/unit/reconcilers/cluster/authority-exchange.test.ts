@@ -180,7 +180,7 @@ describe('reconcilers/cluster/authority-exchange', () => {
     assert.deepEqual([made, reason, status], [[], 'Trusted', 'False']);
     assert.match(
       message,
-      /^step 1 of 3: .* counts until 2026-02-01T00:00:00Z; waiting for n2; n3 follows when it is back$/,
+      /^step 1 of 3: .* is trusted until 2026-02-01T00:00:00Z; waiting for n2; n3 will be updated when it is back$/,
     );
     assert(message.includes(id));
   });

@@ -64,16 +64,12 @@ const cases: readonly (readonly [string, Case, RegExp])[] = [
     { storage: [sick] },
     /^Running - b waits: StoragePool fast is not healthy: a disk fails$/,
   ],
-  [
-    'takes storage of which nothing is known for sick',
-    { storage: [buildPool('new')] },
-    /nothing is known of it$/,
-  ],
-  ['gives up waiting', { storage: [sick], seconds: 3_600 }, /^Paused - gave up after 60 minutes: b waits/],
+  ['takes storage of which nothing is known for sick', { storage: [buildPool('new')] }, /it has no status$/],
+  ['gives up waiting', { storage: [sick], seconds: 3_600 }, /^Paused - timed out after 60 minutes: b waits/],
   [
     'lets the cluster settle after a member',
     { before: { done: ['b'] }, seconds: 5 },
-    /c waits: the cluster settles \[b\]$/,
+    /c waits: waiting for the cluster to settle \[b\]$/,
   ],
   [
     'refuses a member without the package',
@@ -124,12 +120,16 @@ const cases: readonly (readonly [string, Case, RegExp])[] = [
     /^Running Updating b: updating$/,
   ],
   ['pauses at a failure', on('Updating', told('Failed')), /^Paused Updating b: apt; it stays evacuated$/],
-  ['pauses when somebody restores the member', on('Updating', member('b')), /^Paused .*back into service$/],
+  [
+    'pauses when somebody restores the member',
+    on('Updating', member('b')),
+    /^Paused .*back into service by another client$/,
+  ],
   ['follows into the reboot', on('Updating', told('Rebooting')), /^Running Rebooting/],
   [
     'pauses when the host does not return',
     on('Rebooting', told('Rebooting', offline), { seconds: 1_800 }),
-    /^Paused Rebooting gave up after 30/,
+    /^Paused Rebooting timed out after 30/,
   ],
   ['waits until it is heard from', on('Rebooting', told('Done', offline)), /^Running Rebooting/],
   ['goes on when it is back', on('Rebooting', told('Done')), /^Running Restoring b: restoring$/],

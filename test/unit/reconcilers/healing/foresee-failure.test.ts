@@ -49,14 +49,14 @@ describe('reconcilers/healing/foresee-failure', () => {
 
   const refused = buildCondition('Healable', { status: 'False', message: 'no image' });
   const cases: readonly (readonly [string, readonly Instance[], Partial<FailureDeps>, RegExp])[] = [
-    ['leaves what does not ask', [buildRunning('web')], {}, /^Down it does not ask/],
+    ['leaves what does not ask', [buildRunning('web')], {}, /^Down healing is not enabled for it/],
     [
       'says why one cannot',
       [buildRunning('web', { status: { conditions: [refused] } })],
       {},
       /^Down no image$/,
     ],
-    ['needs a place', [buildHealable('web')], nowhere, /^Down it has nowhere to go: no room$/],
+    ['needs a place', [buildHealable('web')], nowhere, /^Down no member can take it: no room$/],
     [
       'gives room away once',
       [buildHealable('x'), buildHealable('y')],
@@ -67,7 +67,7 @@ describe('reconcilers/healing/foresee-failure', () => {
       'takes a watchdog for proof, and no guard, where the cluster wants one',
       [buildHealable('x'), buildHealable('y', 'Watchdog')],
       { lacksFencing: () => true },
-      /^Down nothing would prove.*;Heal b/,
+      /^Down the cluster could not verify.*;Heal b/,
     ],
   ];
   for (const [name, running, others, want] of cases) {

@@ -18,7 +18,7 @@ describe('reconcilers/healing/healable', () => {
     ['one that does not ask for it', { healing: undefined }, {}, undefined],
     ['a root disk', {}, having({ type: 'disk', disk: { path: '/' } }), 'Recreatable'],
     ['a tmpfs', {}, having({ type: 'disk', disk: { path: '/tmp', source: 'tmpfs:' } }), 'Recreatable'],
-    ['a network card', {}, having({ type: 'nic' }), 'Recreatable'],
+    ['a NIC', {}, having({ type: 'nic' }), 'Recreatable'],
     ['a volume', {}, having({ type: 'disk', disk: { path: '/srv', volume: 'data' } }), 'LocalDevice'],
     ['a GPU', {}, having({ type: 'gpu' }), 'LocalDevice'],
     ['a cluster that does not heal', {}, { isHealingOn: false }, 'HealingOff'],

@@ -30,7 +30,7 @@ describe('reconcilers/image/ready', () => {
       name: 'does not wait for a member that there is not',
       status: { members: [] },
       lacksMember: true,
-      want: 'blocked: MemberNotFound: member a, which is to import busybox.tar.xz, does not exist',
+      want: 'blocked: MemberNotFound: member a, which should import busybox.tar.xz, does not exist',
     },
     {
       name: 'says why the import failed',

@@ -27,7 +27,7 @@ describe('reconcilers/image/replicas', () => {
       want: {
         has: ['a'],
         count: 1,
-        outcome: 'blocked: Replicating: 0 of 1 members have it; on its way to a',
+        outcome: 'blocked: Replicating: 0 of 1 members have it; being copied to a',
       },
     },
     {
@@ -63,7 +63,7 @@ describe('reconcilers/image/replicas', () => {
       want: {
         has: ['a', 'b', 'c'],
         count: 4,
-        outcome: 'blocked: Replicating: 2 of 3 members have it; on its way to ',
+        outcome: 'blocked: Replicating: 2 of 3 members have it; being copied to ',
       },
     },
     {

@@ -27,14 +27,14 @@ describe('reconcilers/instance/deletion', () => {
     {
       name: 'ends at once when it was never placed',
       members: [buildMember('a')],
-      want: 'settled False: Forgetting: no member has anything of the instance',
+      want: 'settled False: Forgetting: the instance has no data on any member',
       keeps: [],
     },
     {
       name: 'ends when its member has left',
       placed: true,
       members: [],
-      want: 'settled False: Forgetting: no member has anything of the instance',
+      want: 'settled False: Forgetting: the instance has no data on any member',
       keeps: [],
     },
   ];

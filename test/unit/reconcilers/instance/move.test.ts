@@ -194,7 +194,7 @@ describe('reconcilers/instance/move', () => {
       await runStep(move, draft, deps);
       return draft.status;
     };
-    assert.match((await run({})).lastMove?.message ?? '', /shared pool common cannot go with its memory/);
+    assert.match((await run({})).lastMove?.message ?? '', /shared pool common cannot be moved live/);
     const { phase, live } = (await run({ move: { to: 'b', reason: 'Evacuation' } })).move ?? {};
     assert.deepEqual([phase, live], ['Copying', undefined]);
   });
@@ -208,8 +208,12 @@ describe('reconcilers/instance/move', () => {
     ['small', {}, /CannotMove: .*has no room/],
     ['b', { imageDigest: undefined }, /CannotMove: .*no disk yet/],
     ['b', { renamedTo: { name: 'shop', uid: 'u' } }, /CannotMove: .*being renamed/],
-    ['b', { state: 'Error' }, /CannotMove: .*Resolved says what/],
-    ['b', failed(now), /CannotMove: .*full; it is tried again/],
+    [
+      'b',
+      { state: 'Error' },
+      /CannotMove: .*something that it refers to is missing; see the Resolved condition/,
+    ],
+    ['b', failed(now), /CannotMove: .*full; retrying/],
   ];
   for (const [wanted, status, want] of sayings) {
     it(`says ${want.source}`, async () => {

@@ -28,11 +28,13 @@ function start() {
 }
 
 describe('reconcilers/instance/placement', () => {
-  const passedOver = [{ reason: 'takes instances only by name', suitable: false, members: ['b'], count: 1 }];
+  const passedOver = [
+    { reason: 'accepts only instances that target it by name', suitable: false, members: ['b'], count: 1 },
+  ];
 
   it('writes the member, a new epoch and the reasons', async () => {
     assert.deepEqual(await start().run({}), {
-      outcome: 'settled: Placed: on member a; b takes instances only by name',
+      outcome: 'settled: Placed: on member a; b accepts only instances that target it by name',
       status: { member: 'a', epoch: 1, placement: { member: 'a', passedOver } },
     });
   });

@@ -66,7 +66,7 @@ describe('reconcilers/instance/resolved', () => {
     {
       name: 'refuses an image of another type',
       image: buildImage('busybox', { spec: { type: 'virtual-machine' } }),
-      want: 'ImageTypeMismatch: image "busybox" is for a virtual-machine, the instance is a container',
+      want: 'ImageTypeMismatch: image "busybox" is for a virtual-machine, but the instance is a container',
     },
     {
       name: 'waits for an image that nobody has',
@@ -90,15 +90,16 @@ describe('reconcilers/instance/resolved', () => {
       name: 'names config keys that nobody would act on',
       spec: { config: { 'limits.cpu': '2', 'user.note': 'x', 'raw.lxc': 'x' } },
       want:
-        'ConfigNotServed: the config key "limits.cpu" is the field spec.resources.cpus or spec.resources.cpuSet here; the config key ' +
-        '"raw.lxc" is not served by this release; keys begin with "environment." or "user."',
+        'ConfigNotServed: the config key "limits.cpu" is not supported; use the field spec.resources.cpus or ' +
+        'spec.resources.cpuSet; the config key "raw.lxc" is not supported by this release; keys ' +
+        'begin with "environment." or "user."',
     },
     {
       name: 'names config keys of its profiles as well',
       profiles: [buildProfile('default', { spec: { devices: { root }, config: { 'environment.1A': 'x' } } })],
       want:
-        'ConfigNotServed: the config key "environment.1A" names no environment variable: letters, digits ' +
-        'and underscores, no digit first',
+        'ConfigNotServed: the config key "environment.1A" is not a valid environment variable name: use ' +
+        'letters, digits and underscores, no digit first',
     },
     {
       name: 'refuses two root disks',
@@ -118,7 +119,7 @@ describe('reconcilers/instance/resolved', () => {
     {
       name: 'needs a pool for the root disk',
       spec: { devices: { root: { type: 'disk', disk: { path: '/' } } } },
-      want: 'NoRootDisk: the disk with the path "/" names no storage pool',
+      want: 'NoRootDisk: the disk with the path "/" has no storage pool',
     },
     {
       name: 'names a pool that does not exist',
@@ -128,7 +129,7 @@ describe('reconcilers/instance/resolved', () => {
     {
       name: 'places no root disk on CephFS',
       pools: [buildPool('local', { spec: { driver: 'cephfs' } })],
-      want: 'NotServed: pool local is on CephFS and holds no root disks; take a pool with the driver ceph',
+      want: 'NotServed: pool local is on CephFS and cannot hold root disks; use a pool with the driver ceph',
     },
     {
       name: 'does not use a pool that is being deleted',
@@ -173,8 +174,8 @@ describe('reconcilers/instance/resolved', () => {
       name: 'has a schedule that nobody understands',
       spec: { snapshots: { schedule: '@often' } },
       want:
-        'ScheduleNotUnderstood: spec.snapshots.schedule: "@often" is not a schedule: there are @hourly, @daily, ' +
-        '@midnight, @weekly, @monthly, @annually and @yearly',
+        'ScheduleNotUnderstood: spec.snapshots.schedule: "@often" is not a schedule: use @hourly, ' +
+        '@daily, @midnight, @weekly, @monthly, @annually or @yearly',
     },
     {
       name: 'begins with a snapshot that does not exist',
@@ -184,7 +185,7 @@ describe('reconcilers/instance/resolved', () => {
     {
       name: 'has a card that names an ACL that does not exist',
       spec: { devices: { eth0: { type: 'nic', nic: { network: 'lan', acls: ['web'] } } } },
-      want: 'NetworkACLNotFound: nothing passes card eth0: network ACL "web" does not exist; there is none',
+      want: 'NetworkACLNotFound: NIC eth0 drops all traffic: network ACL "web" does not exist; there is none',
     },
     {
       name: 'has a card that names no ACL',
@@ -194,7 +195,7 @@ describe('reconcilers/instance/resolved', () => {
       name: 'wants ACLs where nothing filters',
       spec: { devices: { eth0: { type: 'nic', nic: { network: 'lan', acls: ['web'] } } } },
       networks: [buildNetwork('lan', { spec: { type: 'macvlan' } })],
-      want: 'NotServed: card eth0 has acls, which hold only on a Network of type bridge or ovn',
+      want: 'NotServed: NIC eth0 has acls, which work only on a Network of type bridge or ovn',
     },
     {
       name: 'names a placement group that does not exist',

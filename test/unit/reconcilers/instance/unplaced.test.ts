@@ -14,7 +14,7 @@ describe('reconcilers/instance/unplaced', () => {
     {
       name: 'says who has it when it has just been placed',
       after: 'a',
-      want: { status: 'False', reason: 'Placed', message: 'member a has it now' },
+      want: { status: 'False', reason: 'Placed', message: 'it is now on member a' },
     },
     { name: 'leaves a placed instance to its member', before: 'a', after: 'a', unsettled: trouble },
   ];

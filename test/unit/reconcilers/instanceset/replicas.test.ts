@@ -46,11 +46,11 @@ async function run(given: string, deps: Partial<ReplicasDeps> = {}) {
 describe('reconcilers/instanceset/replicas, of three', () => {
   for (const [name, given, ...want] of [
     ['rests', '0 1 2', '', 'settled'],
-    ['fills gaps at once', '1', '+0 +2', 'waiting: Scaling: has 1 instances, and wants 3'],
-    ['deletes the highest, once', '0 1 2 3 4x', '-3', 'waiting: Scaling: has 5 instances, and wants 3'],
+    ['fills gaps at once', '1', '+0 +2', 'waiting: Scaling: has 1 of 3 desired instances'],
+    ['deletes the highest, once', '0 1 2 3 4x', '-3', 'waiting: Scaling: has 5 of 3 desired instances'],
     ['replaces the highest first', '0o 1o 2o', '-2', 'waiting: Replacing: replacing web-2'],
     ['waits for the old one to go', '0o 1o 2ox', '', 'waiting: Waiting: web-2 is being deleted'],
-    ['replaces none while one is missing', '0o 1o', '+2', 'waiting: Scaling: has 2 instances, and wants 3'],
+    ['replaces none while one is missing', '0o 1o', '+2', 'waiting: Scaling: has 2 of 3 desired instances'],
     ['waits for the new one', '0o 1o 2!', '', 'waiting: Waiting: web-2 is not ready: why'],
     ['halts at a bad template', '0o 1o 2!s', '', 'blocked: InstanceStalled: web-2 is not ready: why'],
     ['replaces a broken one before others', '0o!s 1o 2o', '-0', 'waiting: Replacing: replacing web-0'],

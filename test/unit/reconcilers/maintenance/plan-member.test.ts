@@ -49,7 +49,7 @@ describe('reconcilers/maintenance/plan-member', () => {
       'auto, with a folder',
       evacuated,
       { spec: { devices } },
-      'due Stop (its device films belongs to the member)',
+      'due Stop (its device films is local to the member)',
     ],
     ['migrate, with a folder', evacuated, { spec: { devices, evacuation: 'migrate' } }, 'due Move b cold'],
     [
@@ -97,7 +97,7 @@ describe('reconcilers/maintenance/plan-member', () => {
       'not yet started elsewhere',
       evacuated,
       { status: arrived },
-      'underWay Move b (moving to b: starting it there)',
+      'underWay Move b (moving to b: starting it on the target)',
     ],
     ['cannot start elsewhere', evacuated, { status: { ...arrived, state: 'Error' } }, ''],
     [
@@ -157,7 +157,7 @@ describe('reconcilers/maintenance/plan-member', () => {
     const others = ['one', 'two'].map((name) => buildRunning(name, { namespace: 'other' }));
     assert.equal(
       describeEntries(plan(evacuated, [...slow, ...others]).slice(8)),
-      'due Move b; waiting Move (waits for its turn)',
+      'due Move b; waiting Move (waiting for its turn)',
     );
   });
 

@@ -44,20 +44,16 @@ function buildReview(spec: MaintenanceReview['spec'], minute = 59): Draft<Mainte
 
 describe('reconcilers/maintenance: what is reported', () => {
   for (const [spec, outcome, targets] of [
-    [{ action: 'Evacuate', member: 'a' }, 'settled: instances concerned: 1', ['b']],
-    [{ action: 'Restore', member: 'c' }, 'settled: instances concerned: 1', ['c']],
+    [{ action: 'Evacuate', member: 'a' }, 'settled: instances affected: 1', ['b']],
+    [{ action: 'Restore', member: 'c' }, 'settled: instances affected: 1', ['c']],
     [{ action: 'Restore', member: 'z' }, 'blocked: MemberNotFound: member "z" does not exist', undefined],
-    [{ action: 'Remove', member: 'b' }, 'settled: it can leave at once', []],
+    [{ action: 'Remove', member: 'b' }, 'settled: it can leave immediately', []],
     [
       { action: 'Remove', member: 'c' },
-      'settled: it leaves when the others can decide without it: votes online 1, needed 2',
+      'settled: it will leave when the others have a quorum without it: votes online 1, needed 2',
       [],
     ],
-    [
-      { action: 'Fail', member: 'a' },
-      'settled: the quorum is lost; instances healed: 0, down: 1',
-      [undefined],
-    ],
+    [{ action: 'Fail', member: 'a' }, 'settled: quorum is lost; instances healed: 0, down: 1', [undefined]],
     [{ action: 'Rebalance' }, 'settled: a has a load of 10%, c of 0%; rebalancing is off', []],
   ] as const) {
     it(`a review: ${Object.values(spec).join(' ')}`, async () => {
@@ -75,7 +71,7 @@ describe('reconcilers/maintenance: what is reported', () => {
     await runStep(answer, review, deps);
     assert.deepEqual(review.status.counts, { Delete: 1 });
     assert.deepEqual(review.status.obstacles, [
-      'it leaves when its instances are gone: default/web',
+      'it will leave when its instances are gone: default/web',
       'no other member has the images default/debian',
     ]);
   });

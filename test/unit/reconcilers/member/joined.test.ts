@@ -15,7 +15,7 @@ describe('reconcilers/member/joined', () => {
       name: 'says that a member is in',
       isIn: true,
       id: '7',
-      want: 'settled: it belongs to the database',
+      want: 'settled: it is a member of the database',
       offered: [],
     },
     {
@@ -27,14 +27,14 @@ describe('reconcilers/member/joined', () => {
     {
       name: 'offers nothing while the database has not answered',
       isIn: undefined,
-      want: 'waiting: Unknown: the database has not been asked yet',
+      want: 'waiting: Unknown: the database has not been checked yet',
       offered: [],
     },
     {
       name: 'offers nothing for a member that has just left the list',
       isIn: false,
       id: '7',
-      want: 'waiting: Unknown: the database has not been asked yet',
+      want: 'waiting: Unknown: the database has not been checked yet',
       offered: [],
     },
   ];

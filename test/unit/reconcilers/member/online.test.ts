@@ -103,7 +103,7 @@ describe('reconcilers/member/online', () => {
       state: {
         state: 'Blocked',
         message:
-          "is newer than the other members can work with (it needs feature level 3, the cluster's is 2): upgrade the others first, one release at a time",
+          "is too new for the other members (it needs feature level 3, the cluster's is 2): upgrade the others first, one release at a time",
         since: '2026-01-01T12:00:00Z',
         featureLevels: { newest: 4, oldest: 3 },
       },

@@ -20,13 +20,13 @@ describe('reconcilers/member/removal', () => {
     {
       name: 'keeps a member that has instances, and names some',
       instances: ['d/1', 'd/2', 'd/3', 'd/4', 'd/5', 'd/6'],
-      want: 'blocked: HasInstances: it leaves when its instances are gone: d/1, d/2, d/3, d/4, d/5 and 1 more',
+      want: 'blocked: HasInstances: it will leave when its instances are gone: d/1, d/2, d/3, d/4, d/5 and 1 more',
       removed: [],
     },
     {
       name: 'keeps a member that has a volume',
       volumes: ['d/data'],
-      want: 'blocked: HasVolumes: it leaves when its volumes are gone: d/data',
+      want: 'blocked: HasVolumes: it will leave when its volumes are gone: d/data',
       removed: [],
     },
     {
@@ -65,13 +65,13 @@ describe('reconcilers/member/removal', () => {
       instances: ['d/1'],
       force: true,
       otherVoters: { all: 0, online: 0 },
-      want: 'waiting: VoteNeeded: it leaves when the others can decide without it: votes online 0, needed 1',
+      want: 'waiting: VoteNeeded: it will leave when the others have a quorum without it: votes online 0, needed 1',
       removed: [],
     },
     {
       name: 'keeps a voter without which no majority is online',
       otherVoters: { all: 2, online: 1 },
-      want: 'waiting: VoteNeeded: it leaves when the others can decide without it: votes online 1, needed 2',
+      want: 'waiting: VoteNeeded: it will leave when the others have a quorum without it: votes online 1, needed 2',
       removed: [],
     },
     {

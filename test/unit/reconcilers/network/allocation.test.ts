@@ -160,7 +160,7 @@ describe('reconcilers/network/allocation', () => {
         ],
         hosts: ['10.9.9.9'],
         want: {
-          wide: `blocked: SubnetOfMembers: members live in the subnet ${wide}: one has the address 10.9.9.9; choose another in spec.ipv4.address`,
+          wide: `blocked: SubnetOfMembers: the subnet ${wide} contains the member address 10.9.9.9; choose another in spec.ipv4.address`,
           last: `settled: ${subnet}`,
         },
       },
@@ -213,7 +213,7 @@ describe('reconcilers/network/allocation', () => {
   });
 
   it('says when nothing is free', async () => {
-    const want = 'blocked: NoFreeSubnet: no subnet of 10.0.0.0/8 is free; name one in spec.ipv4.address';
+    const want = 'blocked: NoFreeSubnet: no subnet of 10.0.0.0/8 is free; set one in spec.ipv4.address';
     assert.equal(await allocate(buildNetwork('lan'), [], ['10.0.0.0/8']), want);
   });
 });

@@ -66,7 +66,7 @@ describe('reconcilers/network/joined', () => {
       build({ members: [{ name: 'z', tunnelAddress: '10.30.0.1' }] }),
       undefined,
     ],
-    ['of IPv6 among those of IPv4', at('z', '[fd00::1]'), build(), /other members are of IPv4/],
+    ['of IPv6 among those of IPv4', at('z', '[fd00::1]'), build(), /other members' tunnels use IPv4/],
     ['for which no address is left', at('z', '10.20.0.1'), build({}, '10.9.0.1/30'), /larger subnet/],
   ];
   for (const [name, member, network, refusal] of members) {
@@ -86,7 +86,7 @@ describe('reconcilers/network/peering', () => {
     ['does not name it', {}, /does not name lan/],
     ['does not exist', undefined, /does not exist/],
     ['is of another type', { type: 'ovn', peers: ['lan'] }, /of type ovn/],
-    ['does not span the members', { bridge: {}, peers: ['lan'] }, /both have to span/],
+    ['does not span the members', { bridge: {}, peers: ['lan'] }, /both networks must span/],
   ];
   for (const [name, spec, want] of cases) {
     it(`judges a peer that ${name}`, async () => {

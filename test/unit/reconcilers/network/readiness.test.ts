@@ -20,7 +20,7 @@ describe('reconcilers/network/readiness', () => {
     [undefined, /blocked.*waiting for m1/],
     [[walled('m2')], /blocked.*waiting for m1/],
     [[{ name: 'm1', state: 'Created' }], /settled.*created on 1 member/],
-    [[walled('m1')], /settled.*a firewall on m1 is in its way/],
+    [[walled('m1')], /settled.*a firewall on m1 blocks its traffic/],
   ];
   for (const [members, wanted] of cases) {
     it(`${JSON.stringify(members)}: ${String(wanted)}`, async () => {
@@ -48,7 +48,7 @@ describe('reconcilers/network/readiness', () => {
     assert.deepEqual(
       findings.map(({ message, help }) => [message, help]),
       [
-        ['on m1, m2 a firewall is in its way', 'ufw drops DNS; run: x'],
+        ['on m1, m2 a firewall blocks its traffic', 'ufw drops DNS; run: x'],
         ['on m2 there is no BGP session with 192.0.2.2', 'it takes frr'],
       ],
     );

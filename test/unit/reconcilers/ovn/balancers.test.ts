@@ -29,6 +29,6 @@ describe('reconcilers/ovn/balancers', () => {
     };
     const problems: string[] = [];
     assert.equal(renderBalancers(logical, problems).length, 6);
-    assert.match(problems.join(), /^NetworkForward a\/6 is left out[^,]*$/);
+    assert.match(problems.join(), /^NetworkForward a\/6 is skipped[^,]*$/);
   });
 });

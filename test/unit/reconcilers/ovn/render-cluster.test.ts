@@ -267,7 +267,7 @@ describe('reconcilers/ovn/render-cluster', () => {
       'closes what has too many rules',
       'ACL',
       { ingress: [many, many] },
-      /action:drop[^]*more than 5000/,
+      /action:drop[^]*exceed 5000/,
       /29999/,
     ],
     ['forwards all ports', 'Load_Balancer', { forward: {} }, /vips:map,192.0.2.80,10.1.0.5,/],
@@ -294,7 +294,7 @@ describe('reconcilers/ovn/render-cluster', () => {
       'leaves out a forward that is too large',
       'Load_Balancer',
       { forward: { ports: [tcp(1, 10_001)] } },
-      /^NetworkForward shop\/f is left out/,
+      /^NetworkForward shop\/f is skipped/,
     ],
   ];
   for (const [name, table, scene, has, lacks] of cases) {

@@ -62,7 +62,7 @@ function decide({
   world.instances.put(instance);
   const place = world.findPlace(instance, wish);
   if (place.kind === 'none') return ['', `${place.reason}: ${place.message}`];
-  const equals = place.passedOver?.find(({ reason }) => reason.includes('draw'))?.members ?? [];
+  const equals = place.passedOver?.find(({ reason }) => reason.includes('same score'))?.members ?? [];
   return [[place.member, ...equals].toSorted().join(''), place.message];
 }
 
@@ -86,13 +86,13 @@ const evacuation = { reason: 'evacuation' } as const;
 // prettier-ignore
 const cases: Record<string, readonly (readonly [name: string, given: Case, best: string, message?: string])[]> = {
   'members': [
-    ['equals draw lots', {}, 'abc', 'lost the draw'],
+    ['equals draw lots', {}, 'abc', 'has the same score'],
     ['fewest instances', { on: 'aabcc' }, 'b', 'on member b; each of a, c has more instances'],
     ['offline', { a: offline }, 'bc', 'a is offline'],
     ['evacuated', { a: { spec: { evacuated: true } } }, 'bc', 'a is evacuated'],
     ['leaving', { a: { deletionTimestamp: '2026-01-01T00:00:00Z' } }, 'bc', 'a is being removed'],
     ['manual', { a: { spec: { scheduling: 'manual' } }, to: { clusterGroup: 'default' } }, 'bc', 'only by name'],
-    ['for groups, none asked', { a: { spec: { scheduling: 'group' } } }, 'bc', 'only by its groups'],
+    ['for groups, none asked', { a: { spec: { scheduling: 'group' } } }, 'bc', 'that target its groups'],
     ['its group asked', { a: { spec: { scheduling: 'group', groups: ['g'] } }, to: { clusterGroup: 'g' } }, 'a'],
     ["the image's architecture", { a: arm, image: 'arm64' }, 'a', 'has architecture x86_64'],
     ['a personality', { a: arm, spec: { architecture: 'i686' } }, 'bc'],
@@ -110,15 +110,15 @@ const cases: Record<string, readonly (readonly [name: string, given: Case, best:
     ['not there', { to: { member: 'z' } }, '', 'MemberNotFound: member "z" does not exist'],
     ['offline', { a: offline, to: { member: 'a' } }, '', 'MemberOffline: member a is offline'],
     ['of another architecture', { a: arm, image: 'x86_64', to: { member: 'a' } }, '', 'has architecture aarch64'],
-    ['full', { spec: large, on: 'a', to: { member: 'a' } }, '', 'MemberUnavailable: member a has no room'],
+    ['full', { spec: large, on: 'a', to: { member: 'a' } }, '', 'MemberUnavailable: member a does not have enough memory'],
   ],
   'room': [
-    ['memory', { spec: large, on: 'abc' }, '', 'each of a, b, c has no room for 5Gi more of memory'],
+    ['memory', { spec: large, on: 'abc' }, '', 'each of a, b, c does not have enough memory (needs 5Gi)'],
     ['the host keeps its share', { spec: { resources: { memory: '9Gi' } } }, ''],
     ['to the last byte', { spec: { resources: { memory: '8960Mi' } } }, 'abc'],
     ['overcommitted', { spec: large, on: 'abc', settings: { memoryPercent: 150 } }, 'abc'],
     ['CPUs', { spec: { resources: { cpus: 3 } }, on: 'abc', settings: { cpuPercent: 100 } }, '', '3 more CPUs'],
-    ['disks and volumes', { spec: disk({ size: '80Gi' }), on: 'a' }, 'b', 'each of a, c has no room for 80Gi'],
+    ['disks and volumes', { spec: disk({ size: '80Gi' }), on: 'a' }, 'b', 'each of a, c does not have enough space (needs 80Gi)'],
     ['no limit needs none', { on: 'aabbcc', others: { spec: large } }, 'abc'],
     ['more than can be counted', { spec: { resources: { memory: '999999Ti' } }, on: 'a' }, ''],
   ],
@@ -165,7 +165,7 @@ const cases: Record<string, readonly (readonly [name: string, given: Case, best:
     ['a score that fails', { on: 'cc', settings: { scores: rule('-9 / member.instanceCount') } }, 'c'],
   ],
   'somewhere else': [
-    ['than it is, or was sent', { to: { member: 'a' }, wish: evacuation }, 'bc', 'a is the one that it leaves'],
+    ['than it is, or was sent', { to: { member: 'a' }, wish: evacuation }, 'bc', 'a is the source of the move'],
     ['for balance, not at the cost of a permissive spread', { group: { policy: 'spread', rigor: 'permissive' }, on: 'b', wish: { reason: 'rebalance', among: ['b'] } }, '', 'b has more instances of placement group'],
     ['nor of a permissive compact group', { group: { policy: 'compact', rigor: 'permissive' }, on: 'a', wish: { reason: 'rebalance' } }, ''],
     ['but where it is spread as well', { group: { policy: 'spread', rigor: 'permissive' }, on: 'ab', wish: { reason: 'rebalance', among: ['b'] } }, 'b'],

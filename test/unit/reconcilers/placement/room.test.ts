@@ -15,7 +15,7 @@ describe('reconcilers/placement/room', () => {
     } as const;
     assert.match(
       world.findPlace(buildInstance('new', { spec }), { reason: 'new', member: 'b' }).message,
-      /no room/,
+      /does not have enough space/,
     );
     const made = buildInstance('made', { spec, status: { member: 'a', sharedPool: 'local' } });
     assert.equal(world.findPlace(made, { reason: 'healing' }).kind, 'found');
@@ -31,7 +31,10 @@ describe('reconcilers/placement/room', () => {
     assert.match(world.findPlace(web, { reason: 'healing' }).message, /b does not have volume data/);
     world.storageVolumes.put(buildVolume('data', {}, '60Gi'));
     world.storageVolumes.put(buildVolume('other', { member: 'b' }, '50Gi'));
-    assert.match(world.findPlace(web, { reason: 'evacuation' }).message, /b has no room for volume data/);
+    assert.match(
+      world.findPlace(web, { reason: 'evacuation' }).message,
+      /b does not have enough space for volume data/,
+    );
   });
 
   it('counts a disk in a shared pool once while its instance moves', () => {
@@ -57,7 +60,10 @@ describe('reconcilers/placement/room', () => {
     }
     const two = world.instances.get('default/two') ?? assert.fail();
     const planned = new Map([['default/one', 'b']]);
-    assert.match(world.findPlace(two, { reason: 'rebalance', planned }).message, /no room for volume two/);
+    assert.match(
+      world.findPlace(two, { reason: 'rebalance', planned }).message,
+      /does not have enough space for volume two/,
+    );
     assert.equal(world.findPlace(two, { reason: 'rebalance' }).kind, 'found');
   });
 });

@@ -11,7 +11,7 @@ describe('reconcilers/policy/completeness', () => {
   });
   const ports = Array.from({ length: 1_001 }, (_, index) => ({ port: index + 1 }));
   const cases: readonly (readonly [NetworkACL['spec'], RegExp, string?])[] = [
-    [{}, /^settled/, 'it says nothing: it has neither ingress nor egress'],
+    [{}, /^settled/, 'it has no effect: it has neither ingress nor egress'],
     [
       { ingress: { defaultAction: 'Drop' }, egress: to('good') },
       /^settled/,

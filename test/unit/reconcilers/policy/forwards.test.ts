@@ -47,8 +47,8 @@ describe('reconcilers/policy/acceptance', () => {
   const cases: readonly (readonly [name: string, spec: Spec, want: RegExp, others?: NetworkForward[]])[] = [
     ['takes a granted address', {}, /^settled/],
     ['needs its network', { network: 'nope' }, /NetworkNotFound/],
-    ['needs a network that translates', { network: 'wire' }, /type macvlan has no forwards/],
-    ['needs a network that admits it', { network: 'own' }, /not for namespace shop/],
+    ['needs a network that translates', { network: 'wire' }, /type macvlan does not support forwards/],
+    ['needs a network that admits it', { network: 'own' }, /not available to namespace shop/],
     ['needs a grant', { listenAddress: '198.51.100.1' }, /NotAllowed.*spec.grants/],
     ['refuses a health check on a bridge', { healthCheck: {} }, /only networks of type ovn/],
     [
@@ -64,7 +64,11 @@ describe('reconcilers/policy/acceptance', () => {
       /belongs to network up/,
     ],
     ['takes none that may be routed to one', { listenAddress: '203.0.113.200' }, /grants for routes/],
-    ['takes none of a member by a wide grant', { ...web, listenAddress: '192.0.2.1' }, /granted by itself/],
+    [
+      'takes none of a member by a wide grant',
+      { ...web, listenAddress: '192.0.2.1' },
+      /granted individually/,
+    ],
     ['takes ports of a member that is granted', { ...web, listenAddress: '192.0.2.2' }, /^settled/],
     ['does not take all of them', { listenAddress: '192.0.2.2' }, /other than 8443/],
     ['nor that of the API', { listenAddress: '192.0.2.2', ports: [{ port: 8443 }] }, /other than 8443/],

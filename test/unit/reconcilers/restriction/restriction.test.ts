@@ -37,7 +37,7 @@ describe('reconcilers/restriction: cluster groups', () => {
       assert.equal(chosen.kind === 'found' && chosen.member, 'c');
       assert.match(
         findPlace(web, { reason, member: 'b' }).message,
-        /^member b is in none of the clusterGroups/,
+        /^member b is not in any of the clusterGroups/,
       );
     });
   }

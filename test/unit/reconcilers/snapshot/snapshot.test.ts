@@ -83,7 +83,7 @@ describe('reconcilers/snapshot', () => {
       name: 'goes nowhere before it is tied to its instance',
       draft: build(),
       on: { member: 'b' },
-      want: 'waiting: NotHeldYet: waiting until it is tied to what it is of',
+      want: 'waiting: NotHeldYet: waiting for its owner reference',
     },
   ];
   for (const { name, draft, on, want } of places) {

@@ -71,7 +71,7 @@ describe('reconcilers/storagevolume/placement', () => {
       name: 'waits for its snapshot',
       volume: build({ from: { kind: 'Snapshot', name: 'old.b' } }),
       users: ['a'],
-      want: 'blocked: SnapshotNotReady: snapshot "old.b" is on no member yet',
+      want: 'blocked: SnapshotNotReady: snapshot "old.b" is not on any member yet',
     },
     {
       name: 'stays while it is used',
@@ -134,13 +134,13 @@ describe('reconcilers/storagevolume/placement', () => {
       name: 'waits for the instance that comes with it from another cluster',
       volume: build({ from: { kind: 'Transfer', name: 'away' } }),
       users: [undefined],
-      want: 'blocked: Unused: it is made on the member of the first instance that uses it',
+      want: 'blocked: Unused: it will be created on the member of the first instance that uses it',
     },
     {
       name: 'waits for somebody who uses it',
       volume: build(),
       users: [undefined],
-      want: 'blocked: Unused: it is made on the member of the first instance that uses it',
+      want: 'blocked: Unused: it will be created on the member of the first instance that uses it',
     },
     {
       name: 'says that there is no such member',

@@ -128,7 +128,7 @@ describe('reconcilers/transfer', () => {
     ['Move', web(), /^$/],
     ['Move', web({ ownerReferences: [owner] }), /belongs to InstanceSet set/],
     ['Move', web({ spec: { security: { protectedFromDeletion: true } } }), /protected/],
-    ['Move', web({ spec: { statefulStop: true } }), /keeps its memory/],
+    ['Move', web({ spec: { statefulStop: true } }), /saves its memory state/],
     ['Move', buildVolume('own'), /^$/],
     ['Move', buildVolume('common'), /also used by instance db/],
   ];
@@ -139,16 +139,16 @@ describe('reconcilers/transfer', () => {
   }
 
   const existing: readonly (readonly [TransferSpec['mode'], Disk, RegExp])[] = [
-    [undefined, web(), /exists there already/],
-    ['Move', web(), /exists there already/],
-    [undefined, web({ deletionTimestamp: 'now' }), /being deleted there; try again/],
-    [undefined, buildVolume('own'), /keeps its name.*delete it there/],
+    [undefined, web(), /already/],
+    ['Move', web(), /already/],
+    [undefined, web({ deletionTimestamp: 'now' }), /being deleted on the target; try again/],
+    [undefined, buildVolume('own'), /cannot be renamed.*delete it there/],
     ['Refresh', web({ status: stopped }), /^$/],
-    ['Refresh', web({ status: { member: 'a' } }), /runs there/],
-    ['Refresh', buildVolume('web'), /of type filesystem there/],
+    ['Refresh', web({ status: { member: 'a' } }), /is running on the target/],
+    ['Refresh', buildVolume('web'), /of type filesystem on the target/],
     ['Replicate', web({ status: { member: 'a' } }), /^$/],
     ['Replicate', web({ deletionTimestamp: 'now' }), /being deleted/],
-    ['Replicate', web({ spec: { type: 'virtual-machine' } }), /virtual-machine there, not container/],
+    ['Replicate', web({ spec: { type: 'virtual-machine' } }), /virtual-machine on the target, not container/],
     ['Replicate', web({ spec: { hold: 'h' } }), /held by another/],
   ];
   for (const [mode, copy, want] of existing) {

@@ -29,7 +29,7 @@ export function planLaunch(
   const [image, own] = [ofImage ?? {}, spec.application ?? {}];
   const { command = [], args = [] } = own.command === undefined ? { ...image, ...own } : own;
   const words = [...command, ...args];
-  if (words.length === 0) throw refuse('its image names no command; say one in spec.application.command');
+  if (words.length === 0) throw refuse('its image has no command; set spec.application.command');
   const { workingDir = '/', user = '0', stopSignal = 'SIGTERM' } = { ...image, ...own };
   return {
     words,
@@ -48,7 +48,7 @@ function readSignal(text: string): number {
   const number = end === undefined ? (signals.get(`SIG${name}`) ?? Number(name)) : base + Number(offset);
   if (Number.isInteger(number) && number >= 1 && number <= realTime.last) return number;
   throw refuse(
-    `"${briefLine(text, 32)}" is no signal; say one such as SIGTERM in spec.application.stopSignal`,
+    `"${briefLine(text, 32)}" is not a signal; set spec.application.stopSignal to a name such as SIGTERM`,
   );
 }
 
@@ -67,6 +67,6 @@ export function formatOrders(launch: Launch, cards: readonly string[], volumes: 
     ...cards.map((card) => `n${card}`),
     ...volumes.map((volume) => `v${volume}`),
   ];
-  if (orders.some((order) => order.includes('\0'))) throw refuse('a word of it has a NUL character');
+  if (orders.some((order) => order.includes('\0'))) throw refuse('an argument contains a NUL character');
   return orders.map((order) => `${order}\0`).join('');
 }

@@ -25,7 +25,7 @@ export function assignBays(before: Bays | undefined, devices: readonly DeviceSpe
     .map((id) => ({ id, name: id }));
   return {
     drives: assignSlots(before?.drives ?? [], drives, bayCounts.drives, 'a disk'),
-    cards: assignSlots(before?.cards ?? [], cards, bayCounts.cards, 'a folder or a PCI device'),
+    cards: assignSlots(before?.cards ?? [], cards, bayCounts.cards, 'a shared directory or a PCI device'),
   };
 }
 

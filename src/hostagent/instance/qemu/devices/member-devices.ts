@@ -82,7 +82,7 @@ function plug(tools: Plugging, device: MemberDevice, signal: AbortSignal): Promi
     case 'proxy':
       return startHelper(tools, id, [`--rules=${device.natRules ?? ''}`], signal);
     case 'tmpfs':
-      throw new HostError('NotSupported', 'giving a tmpfs to a virtual machine');
+      throw new HostError('NotSupported', 'attaching a tmpfs to a virtual machine');
   }
 }
 

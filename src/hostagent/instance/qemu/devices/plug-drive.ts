@@ -67,7 +67,7 @@ async function openDrive(
       if (!(error instanceof HostError) || error.failed?.exitCode !== constants.errno.EBUSY) throw error;
       throw new HostError(
         'InUse',
-        `attaching disk ${name}: a machine has it already; several can only if all are readOnly, or the volume was shared before`,
+        `attaching disk ${name}: another VM is using it; several VMs can share it only if all are readOnly, or the volume was already shared`,
       );
     });
 }

@@ -42,7 +42,7 @@ export async function plugFolder(tools: Plugging, folder: DirectorySpec, signal:
   } catch (cause) {
     const complaint = (await readText(join(home, `${id}.log`))).trim().slice(-longestComplaint);
     await endHelper(tools, id, signal);
-    throw new HostError('CommandFailed', `sharing ${path}: virtiofsd says "${complaint}"`, { cause });
+    throw new HostError('CommandFailed', `sharing ${path}: virtiofsd reported "${complaint}"`, { cause });
   }
 }
 

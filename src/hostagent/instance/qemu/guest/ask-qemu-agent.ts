@@ -28,5 +28,8 @@ export async function askQemuAgent(socket: Duplex, execute: string): Promise<unk
     if (isJsonObject(answer) && 'return' in answer) return answer['return'];
     break;
   }
-  throw new HostError('Unavailable', `asking qemu-guest-agent for ${execute}: it refused, or gave no answer`);
+  throw new HostError(
+    'Unavailable',
+    `asking qemu-guest-agent for ${execute}: it refused, or did not respond`,
+  );
 }

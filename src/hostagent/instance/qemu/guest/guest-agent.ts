@@ -53,7 +53,7 @@ export class GuestAgent {
       if (this.#clock.monotonicMs() > untilMs) {
         throw new HostError(
           'Unavailable',
-          'no guest agent answers: the machine may still be booting or may hang, or its image does not start one; "muster console" works without',
+          'the guest agent does not respond: the VM may be booting or hung, or its image has no agent; "muster console" works without one',
         );
       }
       await this.#clock.sleep(greetingCheckMs, signal);

@@ -42,7 +42,7 @@ export class GuestSession implements Session, GuestListener {
     this.stdin.on('close', () => {
       // Input that broke off must not be taken for a whole file.
       if (!this.stdin.writableFinished)
-        this.fail(new HostError('Unavailable', 'the input of the session broke off'));
+        this.fail(new HostError('Unavailable', "the session's input was interrupted"));
     });
     for (const [type, stream] of [
       ['1', this.stdout],
@@ -88,7 +88,7 @@ export class GuestSession implements Session, GuestListener {
   #show(type: '1' | '2', bytes: Buffer): boolean {
     const stream = type === '1' ? this.stdout : this.stderr;
     if (stream.writableNeedDrain || bytes.length === 0) {
-      this.fail(new HostError('CommandFailed', 'the guest agent does not keep to its protocol'));
+      this.fail(new HostError('CommandFailed', 'the guest agent violated its protocol'));
       return false;
     }
     if (stream.destroyed || stream.write(bytes)) this.#channel.send('A', Buffer.from(type));
@@ -138,6 +138,6 @@ function describeRequest({
   if (request.length <= messageBytes && !fields.some((field) => field.includes('\0'))) return request;
   throw new HostError(
     'NotSupported',
-    `running a program in a virtual machine: its words and variables may have ${messageBytes} bytes, and no NUL`,
+    `running a program in a virtual machine: its arguments and environment are limited to ${messageBytes} bytes, without NUL`,
   );
 }

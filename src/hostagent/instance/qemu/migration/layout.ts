@@ -80,11 +80,9 @@ export function findMisfit(
   features: readonly string[],
 ): string | undefined {
   if (layout.hardware !== digestHardware(spec))
-    return 'its CPUs, memory, devices or firmware are not those that it ran with';
+    return 'its CPUs, memory, devices or firmware differ from those that it ran with';
   const lacking = layout.features.filter((feature) => !features.includes(feature));
-  return lacking.length === 0
-    ? undefined
-    : `the processor of this member lacks ${lacking.slice(0, 10).join(', ')}`;
+  return lacking.length === 0 ? undefined : `the CPU of this member lacks ${lacking.slice(0, 10).join(', ')}`;
 }
 
 /** It may come from a volume, which QEMU writes to. Undefined for what is none. */

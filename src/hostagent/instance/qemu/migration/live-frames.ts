@@ -26,7 +26,7 @@ export async function* readFrames(chunks: AsyncIterable<Buffer>): AsyncGenerator
       if (kind === undefined)
         throw new HostError(
           'NotSupported',
-          'reading a live move: this release does not know what the source sends',
+          "receiving a live move: this release does not understand the source's data",
         );
       yield { kind, bytes: held.subarray(headerBytes, end) };
       held = held.subarray(end);

@@ -56,11 +56,11 @@ export async function readMigration(
   } = await monitor.read('query-migrate', signal);
   if (status === 'failed' || status === 'cancelled')
     throw new HostError('CommandFailed', `copying the memory: ${String(why).slice(0, 500)}`);
-  if (!isJsonObject(ram)) return { status, progress: 'beginning with the memory' };
+  if (!isJsonObject(ram)) return { status, progress: 'starting the memory copy' };
   const left = `${sayBytes(Number(ram['remaining']))} of memory left in round ${Number(ram['dirty-sync-count'])}`;
   return {
     status,
-    progress: slowed === undefined ? left : `${left}, the guest slowed by ${Number(slowed)}%`,
+    progress: slowed === undefined ? left : `${left}, guest throttled by ${Number(slowed)}%`,
   };
 }
 

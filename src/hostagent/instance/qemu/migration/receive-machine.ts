@@ -67,7 +67,7 @@ async function checkLayout(
   const wish = foreignIds === undefined ? 'migration.stateful' : '--live';
   throw new HostError(
     'NotSupported',
-    `${misfit ?? 'the source has not described the machine'}; without ${wish} it moves by a restart`,
+    `${misfit ?? 'the source has not described the VM'}; without ${wish} it moves by a restart`,
   );
 }
 
@@ -85,7 +85,7 @@ async function serveDisk({ home, monitor }: MachineTools, signal: AbortSignal): 
 function write(socket: Socket, what: string, bytes: Buffer): Promise<void> {
   return new Promise((resolve, reject) => {
     socket.write(bytes, (cause) => {
-      if (cause) reject(new HostError('CommandFailed', `QEMU takes no more of the ${what}`, { cause }));
+      if (cause) reject(new HostError('CommandFailed', `QEMU accepts no more of the ${what}`, { cause }));
       else resolve();
     });
   });

@@ -20,7 +20,7 @@ const tidyMs = 30_000;
 const tellEveryMs = 1_000;
 // What the mirror may have under way. A pause begins by waiting for it.
 const mirrorBytes = 4 * 1024 ** 2;
-const pausing = 'it was paused, as migration.maxPauseMilliseconds asks';
+const pausing = 'it was paused, as migration.maxPauseMilliseconds requires';
 
 interface Sending extends LiveTarget {
   /** From now on only a thaw ends the pause, which is due at this monotonic time. */
@@ -38,7 +38,7 @@ export async function* sendMachine(
   using deadline = createDeadline(
     tools.clock,
     longestMs,
-    'moving a running machine',
+    'moving a running VM',
     AbortSignal.any([parent, over.signal]),
   );
   const frames = new PassThrough();
@@ -184,7 +184,7 @@ async function awaitMirror(
 
 /** Clears away a move that has failed, also one of an earlier musterd. A machine that was sent in full stays paused. */
 export async function giveUpSending({ clock, monitor }: MachineTools): Promise<void> {
-  using deadline = createDeadline(clock, tidyMs, 'giving up a live move');
+  using deadline = createDeadline(clock, tidyMs, 'aborting a live move');
   const ask = (command: string, args: object): Promise<unknown> =>
     monitor.ask(command, args, deadline.signal).catch(ignoreRefusal);
   await ask('migrate_cancel', {});

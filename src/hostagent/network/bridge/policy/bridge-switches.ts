@@ -16,7 +16,7 @@ export async function showBridged(
   if (state === 'missing')
     throw new HostError(
       'NotSupported',
-      `filtering within bridge ${bridge}: ACLs take the kernel's module br_netfilter`,
+      `filtering within bridge ${bridge}: ACLs require the kernel module br_netfilter`,
     );
   if (state === 'loaded') await commands.run({ program: 'sh', args: ['-c', spareOthersScript] }, signal);
   await commands.run(setFiltering(bridge, '1'), signal);

@@ -37,7 +37,7 @@ export function createCephfsDriver({ directory, ...deps }: Omit<MountedTools, 'f
       if (call.kind !== 'offer' && call.kind !== 'end' && call.snapshot === undefined)
         throw new HostError(
           'NotSupported',
-          `sending ${volume}: of a volume on CephFS only snapshots are sent`,
+          `sending ${volume}: a CephFS volume can be sent only as a snapshot`,
         );
       return sendTree(tools, mounted(pool), sending, signal);
     },

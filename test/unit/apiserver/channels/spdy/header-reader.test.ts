@@ -48,29 +48,29 @@ describe('apiserver/channels/spdy/header-reader', () => {
 
   it('refuses other compressions', async () => {
     const [plain = Buffer.alloc(0)] = await compress([build({ a: 'b' })], Buffer.alloc(0));
-    assert.throws(() => new HeaderReader().read(plain), /without the dictionary/);
-    assert.throws(() => new HeaderReader().read(Buffer.alloc(0)), /without the dictionary/);
+    assert.throws(() => new HeaderReader().read(plain), /with the SPDY dictionary/);
+    assert.throws(() => new HeaderReader().read(Buffer.alloc(0)), /with the SPDY dictionary/);
     const rubbish = Buffer.from([0x78, 0xbb, 0, 0, 0, 0, 0xff, 0xff, 0xff]);
     assert.throws(() => new HeaderReader().read(rubbish), /badly compressed/);
   });
 
   const broken = [
-    { name: 'nothing', plain: Buffer.alloc(0), want: /end too soon/ },
+    { name: 'nothing', plain: Buffer.alloc(0), want: /are truncated/ },
     {
       name: 'a header less than announced',
       plain: Buffer.concat([number(2), text('a'), text('b')]),
-      want: /end too soon/,
+      want: /are truncated/,
     },
-    { name: 'a million headers', plain: number(1_000_000), want: /1000000 of something, and 64 at most/ },
+    { name: 'a million headers', plain: number(1_000_000), want: /1000000; the limit is 64/ },
     {
       name: 'a text longer than the rest',
       plain: Buffer.concat([number(1), number(9), Buffer.from('a')]),
-      want: /9 of something/,
+      want: /length of 9;/,
     },
     {
       name: 'a text of 4 GiB',
       plain: Buffer.concat([number(1), number(0xffff_ffff)]),
-      want: /4294967295 of something/,
+      want: /length of 4294967295;/,
     },
   ];
   for (const { name, plain, want } of broken) {

@@ -79,7 +79,7 @@ describe('apiserver/schema/definition/check-definition', () => {
     {
       name: 'a webhook',
       given: { spec: { conversion: { strategy: 'Webhook' } } },
-      want: 'spec.conversion.strategy: Unsupported value: "Webhook": not served by this release; served: "None"',
+      want: 'spec.conversion.strategy: Unsupported value: "Webhook": not supported by this release; supported: "None"',
     },
     {
       name: 'no root type',

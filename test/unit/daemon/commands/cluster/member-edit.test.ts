@@ -15,31 +15,31 @@ describe('daemon/commands/cluster/member-edit', () => {
     before.map((one, at) => (at === index ? { ...one, ...to } : one));
 
   const refusals = [
-    { name: 'what is no list', members: 'n1', want: 'a list "members" is wanted' },
+    { name: 'what is no list', members: 'n1', want: 'expected a list "members"' },
     {
       name: 'a missing entry',
       members: before.slice(1),
-      want: 'an edit removes no member: put its entry back, and remove it once the cluster runs',
+      want: 'an edit cannot remove a member: restore its entry, and remove it once the cluster is running',
     },
     {
       name: 'another entry',
       members: [...before, member(5, 'spare')],
-      want: 'an edit adds no member: take its entry out, and let its host join once the cluster runs',
+      want: 'an edit cannot add a member: delete its entry, and join its host once the cluster is running',
     },
     {
       name: 'another id',
       members: change(0, { id: '9' }),
-      want: 'the id of a member cannot be edited, nor the order of the entries',
+      want: 'member ids and the order of the entries cannot be changed',
     },
     {
       name: 'another name',
       members: change(0, { name: 'x' }),
-      want: 'a name cannot be edited: "muster cluster rename" changes it once the cluster runs',
+      want: 'a name cannot be edited here: use "muster cluster rename" once the cluster is running',
     },
     {
       name: 'an unknown role',
       members: change(0, { role: 'boss' }),
-      want: 'there is no role "boss"; there are voter, stand-by, spare',
+      want: 'unknown role "boss"; use one of voter, stand-by, spare',
     },
     {
       name: 'a vote for a spare',
@@ -49,12 +49,12 @@ describe('daemon/commands/cluster/member-edit', () => {
     {
       name: 'one voter among many',
       members: change(1, { role: 'spare' }),
-      want: 'of three or more members, at least two have to be voters',
+      want: 'with three or more members, at least two must be voters',
     },
     {
       name: 'no voter at all',
       members: before.map((one) => ({ ...one, role: 'spare' })),
-      want: 'at least one member has to be a voter',
+      want: 'at least one member must be a voter',
     },
     {
       name: 'an address for two',
@@ -66,7 +66,7 @@ describe('daemon/commands/cluster/member-edit', () => {
       members: [{ ...before[0], x: 1 }],
       want: 'members[0] has the unknown field "x"',
     },
-    { name: 'a missing field', members: [{ id: '1' }], want: 'members[0].name is missing, or no text' },
+    { name: 'a missing field', members: [{ id: '1' }], want: 'members[0].name is missing, or not a string' },
   ];
   for (const { name, members, want } of refusals) {
     it(`refuses ${name}`, () => {

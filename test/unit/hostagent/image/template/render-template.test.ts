@@ -38,8 +38,8 @@ describe('hostagent/image/template/render-template', () => {
 
   for (const [name, text, want] of [
     ['to read files', '{% include "/etc/shadow" %}', /the tag {% include %} is not understood/],
-    ['an unknown filter', '{{ a|wordwrap }}', /not understood at wordwrap/],
-    ['a call', '{{ instance.name() }}', /not understood at \(/],
+    ['an unknown filter', '{{ a|wordwrap }}', /has a syntax error at wordwrap/],
+    ['a call', '{{ instance.name() }}', /has a syntax error at \(/],
     ['what is not closed', '{{ a', /never closed/],
     ['a missing end', '{% if a %}', /{% endif %} is missing/],
     ['endless nesting', '{% if a %}'.repeat(5_000), /nested more than/],

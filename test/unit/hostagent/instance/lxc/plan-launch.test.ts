@@ -42,9 +42,9 @@ describe('hostagent/instance/lxc: planLaunch', () => {
   });
 
   it('refuses what cannot be started', () => {
-    assert.throws(() => planLaunch(parseApplication({ Cmd: null }), plain), /names no command/);
-    assert.throws(() => planLaunch({ ...image, stopSignal: '1\nlxc.hook' }, plain), /is no signal/);
-    assert.throws(() => parseApplication({ User: 0 }), /User is no text/);
+    assert.throws(() => planLaunch(parseApplication({ Cmd: null }), plain), /has no command/);
+    assert.throws(() => planLaunch({ ...image, stopSignal: '1\nlxc.hook' }, plain), /is not a signal/);
+    assert.throws(() => parseApplication({ User: 0 }), /User is not a string/);
     assert.throws(() => formatOrders({ ...usual, words: ['a\0u0'] }, [], []), /NUL/);
   });
 });

@@ -56,7 +56,10 @@ describe('virtual machines', () => {
   it('gives memory only to the hardware that it ran on', () => {
     assert.equal(findMisfit(layout, { ...spec, epoch: 2 }, ['kvm', 'avx', 'avx2']), undefined);
     assert.match(findMisfit(layout, spec, ['kvm']) ?? '', /lacks avx$/);
-    assert.match(findMisfit(layout, { ...spec, devices: [nic('a')] }, layout.features) ?? '', /not those/);
+    assert.match(
+      findMisfit(layout, { ...spec, devices: [nic('a')] }, layout.features) ?? '',
+      /differ from those/,
+    );
   });
 
   it('lets nothing but numbers from a saved layout into a command', () => {

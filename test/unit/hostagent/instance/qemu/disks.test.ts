@@ -76,7 +76,7 @@ describe('devices of virtual machines', () => {
     assert.deepEqual(findDenied(expand(card), { ...none, gpus: ['*'] }), ['the PCI device 0000:01:00.0']);
     assert.deepEqual(findDenied(expand(card), { ...none, pci: [card.pci.address] }), []);
     assert.equal(sayUnserved(expand(card)), undefined);
-    assert.match(sayUnserved(expand(card, 'container')) ?? '', /not served for a container/);
+    assert.match(sayUnserved(expand(card, 'container')) ?? '', /not supported for a container/);
   });
 
   it('refuses a proxy without nat', () => {

@@ -27,7 +27,7 @@ describe('the link to a guest that may be hostile', () => {
   it('ends a session that is sent more than it has asked for', async () => {
     const { guest, id, session } = await openSession();
     guest.write(`1${id} ${Buffer.alloc(chunkBytes).toString('base64')}.\n`.repeat(10));
-    await assert.rejects(session.ended, /does not keep to its protocol/);
+    await assert.rejects(session.ended, /violated its protocol/);
   });
 
   it('ends sessions when the agent starts anew', async () => {
