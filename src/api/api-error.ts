@@ -1,4 +1,4 @@
-/** One problem of a refused request, at one field. */
+/** One problem with one field of a rejected request. */
 export interface StatusCause {
   readonly reason: string;
   readonly message: string;
@@ -17,7 +17,7 @@ export interface StatusDetails {
   readonly retryAfterSeconds?: number;
 }
 
-/** The body that the API answers for every refusal. */
+/** The body of every API error. */
 export interface Status {
   readonly kind: 'Status';
   readonly apiVersion: 'v1';

@@ -37,7 +37,7 @@ export interface Secret extends KubernetesObject {
   type?: string | undefined;
   immutable?: boolean | undefined;
   data?: Record<string, string> | undefined;
-  /** Accepted on writing and turned into `data`; never read back. */
+  /** Write-only: merged into `data`. */
   stringData?: Record<string, string> | undefined;
 }
 

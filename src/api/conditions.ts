@@ -1,7 +1,7 @@
 import { formatTimestamp } from './formats/timestamp.ts';
 import type { Condition } from './meta.ts';
 
-/** What the owner of a condition has to say; the rest follows. */
+/** The fields that a condition's owner sets. The others are derived. */
 export interface ConditionUpdate {
   readonly type: string;
   readonly status: Condition['status'];
@@ -16,9 +16,9 @@ export interface ConditionChange {
   readonly after: Condition;
 }
 
-/** What a condition says. */
+/** The status, reason and message of a condition. */
 export interface Saying extends Pick<Condition, 'message' | 'reason' | 'status'> {
-  /** With `Ready`: nothing that the cluster does by itself will help, a person has to. */
+  /** For `Ready`: the cluster cannot recover without user action. */
   readonly isStalled?: boolean | undefined;
 }
 

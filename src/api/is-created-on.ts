@@ -1,4 +1,4 @@
-/** An object of which each member has a part of its own, such as a pool. */
+/** An object that each member creates locally, such as a pool. */
 export interface HasParts {
   readonly status?:
     | {

@@ -1,4 +1,4 @@
-/** What every object carries. Times are RFC 3339 strings, whole seconds, UTC. */
+/** The metadata of every object. Times are RFC 3339 strings in UTC, in whole seconds. */
 export interface ObjectMeta {
   name: string;
   generateName?: string;
@@ -31,7 +31,7 @@ export interface KubernetesObject {
   metadata: ObjectMeta;
 }
 
-/** A condition after the Kubernetes conventions; each type has exactly one owner. */
+/** A Kubernetes-style condition. Each type has exactly one owner. */
 export interface Condition {
   type: string;
   status: 'False' | 'True' | 'Unknown';

@@ -1,7 +1,7 @@
 import type { KubernetesObject } from './meta.ts';
 import { defaultNamespace } from './names.ts';
 
-/** Where a kind lives in the API. `T` is the object's type; it exists for the compiler only. */
+/** The API location of a kind. `T` is the object's type, used only by the compiler. */
 export interface Resource<T extends KubernetesObject> {
   readonly apiVersion: string;
   readonly kind: string;

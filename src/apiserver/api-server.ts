@@ -64,39 +64,39 @@ export interface ApiServerDeps {
   readonly store: WritableStore;
   /** The member's own certificate and key. */
   readonly tls: CertificateAndKey;
-  /** What clients are shown where that is another one: they may know an authority that is being exchanged. */
+  /** The certificate for clients, if it differs: during a CA rotation, they may trust only the old CA. */
   readonly outward?: CertificateAndKey;
-  /** PEM of the authorities whose signature counts. The same array until that changes. */
+  /** Returns the PEM of the trusted CAs. The array's identity changes only when they do. */
   readonly authorities: () => readonly string[];
   readonly memberName: string;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Version of this program. */
   readonly version: string;
-  /** Where the built web page is. */
+  /** The directory of the built web page. */
   readonly webFolder?: string;
   readonly extraRoutes?: readonly ExtraRoute[];
   readonly subresources?: readonly StreamedSubresource[];
-  /** Asks the members what their instances take; without it, nobody knows. */
+  /** Collects the instances' usage from the members. Without it, no usage is reported. */
   readonly readUsage?: ReadUsage;
   readonly readSamples?: ReadSamples;
-  /** Further figures for `/metrics`, in Prometheus' form. */
+  /** Returns additional lines for `/metrics`, in Prometheus' format. */
   readonly formatMetrics?: () => Promise<string>;
-  /** Signs and checks tokens of ServiceAccounts; the same on every member. */
+  /** The keys for ServiceAccount tokens, the same on every member. */
   readonly tokenKeys: TokenKeys;
-  /** Signs for `muster auth add`. */
+  /** Signs certificates for `muster auth add`. */
   readonly signCertificate?: CertificateSigner;
-  /** Where and what to write of requests; absent: nothing. */
+  /** The audit log's location and policy. Absent disables auditing. */
   readonly audit?: AuditOptions;
-  /** For their audit logs. */
+  /** Used to read the other members' audit logs. */
   readonly otherMembers?: OtherMembers;
-  /** Further conditions of `/readyz`, by name. */
+  /** Additional checks of `/readyz`, by name. */
   readonly healthChecks?: Readonly<Record<string, HealthCheck>>;
-  /** Why this member is Blocked, if it is: then it answers the cluster's own programs, and nobody else. */
+  /** Returns why this member is Blocked, if it is. It then serves only the cluster's own components. */
   readonly findBlock?: () => string | undefined;
   /** Resolves once the stored status of this member's instances can be trusted. Users' reads of instances wait for it. */
   readonly awaitInstanceStatus?: (signal: AbortSignal) => Promise<void>;
-  /** Whether the key still belongs to the member; without it, every certificate of the CA counts. */
+  /** Whether the key still belongs to the member. Without this check, every certificate from the CA is accepted. */
   readonly isMemberKey?: (memberName: string, publicKeySha256: string) => boolean;
 }
 
@@ -107,24 +107,21 @@ export interface RemoteAddress {
 
 /** Serves the Kubernetes API of the cluster from this member's store. */
 export interface ApiServer {
-  /** Takes over a connection on which the client's TLS handshake comes next. */
+  /** Takes over a connection before its TLS handshake. */
   handleConnection(socket: Socket, remote: RemoteAddress): void;
-  /** A connection of this process's own, whose requests count as those of whoever holds the certificate. */
+  /** Opens an in-process connection that is authenticated as the certificate's holder. */
   connectInside(certPem: string): Duplex;
-  /** Opens a port of its own; answers the port, for tests that ask for 0. */
+  /** Opens a listener and returns its port, for tests that pass 0. */
   listen(port: number, host: string): Promise<number>;
-  /** Presents another certificate of the member from the next connection on; to clients `outward`, if there is one. */
+  /** Replaces the member's certificate for new connections. Clients get `outward`, if it is given. */
   replaceCertificate(tls: CertificateAndKey, outward?: CertificateAndKey): void;
-  /** A certificate that people have brought, for clients who ask for what it carries; undefined takes it back. */
+  /** Sets the custom certificate, served for the names that it covers. Undefined removes it. */
   showCustom(custom: CertificateAndKey | undefined): void;
-  /** One from an ACME authority, for clients who ask for a name that it carries and the custom one does not. */
+  /** Sets the ACME certificate, served for names that it covers and the custom certificate does not. */
   showIssued(issued: IssuedCertificate | undefined): void;
-  /**
-   * Cuts the connections of clients for whom no authority vouches any more, and those without a certificate: whoever
-   * still has a login, or a token, comes back with it.
-   */
+  /** Closes connections whose certificate is no longer trusted, and those without one. Clients with a valid login reconnect. */
   cutVoidLogins(): void;
-  /** Cuts the connections of removed members, which are known by their keys: a watch would go on for an hour. */
+  /** Closes the connections of removed members. Otherwise a watch could continue for an hour. */
   cutFormerMembers(wasRemoved: (publicKeySha256: string) => boolean): void;
   /** Ends watches, lets short requests finish, then closes what is left. */
   close(): Promise<void>;

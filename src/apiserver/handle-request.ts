@@ -35,7 +35,7 @@ export interface RequestDeps extends DispatchDeps, Pick<IdentifyDeps, 'authentic
   readonly awaitInstanceStatus: ((signal: AbortSignal) => Promise<void>) | undefined;
   readonly pathHandlers: readonly PathHandler[];
   readonly extraRoutes: readonly ExtraRoute[];
-  /** By their plural in Muster's own group. */
+  /** Keyed by their plural in Muster's API group. */
   readonly queries: ReadonlyMap<string, Query>;
 }
 

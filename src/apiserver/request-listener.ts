@@ -31,7 +31,7 @@ export interface ListenerDeps extends RequestDeps {
 
 export interface RequestListener {
   listen(request: AnyRequest, response: AnyResponse): void;
-  /** Resolves when everything that is being answered now has been answered. */
+  /** Resolves when all requests in progress have finished. */
   idle(): Promise<void>;
 }
 

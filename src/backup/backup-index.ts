@@ -2,13 +2,13 @@ import type { ImageSpec } from '../api/generated/image.ts';
 
 export const labelFormat = 'muster-cluster-backup/1';
 
-/** What a folder says of itself to anybody: it is written first, and once more when all else is checked. */
+/** A backup's unencrypted summary. It is written first, and again after the backup is verified. */
 export interface BackupLabel {
   readonly format: typeof labelFormat;
-  /** The name of the folder. */
+  /** The name of the backup's directory. */
   readonly id: string;
   readonly clusterId: string;
-  /** The name of the BackupSchedule that has made it. */
+  /** The name of the BackupSchedule that created the backup. */
   readonly schedule: string;
   readonly startedAt: string;
   readonly state: 'Complete' | 'Partial' | 'Unfinished';
@@ -16,14 +16,14 @@ export interface BackupLabel {
   readonly sizeBytes?: number;
 }
 
-/** Digest and size are those before any encryption. */
+/** The digest and size are those of the unencrypted content. */
 export interface StoredFile {
   readonly file: string;
   readonly digest: string;
   readonly sizeBytes: number;
 }
 
-/** An object that has content outside of the store. */
+/** An object that has content outside the store. */
 export interface Subject {
   readonly kind: 'Image' | 'Instance' | 'StorageVolume';
   readonly namespace: string;
@@ -31,7 +31,7 @@ export interface Subject {
   readonly uid: string;
 }
 
-/** Its file is the content of an Image, as a disk in an export is. */
+/** A backed-up disk or image. Its file has the format of an Image's content. */
 export interface BackupItem extends Pick<ImageSpec, 'type'>, StoredFile, Subject {
   readonly metadataBytes?: number | undefined;
 }
@@ -40,7 +40,7 @@ export interface BackupIndex {
   /** What `muster backup store` writes. */
   readonly store: StoredFile;
   readonly items: readonly BackupItem[];
-  /** What it should hold and does not. */
+  /** What the backup should contain but does not. */
   readonly missing: readonly (Subject & { readonly reason: string })[];
 }
 

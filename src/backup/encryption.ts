@@ -1,6 +1,6 @@
 import type { Chunks } from './shelf.ts';
 
-/** An identity of age, so that `age --decrypt` reads a backup where there is no Muster. */
+/** An age identity, so that `age --decrypt` can read a backup without Muster. */
 export interface BackupKey {
   encrypt(chunks: Chunks): Promise<Chunks>;
   decrypt(chunks: Chunks): Promise<Chunks>;

@@ -26,7 +26,7 @@ import { removeExpired, takeBackup, type TakenBackup, type TakingDeps } from './
 import { whileMoving } from './while-moving.ts';
 
 export interface BackupDeps extends TakingDeps {
-  /** The `spec.member` of the schedules that are carried out here: the leader has those without one. */
+  /** Selects the schedules that run here, by `spec.member`. The leader runs those without one. */
   readonly member: string | undefined;
   readonly clusterId: string;
   readonly events: Pick<EventRecorder, 'record'>;

@@ -20,7 +20,7 @@ import type { Chunks } from './shelf.ts';
 
 export interface ContentDeps {
   readonly clusterApi: ClusterApi;
-  /** The API of one member; undefined for one that does not belong to the cluster. */
+  /** Returns a member's API endpoint, or undefined if it is not a member. */
   readonly findEndpoint: (member: string) => ApiEndpoint | undefined;
   readonly clock: Clock;
 }

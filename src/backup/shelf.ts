@@ -1,21 +1,21 @@
 export type Chunks = AsyncIterable<Uint8Array>;
 
-/** Where backups lie: folders with files in them, and nothing deeper. */
+/** Backup storage: one level of directories that contain files. */
 export interface Shelf {
   listFolders(signal: AbortSignal): Promise<readonly string[]>;
   listFiles(folder: string, signal: AbortSignal): Promise<readonly string[]>;
-  /** Under its name the file is there whole or not at all. */
+  /** Writes the file atomically. */
   write(folder: string, file: string, chunks: Chunks, signal: AbortSignal): Promise<void>;
-  /** Undefined when there is no such file. */
+  /** Returns undefined if the file does not exist. */
   open(folder: string, file: string, signal: AbortSignal): Promise<Chunks | undefined>;
-  /** The folder goes with its last file. */
+  /** Removes the directory too, with its last file. */
   remove(folder: string, file: string, signal: AbortSignal): Promise<void>;
 }
 
 export interface BucketAccess {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
-  /** Of temporary credentials. Empty counts as absent. */
+  /** Set for temporary credentials. Empty counts as absent. */
   readonly sessionToken?: string;
   readonly region?: string | undefined;
 }

@@ -5,7 +5,7 @@ import type { Resource } from '../api/resource.ts';
 import type { ClusterReader } from '../runtime/cluster-api.ts';
 import type { Subject } from './backup-index.ts';
 
-/** What instances and volumes have in common; an image has the conditions alone. */
+/** The fields that instances and volumes share. An image has only the conditions. */
 export interface SubjectObject extends KubernetesObject {
   readonly status?: Pick<InstanceStatus, 'conditions' | 'member' | 'recovery'> | undefined;
 }

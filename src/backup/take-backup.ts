@@ -17,16 +17,16 @@ import { whileMoving } from './while-moving.ts';
 
 export interface TakingDeps extends ContentDeps {
   readonly packStore: (signal: AbortSignal) => Promise<Chunks>;
-  /** Does with it what a restore does, aside; throws what that would. */
+  /** Restores the store into a temporary database, to verify it. Throws if that fails. */
   readonly tryStore: (archive: Buffer) => Promise<void>;
 }
 
 export interface BackupOrder {
   readonly shelf: Shelf;
   readonly key: BackupKey | undefined;
-  /** Of the unfinished backup. */
+  /** The label of the unfinished backup. */
   readonly label: BackupLabel;
-  /** Throws when the backup is not wanted any more. */
+  /** Reports progress. Throws if the backup was cancelled. */
   readonly tell: (message: string) => Promise<void>;
 }
 

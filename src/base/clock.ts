@@ -4,11 +4,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 export interface Clock {
   /** Wall clock, milliseconds since the epoch. */
   now(): number;
-  /** Milliseconds that only ever grow; for durations and leases. */
+  /** Monotonic milliseconds, for durations and leases. */
   monotonicMs(): number;
   /** Resolves after `ms`; rejects with the signal's reason when aborted. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
-  /** Calls back once after `ms`; the answer cancels. The timer does not keep the process alive. */
+  /** Calls back once after `ms`, and returns a function that cancels. The timer does not keep the process alive. */
   after(ms: number, callback: () => void): () => void;
 }
 

@@ -3,7 +3,7 @@ import type { Clock } from './clock.ts';
 /** A signal that aborts after `ms` or with `parent`; dispose it so that no timer is left behind. */
 export interface Deadline extends Disposable {
   readonly signal: AbortSignal;
-  /** What was waited for is there: from now on the signal aborts with `parent` only. */
+  /** Cancels the timeout. The signal then aborts only with `parent`. */
   lift(): void;
 }
 

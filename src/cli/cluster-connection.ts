@@ -13,7 +13,7 @@ import { UsageError } from './usage-error.ts';
 export interface ClusterConnection {
   readonly clusterApi: ClusterApi;
   readonly endpoint: ApiEndpoint;
-  /** Of the kubeconfig's current context: where objects are that are named without one. */
+  /** The default namespace, from the kubeconfig's current context. */
   readonly namespace: string;
   readonly signal: AbortSignal;
 }

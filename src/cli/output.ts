@@ -10,7 +10,7 @@ export type OutputForm = (typeof outputForms)[number];
 export interface Column<T> {
   readonly title: string;
   readonly cell: (object: T) => string | undefined;
-  /** Only where somebody has asked for more. */
+  /** Shown only in wide output. */
   readonly isWide?: boolean;
 }
 

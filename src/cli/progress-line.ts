@@ -1,10 +1,10 @@
 import { plainLine } from '../base/plain-line.ts';
 
-/** Says how far something is: in one line that is redrawn on a terminal, elsewhere in a line for each change. */
+/** Shows progress: as one redrawn line on a terminal, and otherwise as one line per change. */
 export interface ProgressLine extends Disposable {
   /** A percentage in the message, such as "40 %", is also drawn as a bar. */
   show(message: string): void;
-  /** Makes room for other output. */
+  /** Clears the line for other output. */
   clear(): void;
 }
 

@@ -11,7 +11,7 @@ export interface ChildLimits {
 
 export interface ChildOutcome {
   isMissing: boolean;
-  /** Why it has no exit code; a predicate such as "did not finish within 30 s". */
+  /** Why there is no exit code, such as "did not finish within 30 s". */
   failure: string | undefined;
   exitCode: number;
   stdout: string;

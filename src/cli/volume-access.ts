@@ -10,7 +10,7 @@ import { UsageError } from './usage-error.ts';
 import { waitUntilMade } from './wait-until-ready.ts';
 
 export interface TargetFlags {
-  /** The member whose volume of that name is meant. */
+  /** Selects the volume of that name on this member. */
   readonly target?: string | undefined;
 }
 

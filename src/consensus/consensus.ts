@@ -11,33 +11,33 @@ import type { StoreReader } from './store/store.ts';
 import type { WritableStore } from './store/writable-store.ts';
 
 export interface ConsensusOptions {
-  /** Private to this member; made when missing. */
+  /** Private to this member. Created if it is missing. */
   readonly dataDir: string;
   readonly self: Peer;
   readonly tls: TlsMaterial;
   readonly listen: HostPort;
-  /** Members to start from when there is no `peers.json` yet: what a joiner was told. */
+  /** The peers that a joining host was given, used until `peers.json` exists. */
   readonly initialPeers: readonly Peer[];
   /** True only for the first start of the first member of a cluster. */
   readonly bootstrap: boolean;
   readonly helperPath: string;
   readonly timing?: ConsensusTiming;
-  /** Keys that are written for as long as possible while disks run full; the members' own always are. */
+  /** Keys that stay writable as long as possible when disks fill. Membership keys always do. */
   readonly keptPrefixes?: KeptPrefixes;
-  /** Whether this member is meant to hold no replica, by what its own copy of the store tells. */
+  /** Whether this member should hold no replica, according to its own copy of the store. */
   readonly isSpare?: (store: StoreReader) => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 export interface ConsensusTiming {
-  /** What dqlite assumes of the network: it elects after 15 to 30 times this without a leader. */
+  /** The latency that dqlite assumes. It starts an election after 15 to 30 times this without a leader. */
   readonly networkLatencyMs?: number;
-  /** How long a write or read may be without a leader before it fails as `NoQuorum`. */
+  /** How long a read or write waits for a leader before it fails with `NoQuorum`. */
   readonly leaderPatienceMs?: number;
-  /** So many members without a replica follow the leader itself; the others follow voters and stand-bys. */
+  /** The number of members without a replica that follow the leader directly. The others follow voters and stand-bys. */
   readonly directSpares?: number;
-  /** How long reads need no Raft round after the start of one; 0 makes a round for each batch of reads. */
+  /** How long after the start of a Raft round reads need no new one. 0 takes a round for each batch of reads. */
   readonly readLeaseMs?: number;
   readonly compaction?: Partial<CompactionLimits>;
 }
@@ -45,20 +45,19 @@ export interface ConsensusTiming {
 export interface Consensus {
   readonly store: WritableStore;
   readonly membership: Membership;
-  /** How much room the database of this member has. */
+  /** The free space of this member's database. */
   readonly disk: DiskView;
-  /** Hands over each connection to the member's port that is not one of another member's. */
+  /** Receives each connection to the member's port that is not Raft or peer traffic. */
   onApiConnection(serve: FrontDoorRoutes['api']): void;
-  /** Listens at another address besides; rejects when it cannot. */
+  /** Listens on an additional address. Rejects if that fails. */
   listen(at: HostPort): Promise<NextDoor>;
-  /** The port that is listened on; differs from the one asked for when that was 0. */
+  /** The actual port, which differs from the requested one if that was 0. */
   readonly port: number;
   /** Pid of the database helper; for tests that kill it. */
   readonly helperPid: number | undefined;
   /**
-   * For a member that is about to stop for longer than a moment: others get its leadership, and its vote if one can
-   * take it. Asks for it while everything still runs; takes about a second when nobody answers, at most 15 s when the
-   * others are slow. Never rejects.
+   * Transfers this member's leadership and, if possible, its vote, before a stop. Takes about a second if no member
+   * responds, and at most 15 s. Never rejects.
    */
   leave(): Promise<void>;
   /** Hands leadership over, then stops everything in order. */
@@ -67,9 +66,9 @@ export interface Consensus {
 
 export type DiskView = Pick<DiskGauge, 'report' | 'subscribe'>;
 
-/** An address that may take the place of the one at which the member has listened so far. */
+/** A new listener that may replace the member's current one. */
 export interface NextDoor {
-  /** From now on it is the only one: the former one is closed. */
+  /** Makes this the only listener, and closes the previous one. */
   keep(): Promise<void>;
   close(): Promise<void>;
 }

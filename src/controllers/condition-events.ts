@@ -14,7 +14,7 @@ export interface Reconcilable extends KubernetesObject {
 /** Turns changed conditions into Events. */
 export interface ConditionEvents<T extends Reconcilable> {
   tell(stored: T, changed: readonly ConditionNews[]): void;
-  /** Drops what is held back. */
+  /** Discards the pending Events. */
   close(): void;
 }
 

@@ -26,7 +26,7 @@ import { createConditionEvents, type ConditionEvents, type Reconcilable } from '
 import { createOwnWrites, type OwnWrites } from './own-writes.ts';
 import { runSteps, say } from './run-steps.ts';
 
-/** What every controller needs to run; the same for all of them. */
+/** The dependencies that all controllers share. */
 export interface ControllerTools {
   readonly clusterApi: Pick<ClusterWriter, 'delete' | 'mergePatch'>;
   readonly events: Pick<EventRecorder, 'record'>;
@@ -35,28 +35,25 @@ export interface ControllerTools {
   readonly logger: Logger;
 }
 
-/** The table of contents of one kind: what wakes it, and which steps decide about it. */
+/** The controller of one kind: its triggers and its reconcile steps. */
 export interface KindController<T extends Reconcilable, Deps> {
   readonly resource: Resource<T>;
   readonly informer: Informer<T>;
-  /** Keys besides those of the objects that change themselves. */
+  /** Additional keys to reconcile, besides those of changed objects. */
   readonly alsoOn: readonly KeyStream[];
-  /** Keep finalizers; run alone in a pass when they change something. */
+  /** Steps that manage finalizers. If they change anything, the reconcile ends after them. */
   readonly metadataSteps: readonly Step<T, Deps>[];
   readonly statusSteps: readonly Step<Draft<T>, Deps>[];
-  /** Instead of `statusSteps` once the object is being deleted. */
+  /** Run instead of `statusSteps` while the object is being deleted. */
   readonly deletionSteps: readonly Step<Draft<T>, Deps>[];
-  /** For how long the status is left as it is, if at all. */
+  /** Returns how long to defer the status write, if at all. */
   readonly putOffStatusMs?: (stored: T) => number | undefined;
   readonly depsFor: (stored: T) => Deps;
-  /**
-   * What `Ready` says where the steps did not get as far as to say it: otherwise it would be missing exactly
-   * when people look at it. Undefined leaves it to its owner.
-   */
+  /** Returns the `Ready` condition for a reconcile that ended before its steps set one. Undefined leaves it to its owner. */
   readonly summarize?: (stored: T, draft: Draft<T>, unsettled: Saying | undefined) => Saying | undefined;
-  /** Its member says `Ready` also during a deletion. Two who both say it would overwrite each other without end. */
+  /** Whether the member reports `Ready` even during a deletion. Two writers would overwrite each other forever. */
   readonly isReadyOfMember?: (draft: Draft<T>) => boolean;
-  /** Takes back what `depsFor` made a note of when it could not be committed. */
+  /** Reverts the bookkeeping of `depsFor` after a failed commit. */
   readonly undo?: (key: string) => void;
 }
 

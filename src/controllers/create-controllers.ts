@@ -50,17 +50,17 @@ import { createDatabaseView, type DatabaseControl } from './views/database-view.
 import { createWorld } from './views/world.ts';
 
 export interface ControllersDeps {
-  /** Writes with it must fail once another member leads: see `leaderHeaders`. */
+  /** Its writes must fail once another member leads: see `leaderHeaders`. */
   readonly clusterApi: ClusterApi;
   /** Started by the caller. */
   readonly informers: ControllerInformers;
   readonly clusters: Clusters;
   readonly database: DatabaseControl;
-  /** Makes sure that there is a token with which the host of this name can join; says in which Secret. */
+  /** Ensures that a join token exists for this name, and returns its Secret. */
   readonly offerJoinToken: (memberName: string, signal: AbortSignal) => Promise<string>;
-  /** Those with which the host of this member could come in again. */
+  /** Revokes the tokens with which this member's host could rejoin. */
   readonly voidJoinTokens: (memberName: string, signal: AbortSignal) => Promise<void>;
-  /** For the placement program: CEL is the API server's. */
+  /** The API server's CEL compiler, for the placement program. */
   readonly compileExpression: CompileExpression;
   readonly clusterId: string;
   readonly authority: AuthorityControl;
@@ -74,7 +74,7 @@ export interface ControllersDeps {
 }
 
 export interface Controllers {
-  /** Waits for the caches, then works until the signal aborts. One run per object. */
+  /** Waits for the caches, then reconciles until the signal aborts. Call it only once. */
   run(signal: AbortSignal): Promise<void>;
   counts(): Readonly<Record<string, WorkQueueCounts>>;
 }

@@ -56,7 +56,7 @@ import type { Transfer } from '../api/generated/transfer.ts';
 import { createInformer, type InformerOptions } from '../runtime/create-informer.ts';
 import type { Informer } from '../runtime/informer.ts';
 
-/** The caches that controllers decide from. They may be shared with whoever else reads the same kinds. */
+/** The controllers' caches, which other readers of the same kinds may share. */
 export interface ControllerInformers {
   readonly clusters: Informer<Cluster>;
   readonly members: Informer<Member>;

@@ -1,12 +1,12 @@
 import type { KubernetesObject } from '../api/meta.ts';
 
 /**
- * What a controller wrote itself and its cache may not show yet. Deciding again on the older copy would end in a
- * conflict at best; a choice by chance, such as a member for an instance, would come out differently.
+ * A controller's own writes that its cache may not show yet. Reconciling the older copy would cause a conflict, or
+ * repeat a random choice with another result.
  */
 export interface OwnWrites {
   readonly note: (key: string, written: KubernetesObject) => void;
-  /** True while the copy is older than what was written; the newer one is about to wake the key again. */
+  /** True while the copy is older than our write. The newer version will requeue the key. */
   readonly isOutdated: (key: string, cached: KubernetesObject) => boolean;
   readonly forget: (key: string) => void;
 }

@@ -9,13 +9,13 @@ interface HasConditions extends KubernetesObject {
 }
 
 export interface StepsResult {
-  /** Look again after this time. */
+  /** Requeue after this time. */
   readonly recheckMs?: number;
-  /** Conditions whose status or reason is another than before. */
+  /** The conditions whose status or reason changed. */
   readonly changed: readonly ConditionNews[];
-  /** What the first step that is not settled said; those after it did not run. */
+  /** The outcome of the first unsettled step. Later steps did not run. */
   readonly unsettled?: Saying;
-  /** What a step threw. The draft is still worth committing. */
+  /** The error that a step threw. The draft should still be committed. */
   readonly error?: unknown;
 }
 

@@ -11,7 +11,7 @@ import { commit } from '../runtime/commit.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
 import type { WorkResult } from '../runtime/work-queue.ts';
 
-/** What the agents of all kinds work with. */
+/** The dependencies that all agents share. */
 export interface AgentTools {
   readonly memberName: string;
   readonly clusterApi: ClusterApi;
@@ -24,7 +24,7 @@ export interface AgentTools {
 /** Makes this host match one object. The key may name an object that is gone. */
 export type Reconcile = (key: string, signal: AbortSignal) => Promise<WorkResult | undefined>;
 
-/** The agents' objects all have a status with conditions. */
+/** An object whose status has conditions. */
 export interface Reconcilable extends KubernetesObject {
   status?: { conditions?: Condition[] | undefined } | undefined;
 }

@@ -10,7 +10,7 @@ import type { OpenLinkedSource, OpenRemoteSource } from './transfer/remote-sourc
 
 export interface HostAgentDeps extends AgentTools {
   readonly host: Host;
-  /** Of musterd. */
+  /** The version of musterd. */
   readonly version: string;
   readonly featureLevels: FeatureLevels;
   readonly createInformer: InformerFactory;
@@ -21,10 +21,10 @@ export interface HostAgentDeps extends AgentTools {
   readonly uploads: Uploads;
   /** Whether the API of this member answers `/readyz` with 200. */
   readonly isReady: (signal: AbortSignal) => Promise<boolean>;
-  /** Absent where there is no database to look after. */
+  /** Absent if there is no database to monitor. */
   readonly databaseDisk?: DatabaseDisk;
-  /** Called once no instance of this host is reported as running unless it does. */
+  /** Called once every instance that is reported as running on this host does run. */
   readonly onStatusVerified?: () => void;
-  /** Gets the agent's view of the pools, which also answers while the cluster does not. */
+  /** Receives the agent's view of the pools, which stays available without quorum. */
   readonly sharePools?: (pools: AgentInformers['pools']) => void;
 }

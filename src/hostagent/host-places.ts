@@ -1,7 +1,7 @@
 import { chmod, mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** Directories of the agent, and a socket, below the member's data directory. */
+/** The agent's directories and socket, below the member's data directory. */
 export interface HostPlaces {
   readonly bgp: string;
   readonly ceph: string;
@@ -16,7 +16,7 @@ export interface HostPlaces {
   readonly ports: string;
   readonly pulls: string;
   readonly records: string;
-  /** Where the programs that run with streams connect. Not longer than the longest that there was before. */
+  /** The socket for sessions. Its path must not be longer than in earlier releases. */
   readonly sessions: string;
   readonly virtualAddress: string;
   readonly zones: string;

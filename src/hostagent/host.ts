@@ -71,7 +71,7 @@ export interface Host {
   readonly instances: InstanceDriver;
   /** A hybrid layout counts as v1. Absent where instances are simulated. */
   readonly cgroupVersion?: 'v1' | 'v2' | undefined;
-  /** Answers undefined where virtual machines cannot run. */
+  /** Returns undefined if VMs cannot run. */
   readonly findAccelerator?: () => Promise<Accelerator | undefined>;
   readonly guard: Guard;
   readonly imageStore: ImageStore;

@@ -4,47 +4,47 @@ import type { Clock } from '../base/clock.ts';
 export type Tell = (progress: string) => void;
 
 export interface JobRequest {
-  /** What is worked on, such as a volume. One job at a time; others wait. */
+  /** The subject of the job, such as a volume. Each subject runs one job at a time. */
   readonly on: string;
-  /** What is done to it, for people: `making its root disk`. */
+  /** A description for messages, such as `creating its root disk`. */
   readonly doing: string;
-  /** Called when it has ended, or when what it had to wait for has: look again. */
+  /** Called when the job, or the job that blocked it, has ended. */
   readonly wake: () => void;
-  /** Somebody outside decides how long it takes. Such jobs take turns among themselves, and hold up no others. */
+  /** An outside party controls its duration. Such jobs have their own queue, so they block no others. */
   readonly isForeign?: boolean;
 }
 
 export type Work = (tell: Tell, signal: AbortSignal) => Promise<void>;
 
 /**
- * What takes longer than a pass of an agent, which holds one of few workers. A pass begins it, says how far it is and
- * ends; the end of the job brings the next pass, which sees on the host what has come of it.
+ * Background work that is too long for a reconcile, which holds a worker. A reconcile starts a job and reports its
+ * progress. The job's end triggers another reconcile, which observes the result.
  */
 export interface Jobs {
   /**
-   * How far it is, for people; begins it if need be. What it threw, the next call throws, and the one after that
-   * begins anew.
+   * Starts the job if necessary, and returns its progress. After a failure, the next call throws the error, and the
+   * one after that restarts the job.
    */
   ensure(request: JobRequest, work: Work): string;
-  /** How far it is; undefined when nobody does that. Throws like `ensure`. */
+  /** Returns the job's progress, or undefined if it is not running. Throws like `ensure`. */
   find(request: Pick<JobRequest, 'doing' | 'on'>): string | undefined;
-  /** Whether anything is being done to it. */
+  /** Whether the subject has a job. */
   isBusy(on: string): boolean;
-  /** Gives up what is being done to it, and waits until it has ended. */
+  /** Cancels the subject's job, and waits until it has ended. */
   cancel(on: string): Promise<void>;
-  /** Resolves when nothing is at work. */
+  /** Resolves when no job is running. */
   ended(): Promise<void>;
 }
 
 export interface JobsOptions {
-  /** At most so many at the same time; the others wait for their turn. */
+  /** The maximum number of concurrent jobs. */
   readonly mostAtOnce: number;
   /**
-   * With one, a failure is thrown again and again for a while, longer after each in a row. A queue's own backoff does not do:
-   * the pass that begins a job succeeds, and so resets it.
+   * If given, a failure is rethrown during an exponential backoff. A queue's backoff cannot do this, because the
+   * reconcile that starts a job succeeds and resets it.
    */
   readonly clock?: Pick<Clock, 'monotonicMs'>;
-  /** Gives up everything. */
+  /** Cancels all jobs. */
   readonly signal: AbortSignal;
 }
 

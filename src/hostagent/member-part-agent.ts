@@ -33,20 +33,20 @@ interface Recorded {
   readonly uid: string;
 }
 
-/** An object of which every member has a part: what differs between pools and networks. */
+/** The differences between pools and networks, which every member creates locally. */
 export interface PartKind<T extends Parted<Part>, Part extends MemberPart, Rec extends Recorded> {
   readonly resource: Resource<T>;
   readonly informer: Informer<T>;
   readonly records: RecordStore<Rec>;
-  /** Makes the part, or makes it as wanted again, and writes its record. */
+  /** Creates or repairs the local part, and writes its record. */
   readonly create: (stored: T, record: Rec | undefined, signal: AbortSignal) => Promise<Part>;
-  /** Whether something on this host stands in the way, whatever the controller has found. */
+  /** Whether something on this host blocks the removal, regardless of what the controller found. */
   readonly isUsedHere: (stored: T) => boolean;
-  /** For one that has to be looked at more often than others. */
+  /** Returns a shorter resync interval for objects that need one. */
   readonly resyncMsOf?: (stored: T) => number | undefined;
-  /** Whether something runs on it, also what no object tells of. */
+  /** Whether anything uses it, including instances that the API does not know. */
   readonly isCarrying?: (record: Rec, signal: AbortSignal) => Promise<boolean>;
-  /** Leaves nothing of it but the record, which is removed after. */
+  /** Removes everything except the record, which is removed afterwards. */
   readonly tearDown: (name: string, record: Rec, signal: AbortSignal) => Promise<void>;
 }
 

@@ -6,7 +6,7 @@ import { hostErrorFrom } from './exec/host-error.ts';
 import { listDirectory } from './exec/list-directory.ts';
 import { writeFileAtomic } from './exec/write-file-atomic.ts';
 
-/** What this host made, by name: it has to be found again when the API does not know it any more. */
+/** What this host has created, by name, so that it can be found after the API has lost it. */
 export interface RecordStore<T> {
   get(name: string): Promise<T | undefined>;
   list(): Promise<readonly string[]>;

@@ -14,7 +14,7 @@ import { tearDownPool, type PoolRecord } from './storage/pool-agent.ts';
 
 export interface ResetOptions {
   readonly host: Host;
-  /** Whether instances that are here are removed with their disks; otherwise they keep everything as it is. */
+  /** Whether instances are removed with their disks. Otherwise their presence blocks the reset. */
   readonly mayRemoveInstances: boolean;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -20,12 +20,12 @@ export type ManifestPolicy =
 
 export interface ApplyTarget {
   readonly resource: Resource<KubernetesObject>;
-  /** As the file has it, namespace completed. */
+  /** The object from the file, with its namespace filled in. */
   readonly object: KubernetesObject;
   /** `<source>/<file>`, written on the object. */
   readonly origin: string;
   readonly policy: ManifestPolicy;
-  /** Whether an inventory says that this directory has made the object before. */
+  /** Whether the inventory shows that this directory created the object. */
   readonly isKnown: boolean;
 }
 

@@ -16,7 +16,7 @@ import { syncDirectory, type ManifestSource } from './sync-directory.ts';
 export interface KeepAppliedDeps {
   readonly clusterApi: ClusterApi;
   readonly events: EventRecorder;
-  /** Of the store: it grows with every change of the cluster. */
+  /** Returns the store's revision. */
   readonly revision: () => number;
   readonly clock: Clock;
   readonly random: Random;

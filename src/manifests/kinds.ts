@@ -9,12 +9,12 @@ import type { ObjectRef } from './object-ref.ts';
 
 type AnyResource = Resource<KubernetesObject>;
 
-/** Where the kinds of manifests live in the API; users' own kinds included. */
+/** Resolves the kinds of manifests to API resources, including users' own kinds. */
 export interface Kinds {
   find(ref: Pick<ObjectRef, 'apiVersion' | 'kind'>): AnyResource | undefined;
-  /** Puts the namespace where the kind needs one and none is said, and takes it away where the kind has none. */
+  /** Adds the default namespace to a namespaced object, and removes the namespace from a cluster-scoped one. */
   complete(object: KubernetesObject, namespace?: string): KubernetesObject;
-  /** With those that are about to be defined. They take the place of none that there is. */
+  /** Adds kinds that are about to be defined, without replacing existing ones. */
   including(coming: readonly AnyResource[]): Kinds;
 }
 

@@ -1,7 +1,7 @@
 import type { KubernetesObject } from '../api/meta.ts';
 import { compareText } from '../base/compare-text.ts';
 
-/** Names an object of any kind. Also the form in which an inventory keeps it. */
+/** Identifies an object of any kind. Also the stored form in an inventory. */
 export interface ObjectRef {
   readonly apiVersion: string;
   readonly kind: string;

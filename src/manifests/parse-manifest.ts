@@ -4,7 +4,7 @@ import { isJsonObject } from '../base/json-object.ts';
 
 export interface ManifestObject {
   readonly object: KubernetesObject;
-  /** Where its document begins, counted from 1. */
+  /** The first line of its document, counted from 1. */
   readonly line: number;
 }
 
@@ -17,7 +17,7 @@ const limits = { maxAliases: 200, maxDepth: 100 };
 
 const mostDepth = 1_000;
 
-/** How many characters the objects of some files may still have, with each alias written out. */
+/** The remaining size budget of a set of files, in characters, with aliases expanded. */
 export interface Room {
   chars: number;
 }

@@ -22,12 +22,12 @@ export interface ParsedFile {
 }
 
 export interface DirectoryPlan {
-  /** In the order in which they are to be applied. */
+  /** In apply order. */
   readonly apply: readonly DesiredObject[];
-  /** In the order in which they are to be deleted. */
+  /** In deletion order. */
   readonly prune: readonly ObjectRef[];
   readonly problems: readonly FileProblem[];
-  /** What the directory stands for from now on. */
+  /** The directory's new inventory. */
   readonly inventory: Inventory;
 }
 

@@ -10,14 +10,14 @@ import type { FileProblem } from './plan-directory.ts';
 export interface PruneDeps {
   readonly clusterApi: Pick<ClusterApi, 'delete' | 'get'>;
   readonly kinds: Kinds;
-  /** What stands before the file in the annotation of its objects. */
+  /** The prefix of the file name in its objects' annotation. */
   readonly source: string;
   readonly isSpared?: (live: KubernetesObject) => boolean;
 }
 
 export interface Pruning {
   readonly deleted: ObjectRef[];
-  /** Spared, or not deleted for a problem: it stays in the inventory for the next time. */
+  /** Objects that were spared or could not be deleted. They stay in the inventory. */
   readonly remaining: ObjectRef[];
   readonly problems: FileProblem[];
 }

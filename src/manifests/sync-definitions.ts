@@ -15,7 +15,7 @@ const hashAnnotation = 'muster.dev/definition-hash';
 export interface SyncCrdsDeps {
   readonly clusterApi: Pick<ClusterApi, 'apply' | 'list'>;
   readonly logger: Logger;
-  /** What this release can do. */
+  /** This release's feature level. */
   readonly featureLevel: number;
 }
 

@@ -30,7 +30,7 @@ export interface SyncDeps {
 
 export interface SyncResult {
   readonly inventory: ConfigMap;
-  /** What has to be told to people; everything else is applied. */
+  /** The problems to report. Everything else was applied. */
   readonly problems: readonly FileProblem[];
 }
 

@@ -5,9 +5,9 @@ import { addFinalizer, isDeleting, removeFinalizer } from './finalizers.ts';
 import { settled, type Step } from './step.ts';
 
 export interface InUseDeps {
-  /** Who refers to the object, as people name it: `instance default/web1`. */
+  /** Returns display names of the object's users, such as `instance default/web1`. */
   readonly listUsers: (object: KubernetesObject) => readonly string[];
-  /** Members that still hold a part of the object and are there to tear it down. */
+  /** Returns the members that still have the object and can tear it down. */
   readonly listHolders: (object: KubernetesObject) => readonly string[];
 }
 

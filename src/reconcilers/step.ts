@@ -30,13 +30,12 @@ export function blocked(reason: string, message: string, isStalled = false): Out
 }
 
 /**
- * One step owns one condition. It may edit `draft`, and must not keep it; it never writes conditions
- * itself. `condition` is absent for steps that only keep metadata in order. Every step can run twice,
- * late, or on a stale cache with the same result.
+ * One step owns one condition. It may edit `draft` but must not keep it, and never writes conditions itself. Steps
+ * that only maintain metadata have no `condition`. Every step must be safe to run twice, late, or on a stale cache.
  */
 export interface Step<T, Deps> {
   readonly condition?: string;
-  /** The condition is for looking up: worth an Event only once the object is being deleted. */
+  /** The condition is informational, and causes an Event only during a deletion. */
   readonly isBookkeeping?: boolean;
   readonly run: (draft: T, deps: Deps, signal: AbortSignal) => Outcome | Promise<Outcome>;
 }

@@ -19,28 +19,28 @@ export type Credentials = Pick<ApiEndpoint, 'certPem' | 'keyPem' | 'token'>;
 export interface CredentialSource {
   /** Called before each request. */
   get(): Promise<Credentials>;
-  /** The API has answered 401 to these. */
+  /** Called when the API returns 401 for these credentials. */
   discard?(rejected: Credentials): void;
 }
 
-/** How to reach an API server, and who is calling. Everything is in memory; only `credentialSource` is asked again. */
+/** An API server's address and the caller's credentials. Only `credentialSource` is read again. */
 export interface ApiEndpoint {
-  /** `https://host:port`, and behind it the path below which the API is, if there is one. */
+  /** `https://host:port`, optionally followed by the API's path prefix. */
   readonly server: string;
-  /** The authorities that are trusted, and no others. */
+  /** The only CAs that are trusted. */
   readonly caPem: string;
-  /** Decides instead of them, of the server's name and of dates. */
+  /** Replaces the checks of CA, server name and validity dates. */
   readonly isServer?: (certificate: X509Certificate) => boolean;
   readonly certPem?: string;
   readonly keyPem?: string;
   readonly token?: string;
   /** Its credentials replace the three above. */
   readonly credentialSource?: CredentialSource;
-  /** The name that the server's certificate must carry, where that is not the host of `server`. */
+  /** The name that the server's certificate must have, if it is not the host of `server`. */
   readonly serverName?: string;
   /** Sent with every request. */
   readonly extraHeaders?: Readonly<Record<string, string>>;
-  /** Connects to the server where it is a part of this process: then nobody has to prove anything. */
+  /** Connects to an in-process server, without authentication. */
   readonly connectInside?: () => Duplex;
 }
 
@@ -53,15 +53,15 @@ export interface HttpRequest {
 }
 
 /**
- * One pool of TLS connections, shared by all requests and watches of an endpoint. It is Node's own HTTP/1.1 client:
- * the smallest one, and a watch in an HTTP/2 session would make every request suffer from one stalled stream.
+ * A pool of TLS connections for all requests and watches of an endpoint. It uses Node's HTTP/1.1 client, because in
+ * HTTP/2 one stalled watch would slow every request.
  */
 export interface ApiConnection {
   /** Fetches the current credentials of an endpoint with a `credentialSource`. `send` does so itself, `begin` does not. */
   authenticate(signal: AbortSignal): Promise<void>;
-  /** Begins a request whose body the caller writes, and whose answer may be another protocol. Its errors are the caller's. */
+  /** Starts a request whose body the caller writes, and which may be upgraded. The caller handles its errors. */
   begin(httpRequest: Omit<HttpRequest, 'body'>, signal: AbortSignal): ClientRequest;
-  /** Resolves when the answer begins. Rejects as soon as the signal aborts, which also ends the answer's body. */
+  /** Resolves when the response starts. An abort rejects it, or ends the response body. */
   send(httpRequest: HttpRequest, signal: AbortSignal): Promise<IncomingMessage>;
   close(): void;
 }

@@ -2,8 +2,8 @@ import type { KubernetesObject } from '../api/meta.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
 
 /**
- * The Kubernetes API as controllers, the host agent and the manifest applier see it. Every refusal is an
- * `ApiError`; a `Conflict` means "look again". Every call takes a signal and has a deadline of its own.
+ * The Kubernetes API client of controllers, the host agent and the manifest sync. Every rejection is an `ApiError`; on
+ * a `Conflict`, read again and retry. Every call takes a signal and has its own deadline.
  */
 export interface ClusterApi extends ClusterReader, ClusterWriter {
   watch<T extends KubernetesObject>(
@@ -14,7 +14,7 @@ export interface ClusterApi extends ClusterReader, ClusterWriter {
 }
 
 export interface ClusterReader {
-  /** Absence is `undefined`, not an error. */
+  /** Returns undefined if the object does not exist. */
   get<T extends KubernetesObject>(
     resource: Resource<T>,
     name: ObjectName,
@@ -45,8 +45,8 @@ export interface ClusterWriter {
     signal: AbortSignal,
   ): Promise<T>;
   /**
-   * Server-side apply: makes the object, or brings it to what is given. What the manager said before and says no more
-   * is taken away, unless somebody else owns it too; a field that others own and that differs is a `Conflict`.
+   * Server-side apply: creates or updates the object. Fields that the manager no longer lists are removed, unless they
+   * have another owner. Changing another owner's field is a `Conflict`.
    */
   apply<T extends KubernetesObject>(
     resource: Resource<T>,
@@ -54,7 +54,7 @@ export interface ClusterWriter {
     options: ApplyOptions,
     signal: AbortSignal,
   ): Promise<T>;
-  /** Deleting what is not there succeeds. */
+  /** Succeeds if the object does not exist. */
   delete<T extends KubernetesObject>(
     resource: Resource<T>,
     name: ObjectName,
@@ -67,7 +67,7 @@ export interface ListOptions {
   readonly namespace?: string;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
-  /** Absent: linearizable. `0`: whatever the member has, at once, also without quorum. */
+  /** Absent is linearizable. `0` reads the member's cache, even without quorum. */
   readonly resourceVersion?: string;
 }
 
@@ -84,7 +84,7 @@ export interface PatchOptions {
 
 export interface ApplyOptions {
   readonly fieldManager: string;
-  /** Takes fields away from others instead of refusing. */
+  /** Takes over conflicting fields instead of failing. */
   readonly isForced: boolean;
   /** Everything is checked, and nothing written. */
   readonly isDryRun?: boolean;

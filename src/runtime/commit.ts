@@ -7,7 +7,7 @@ import type { ClusterWriter } from './cluster-api.ts';
 
 export interface Commit<T extends KubernetesObject> {
   readonly resource: Resource<T>;
-  /** As last read. Its resourceVersion is the precondition: a `Conflict` means "look again". */
+  /** The object as last read. Its resourceVersion is the write's precondition. */
   readonly stored: T;
   /** The edited copy. */
   readonly draft: T;

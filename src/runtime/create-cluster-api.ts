@@ -12,11 +12,11 @@ import { watchResource } from './watch-resource.ts';
 export interface ClusterApiOptions extends ApiEndpoint {
   /** The longest that one request, other than a watch, may take. */
   readonly deadlineMs?: number;
-  /** For a server that is another party's. */
+  /** The response size limit, for untrusted servers. */
   readonly mostAnswerBytes?: number;
 }
 
-/** A `ClusterApi` that holds connections, and lets go of them when it is closed. */
+/** A `ClusterApi` that releases its connections when it is closed. */
 export interface ClusterApiConnection extends ClusterApi {
   close(): Promise<void>;
 }

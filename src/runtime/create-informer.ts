@@ -15,7 +15,7 @@ export interface InformerOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Follows only a part of the kind. */
+  /** Watches only a subset of the kind. */
   readonly scope?: Pick<ListOptions, 'fieldSelector' | 'labelSelector' | 'namespace'>;
 }
 

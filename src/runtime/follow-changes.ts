@@ -3,13 +3,13 @@ import { inStepIfLong } from '../base/in-step.ts';
 import { pause } from './backoff.ts';
 
 export interface ChangeSource {
-  /** Calls back after each change. The answer unsubscribes. */
+  /** Calls back after each change. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
 }
 
-/** Lets a loop rest until something has changed. */
+/** Lets a loop sleep until something changes. */
 export interface Changes {
-  /** Resolves after about the time, or sooner: with a change, also one that came since the last call; or at the abort. */
+  /** Resolves after about this time, on a change since the last call, or on abort. */
   wait(ms: number, signal: AbortSignal): Promise<void>;
   close(): void;
 }

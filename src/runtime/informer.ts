@@ -1,12 +1,12 @@
 import type { KubernetesObject } from '../api/meta.ts';
 
-/** A local copy of one kind that follows the API. It may lag; it never goes back. */
+/** A local cache of one kind. It may lag, but never goes back in time. */
 export interface Informer<T extends KubernetesObject> {
-  /** Lists, then watches, and starts over by itself after any error until the signal aborts. */
+  /** Lists, then watches, and restarts after any error until the signal aborts. */
   start(signal: AbortSignal): void;
   /** Resolves after the first complete list. */
   readonly synced: Promise<void>;
-  /** `namespace/name` or `name`. Callers must not change what they get. */
+  /** Takes `namespace/name` or `name`. The result must not be modified. */
   get(key: string): T | undefined;
   list(): readonly T[];
   /** Calls back with the old and the new object; one of them is absent on create and delete. */

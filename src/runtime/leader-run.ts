@@ -4,11 +4,11 @@ import type { Logger } from '../base/logger.ts';
 import { backoffMs, isAborted, pause, type Random } from './backoff.ts';
 import { stopInTime } from './stop-in-time.ts';
 
-/** Where leadership is known; the store's view of it fits. */
+/** A source of leadership state, such as the store. */
 export interface TermView {
   /** The term in which this member leads; undefined while it does not. */
   readonly leadingTerm: number | undefined;
-  /** Calls back now and after each change. The answer unsubscribes. */
+  /** Calls back now and after each change. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
 }
 

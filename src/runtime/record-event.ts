@@ -14,7 +14,7 @@ import { createWorkQueue } from './work-queue.ts';
 export type EventType = 'Normal' | 'Warning';
 
 export interface EventRecorder {
-  /** Returns at once. What cannot be written is dropped: an event tells, it does not decide. */
+  /** Returns immediately. An Event that cannot be written is dropped. */
   record(about: KubernetesObject, type: EventType, reason: string, message: string): void;
   /** Writes what is recorded until the signal aborts. */
   run(signal: AbortSignal): Promise<void>;
@@ -26,7 +26,7 @@ export interface EventRecorderOptions {
   readonly component: string;
   /** The member that reports. */
   readonly host: string;
-  /** How long each waits before it is written. Repeats within that time cost no write of their own. */
+  /** How long each Event waits before it is written. Repeats within that time are merged. */
   readonly delayMs?: number;
   readonly clock: Clock;
   readonly random: Random;

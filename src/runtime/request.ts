@@ -10,17 +10,17 @@ export interface ApiRequest {
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly body?: object;
-  /** Of the body, where it is not JSON or, of a PATCH, a merge patch. */
+  /** The body's type, if it is not JSON or, for PATCH, a merge patch. */
   readonly contentType?: string;
 }
 
 export interface RequesterOptions {
   readonly connection: ApiConnection;
-  /** Of the server, for error messages. */
+  /** The server's name, for error messages. */
   readonly server: string;
   readonly clock: Clock;
   readonly deadlineMs: number;
-  /** Of one answer. */
+  /** The size limit of one response. */
   readonly mostBytes?: number;
 }
 

@@ -9,19 +9,19 @@ import { systemClock } from '../base/clock.ts';
 import { chooseAgent, requestHeaders, withCurrentCredentials, type ApiEndpoint } from './api-connection.ts';
 import { noticeSilence } from './notice-silence.ts';
 
-/** A program that runs behind the API, connected with streams of ours. */
+/** A program that runs behind the API, connected to our streams. */
 export interface RemoteProgram {
   resize(size: { readonly columns: number; readonly rows: number }): void;
-  /** To the program itself, by the signal's number. */
+  /** Sends a signal, by number, to the program itself. */
   signal(signal: number): void;
-  /** Ends it, unless it is one that others may go on with. */
+  /** Closes the connection, which ends the program unless it is kept for reconnecting. */
   close(): void;
-  /** Its exit code, when everything that it wrote has been taken. Rejects with an `ApiError` where nobody knows it. */
+  /** Resolves with the exit code after all output is consumed. Rejects with an `ApiError` if the code is unknown. */
   readonly ended: Promise<number>;
 }
 
 export interface RemoteStreams {
-  /** Absent: the program finds the end of its input at once. */
+  /** If absent, the program reads EOF immediately. */
   readonly stdin?: Readable;
   readonly stdout: Writable;
   readonly stderr: Writable;

@@ -7,8 +7,8 @@ import type { Logger } from '../base/logger.ts';
 import { backoffMs, isAborted, type BackoffRange, type Random } from './backoff.ts';
 
 /**
- * Keys to look at. A key waits at most once however often it is added, and is never handled twice at the same
- * time: added while it is being handled, it is handled once more afterwards.
+ * A deduplicating queue of keys. A key is never handled concurrently: if it is added while it is being handled, it is
+ * handled again afterwards.
  */
 export interface WorkQueue {
   add(key: string): void;
@@ -26,13 +26,13 @@ export interface WorkQueueCounts {
   readonly waiting: number;
   readonly delayed: number;
   readonly running: number;
-  /** Since the start: handler calls that returned, that threw, and that met a write conflict. */
+  /** Counts since the start: handler calls that returned, threw, or hit a write conflict. */
   readonly handled: number;
   readonly failed: number;
   readonly conflicts: number;
 }
 
-/** `recheckMs` asks to look at the key again after about that time even if nothing adds it. */
+/** `recheckMs` requeues the key after about that time. */
 export interface WorkResult {
   readonly recheckMs?: number;
 }
@@ -40,9 +40,9 @@ export interface WorkResult {
 export interface WorkQueueOptions {
   readonly name: string;
   readonly workers: number;
-  /** So many more, each for a namespace that has none at work: a tenant whose keys take long holds up only its own. */
+  /** Extra workers for namespaces that have none, so that one tenant's slow keys cannot block the others. */
   readonly spareWorkers?: number;
-  /** Throwing means "again, with backoff"; the queue logs it. A write conflict is not worth a line. */
+  /** An error is logged and retried with backoff. Write conflicts are not logged. */
   readonly handle: (key: string, signal: AbortSignal) => Promise<WorkResult | undefined>;
   /** The longest that one call of `handle` may take before its signal aborts. */
   readonly deadlineMs: number;

@@ -6,7 +6,7 @@ import type { Surroundings } from './forward-request.ts';
 
 export interface AskMemberDeps {
   readonly clock: Clock;
-  /** Absent as long as the host agent has not begun. */
+  /** Returns undefined until the host agent has started. */
   readonly find: () => Surroundings | undefined;
 }
 

@@ -14,7 +14,7 @@ import { unreachable } from '../runtime/to-api-error.ts';
 import type { MemberConnections } from './member-connections.ts';
 
 export interface Surroundings {
-  /** As whom, and how, the other members are asked; they must let this identity act for others. */
+  /** The connections to other members, whose identity must be allowed to impersonate users. */
   readonly connections: MemberConnections;
   readonly peers: Pick<PeerDirectory, 'findByName'>;
   readonly isOffline: (member: string) => boolean;
@@ -23,7 +23,7 @@ export interface Surroundings {
 export interface ForwardDeps extends Surroundings {
   readonly memberName: string;
   readonly clock: Clock;
-  /** For people; an instance unless said. */
+  /** The object's kind, for messages. The default is "instance". */
   readonly what?: string;
 }
 

@@ -21,7 +21,7 @@ export interface ImageContentDeps {
   readonly uploads: Pick<Uploads, 'offer'>;
   readonly memberName: string;
   readonly clock: Clock;
-  /** Absent as long as the host agent has not begun. */
+  /** Returns undefined until the host agent has started. */
   readonly find: () => Surroundings | undefined;
 }
 

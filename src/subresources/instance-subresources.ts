@@ -21,10 +21,10 @@ import { serveInstanceState, serveMemberState } from './serve-state.ts';
 export interface InstanceSubresourcesDeps {
   readonly memberName: string;
   readonly clock: Clock;
-  /** What this host and its instances use. */
+  /** The usage of this host and its instances. */
   readonly usage: UsageReader;
   readonly events: Pick<EventRecorder, 'record'>;
-  /** Absent as long as the host agent has not begun. */
+  /** Returns undefined until the host agent has started. */
   readonly find: () => (Surroundings & { readonly driver: InstanceDriver }) | undefined;
 }
 

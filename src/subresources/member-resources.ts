@@ -20,7 +20,7 @@ import { sendState } from './serve-state.ts';
 export interface MemberResourcesDeps {
   readonly memberName: string;
   readonly clock: Clock;
-  /** Both are absent as long as the host agent has not begun. */
+  /** Both return undefined until the host agent has started. */
   readonly findHost: () => Host | undefined;
   readonly findSurroundings: () => Surroundings | undefined;
   readonly isCephDisk: (uid: string, signal: AbortSignal) => Promise<boolean>;

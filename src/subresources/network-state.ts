@@ -13,7 +13,7 @@ import { sendState } from './serve-state.ts';
 export interface NetworkStateDeps {
   readonly memberName: string;
   readonly clock: Clock;
-  /** Absent as long as the host agent has not begun. */
+  /** Returns undefined until the host agent has started. */
   readonly find: () => (Surroundings & { readonly networks: NetworkDrivers }) | undefined;
 }
 

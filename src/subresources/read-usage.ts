@@ -22,19 +22,19 @@ import type { Surroundings } from './forward-request.ts';
 export interface UsageDeps {
   readonly memberName: string;
   readonly clock: Clock;
-  /** Absent as long as the host agent has not begun. */
+  /** Returns undefined until the host agent has started. */
   readonly find: () =>
     (Surroundings & { readonly driver: InstanceDriver; readonly commands: CommandRunner }) | undefined;
 }
 
-/** What hosts and their instances use, looked at when somebody asks. */
+/** Reads the usage of hosts and their instances on request. */
 export interface UsageReader {
-  /** Of this host. */
+  /** Reads from this host. */
   readonly readOwn: () => Promise<HostUsage | undefined>;
-  /** Of any member. */
+  /** Reads from any member. */
   readonly read: ReadUsage;
   readonly readSamples: ReadSamples;
-  /** Of this host; `keepHistory` fills it. */
+  /** This host's history, filled by `keepHistory`. */
   readonly history: UsageHistory;
 }
 

@@ -21,7 +21,7 @@ import { forwardRequest, type Surroundings } from './forward-request.ts';
 export interface FillServerDeps {
   readonly memberName: string;
   readonly clock: Clock;
-  /** Absent as long as the host agent has not begun. */
+  /** Returns undefined until the host agent has started. */
   readonly findHost: () => Host | undefined;
   readonly findSurroundings: () => Surroundings | undefined;
 }

@@ -35,7 +35,7 @@ import { forwardRequest, type Surroundings } from './forward-request.ts';
 
 export interface TransferDeps {
   readonly memberName: string;
-  /** Absent as long as the host agent has not begun. */
+  /** Returns undefined until the host agent has started. */
   readonly findHost: () => Host | undefined;
   readonly findSurroundings: () => Surroundings | undefined;
   /** Whether the ClusterLink has `spec.liveMoves` now. */

@@ -16,7 +16,7 @@ const lookEveryMs = 10_000;
 export interface Joining {
   /** Starts the program, which ends with the signal. */
   readonly open: (signal: AbortSignal) => Promise<Session>;
-  /** Joins the client with it, until the signal aborts. Calls `finish` where nobody will come back. */
+  /** Connects the client until the signal aborts. Calls `finish` if the client will not return. */
   readonly serve: (program: ServedProgram, signal: AbortSignal, finish: () => void) => Promise<void>;
 }
 

@@ -15,7 +15,7 @@ import { forwardRequest, type Surroundings } from './forward-request.ts';
 export interface SnapshotContentDeps {
   readonly memberName: string;
   readonly clock: Clock;
-  /** Absent as long as the host agent has not begun. */
+  /** Returns undefined until the host agent has started. */
   readonly find: () => (Surroundings & { readonly host: Host; readonly clusterApi: ClusterApi }) | undefined;
 }
 

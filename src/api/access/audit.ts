@@ -13,31 +13,31 @@ export const auditEvents = {
 
 export interface AuditSources {
   readonly members: readonly string[];
-  /** By the clock of the member that was asked. */
+  /** The current time on the member that responded. */
   readonly now: string;
 }
 
 export interface AuditPage {
   /** In the order in which they were written. */
   readonly items: readonly AuditEntry[];
-  /** Where the next page begins, also one that is not written yet. Absent while there is no log. */
+  /** The start of the next page, which may not be written yet. Absent if there is no log. */
   readonly cursor?: string | undefined;
   readonly hasMore: boolean;
-  /** Lines that are torn, or no events. */
+  /** The number of lines that are truncated or are not events. */
   readonly unreadableCount: number;
-  /** The file that the cursor was in has been rotated away. */
+  /** The file that the cursor pointed to was removed by rotation. */
   readonly hasGap: boolean;
 }
 
-/** What is told of one line of a log. Never the bodies, which a policy may have had written. */
+/** The summary of one log line. It never includes bodies, even if the policy logs them. */
 export interface AuditEntry {
-  /** When it was answered: RFC 3339, in UTC with milliseconds, so that the texts sort as the times do. */
+  /** The response time: RFC 3339 in UTC with milliseconds, so that the strings sort chronologically. */
   readonly at: string;
   readonly member: string;
-  /** The header Audit-Id of the answer. */
+  /** The response's Audit-Id header. */
   readonly id?: string | undefined;
   readonly user?: string | undefined;
-  /** For whom they acted with `--as`. */
+  /** The user that was impersonated with `--as`. */
   readonly as?: string | undefined;
   readonly address?: string | undefined;
   readonly agent?: string | undefined;
@@ -49,9 +49,9 @@ export interface AuditEntry {
   readonly namespace?: string | undefined;
   readonly name?: string | undefined;
   readonly code: number;
-  /** Why it was forbidden. */
+  /** Why the request was forbidden. */
   readonly message?: string | undefined;
-  /** A session has begun; its end is another entry with the same id. */
+  /** Marks the start of a session. Its end is another entry with the same ID. */
   readonly isBegin?: true | undefined;
   readonly isDryRun?: true | undefined;
 }

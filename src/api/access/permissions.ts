@@ -14,13 +14,13 @@ export const permissions = {
 /** One subject of one binding. */
 export interface Permission {
   readonly subject: Subject;
-  /** The logins that are in it, where the subject is a group. Those of an identity provider are not known. */
+  /** The Identities in the group, if the subject is a group. Users of an identity provider are not listed. */
   readonly logins?: readonly string[];
-  /** Absent where it holds in the whole cluster. */
+  /** Absent for a cluster-wide binding. */
   readonly namespace?: string;
   readonly binding: string;
   readonly role: { readonly kind: string; readonly name: string };
-  /** Of "what may they do". */
+  /** Set in the response to a "what can this user do" query. */
   readonly rules?: readonly Rule[];
 }
 

@@ -9,18 +9,18 @@ import type { RestrictionSpec } from '../generated/restriction.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
 import type { KubernetesObject } from '../meta.ts';
 
-/** Something that an object asks for, and that the Restriction of its namespace does not allow. */
+/** A setting of an object that the Restriction of its namespace does not allow. */
 export interface Violation {
   readonly rule: keyof RestrictionSpec;
-  /** What is asked for: `spec.security.nesting`. */
+  /** The setting, such as `spec.security.nesting`. */
   readonly asked: string;
-  /** What else makes it this very violation, so that one which is tolerated cannot be turned into another. */
+  /** Distinguishes violations of the same setting, so that a tolerated one cannot be changed into another. */
   readonly detail?: unknown;
 }
 
 export interface Judge {
   readonly allowed: RestrictionSpec;
-  /** In the namespace of the Restriction. */
+  /** Looks up a profile in the Restriction's namespace. */
   readonly getProfile: (name: string) => Profile | undefined;
   readonly getMember: (name: string) => Member | undefined;
 }

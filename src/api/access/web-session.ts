@@ -8,7 +8,7 @@ export const webPaths = {
   callback: '/ui/oidc/callback',
 } as const;
 
-/** The answer of `/ui/session`. */
+/** The response of `/ui/session`. */
 export interface SessionState {
   readonly member: string;
   readonly version: string;
@@ -16,14 +16,14 @@ export interface SessionState {
   /** Whether this member can write now. */
   readonly hasQuorum: boolean;
   readonly user?: { readonly name: string; readonly groups: readonly string[] } | undefined;
-  /** The name of the Session, where the credential is a cookie. */
+  /** The name of the Session, if the credential is a cookie. */
   readonly session?: string | undefined;
   readonly expiresAt?: string | undefined;
-  /** The browser talks to `muster ui`. */
+  /** The browser is connected through `muster ui`. */
   readonly isForwarded?: boolean;
 }
 
-/** The answer of `/ui/codes`. */
+/** The response of `/ui/codes`. */
 export interface SignInCode {
   readonly code: string;
   readonly expiresAt: string;

@@ -19,24 +19,24 @@ export type ExchangeStep =
   /** The new one does not count any more. */
   | 'Canceled';
 
-/** What may be known of an exchange. */
+/** The public part of a CA rotation. */
 export interface ExchangeView {
   readonly step: ExchangeStep;
-  /** SHA-256 of the new authority's certificate (DER), lower-case hex. */
+  /** SHA-256 of the new CA's certificate (DER), in lower-case hex. */
   readonly id: string;
-  /** RFC 3339, as the others. */
+  /** RFC 3339, like the other times. */
   readonly startedAt: string;
-  /** When the former authority ceases to count, at the earliest. */
+  /** The earliest time at which the old CA stops being trusted. */
   readonly endsAt: string;
-  /** Every member has carried out the last step. */
+  /** When all members had applied the last step. */
   readonly finishedAt?: string;
 }
 
-/** What everybody is told at `authorityPath`. */
+/** The public response at `authorityPath`. */
 export interface AuthorityAnswer {
-  /** PEM; the one that signs comes first. */
+  /** PEM, with the signing CA first. */
   readonly certificates: readonly string[];
-  /** When the others cease to count. */
+  /** When the other CAs stop being trusted. */
   readonly endsAt?: string;
 }
 

@@ -5,7 +5,7 @@ export const backupPath = '/muster/v1/backup';
 /** Says as JSON what the backup that follows holds. */
 export const backupHeader = 'muster-backup';
 
-/** What a client is told of a backup while it comes in. */
+/** The summary of a backup, sent in a header before its content. */
 export interface BackupSummary {
   readonly clusterId: string;
   readonly epoch: number;

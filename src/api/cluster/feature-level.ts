@@ -1,12 +1,11 @@
 /**
- * What a release can do, as one number that only rises: all of a cluster work at the same level, that of the
- * oldest member. A release that stores or sends something that its predecessor does not understand does so only
- * from the level on that the release itself brings.
+ * A release's capabilities, as a number that only rises. A cluster runs at the level of its oldest member. A release
+ * stores or sends something that its predecessor cannot read only once the cluster has reached its level.
  */
 export interface FeatureLevels {
-  /** The highest that the release can work at. */
+  /** The highest level that this release supports. */
   readonly newest: number;
-  /** The lowest that it can still work at: that of the release before. */
+  /** The lowest level that this release supports. */
   readonly oldest: number;
 }
 

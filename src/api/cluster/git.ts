@@ -9,13 +9,13 @@ export const webhookPath = '/muster/v1/git';
 
 export interface GitRequest {
   readonly spec: Pick<GitRepository['spec'], 'branch' | 'commit' | 'path' | 'signedBy' | 'tag' | 'url'>;
-  /** What its Secret has, decoded. */
+  /** The decoded data of the repository's Secret. */
   readonly secret: Readonly<Record<string, string>>;
   /** The `gitServers` of the Cluster. */
   readonly servers: readonly string[];
-  /** The commit that the caller has already. */
+  /** The commit that the caller already has. */
   readonly known: string | undefined;
-  /** Which files of a plain folder count, by their path within it. */
+  /** Selects the manifests of a plain directory, by their relative path. */
   readonly isManifest: (file: string) => boolean;
 }
 
@@ -27,14 +27,14 @@ export interface GitCommit {
 
 export interface GitContent {
   readonly commit: GitCommit;
-  /** Named from the root of the repository. What kustomize has built is one file, named as the kustomization. */
+  /** Keyed by path from the repository's root. The output of kustomize is one file, named after the kustomization. */
   readonly files: readonly { readonly file: string; readonly text: string }[];
-  /** Then the lines of that file are nobody's. */
+  /** The files are kustomize output, so their line numbers match no source. */
   readonly isBuilt: boolean;
 }
 
 export interface GitFetcher {
-  /** Undefined while the known commit is the one that is asked for. Rejects with a `GitError`, or the signal's reason. */
+  /** Returns undefined if the requested commit is the known one. Rejects with a `GitError` or the signal's reason. */
   fetch(request: GitRequest, signal: AbortSignal): Promise<GitContent | undefined>;
 }
 

@@ -1,42 +1,42 @@
-/** What `members/NAME/resources` answers: what a host has that pools, Ceph and uplinks could take. */
+/** The response of `members/NAME/resources`: the disks and interfaces available to pools, Ceph and uplinks. */
 export interface HostResources {
   readonly disks: readonly HostDisk[];
   readonly interfaces: readonly HostInterface[];
-  /** Versions of those that are installed. */
+  /** The versions of the installed programs. */
   readonly programs: Readonly<Partial<Record<HostProgram, string>>>;
 }
 
 export type HostProgram = 'btrfs' | 'ceph' | 'cephfs' | 'lvm' | 'ovn' | 'ovn-central' | 'rbd' | 'zfs';
 
 export interface HostDisk {
-  /** The name that outlasts a reboot, where it has one. */
+  /** A path that is stable across reboots, if the disk has one. */
   readonly path: string;
-  /** All its names, the kernel's first. */
+  /** All paths of the disk, with the kernel's first. */
   readonly names: readonly string[];
   readonly sizeBytes: number;
-  /** How it is attached, such as nvme, sata, usb or loop; "part" for a partition. */
+  /** The transport, such as nvme, sata, usb or loop; "part" for a partition. */
   readonly type: string;
   readonly model: string;
   readonly serial: string;
   readonly isRemovable: boolean;
-  /** False for a partition, a loop device and what is made of other disks. */
+  /** False for a partition, a loop device or a device built from other disks. */
   readonly isWhole: boolean;
-  /** The kernel's name of the disk that it lies on. */
+  /** The kernel name of the underlying disk. */
   readonly partOf?: string | undefined;
-  /** Why it cannot be had, not even by wiping it. */
+  /** Why the disk is unavailable, even for wiping. */
   readonly inUse?: string | undefined;
-  /** The uuid of the OSD that it holds, where this host does not run that. */
+  /** The UUID of an OSD on the disk that this host does not run. */
   readonly osd?: string | undefined;
-  /** In one word, such as ext4 or gpt; absent for what is blank or in use. */
+  /** The signature, such as ext4 or gpt. Absent if the disk is blank or in use. */
   readonly content?: string | undefined;
 }
 
 export interface HostInterface {
   readonly name: string;
   readonly isBridge: boolean;
-  /** With the lengths of their prefixes. */
+  /** In CIDR notation. */
   readonly addresses: readonly string[];
-  /** The bridge or bond whose port it is. */
+  /** The bridge or bond that the interface belongs to. */
   readonly master?: string | undefined;
 }
 

@@ -1,14 +1,14 @@
-/** One entry of `history` in the `state` of an Instance or a Member. Rates are means since the entry before. */
+/** One entry of `history` in the `state` of an Instance or Member. Rates are averages since the previous entry. */
 export interface UsageSample {
   readonly atMs: number;
-  /** How many processors were busy. */
+  /** The average number of busy CPUs. */
   readonly cpuCount: number;
   readonly memoryBytes: number;
   readonly processCount: number;
   readonly bytesPerSecond: Readonly<Record<'read' | 'received' | 'sent' | 'written', number>>;
 }
 
-/** What a member and the instances that run on it use now: its `state` with `samples=true`. */
+/** The current usage of a member and its instances: its `state` with `samples=true`. */
 export interface MemberSamples {
   readonly host: UsageSample;
   readonly instances: readonly {

@@ -10,7 +10,7 @@ const format = 'muster-export/1';
 export interface ExportIndex {
   readonly format: typeof format;
   readonly createdAt: string;
-  /** It has one of the two. */
+  /** An index has either an instance or a volume. */
   readonly instance?: { readonly name: string; readonly spec: InstanceSpec };
   readonly volume?: { readonly name: string; readonly spec: StorageVolumeSpec };
   readonly disk: ExportedDisk;
@@ -19,7 +19,7 @@ export interface ExportIndex {
 }
 
 export interface ExportedDisk {
-  /** SHA-256 of its entry, which is the content of an image. */
+  /** SHA-256 of the archive entry, which is in the format of an image. */
   readonly digest: string;
   readonly metadataBytes: number;
 }

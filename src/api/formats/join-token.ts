@@ -1,17 +1,14 @@
 import { OperatorError } from '../../base/operator-error.ts';
 
-/**
- * What a host needs to join a cluster, packed into one line that a person can paste. The field names are those
- * of LXD, whose tools may have to read it.
- */
+/** What a host needs to join a cluster, encoded as one line. The field names are LXD's, so that its tools can read them. */
 export interface JoinToken {
   /** The name that the new member will have. */
   readonly serverName: string;
-  /** SHA-256 of the certificate of the cluster's authority (DER), lower-case hex. */
+  /** SHA-256 of the cluster CA's certificate (DER), in lower-case hex. */
   readonly fingerprint: string;
-  /** `host:port` of members that can be asked. */
+  /** `host:port` of the members to contact. */
   readonly addresses: readonly string[];
-  /** 64 hex digits; the cluster keeps only a hash of them. */
+  /** 64 hex digits. The cluster stores only their hash. */
   readonly secret: string;
   /** RFC 3339. */
   readonly expiresAt: string;

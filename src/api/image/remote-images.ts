@@ -1,4 +1,4 @@
-/** What `imageremotes/NAME/images` answers: what can be had of a remote at this moment. */
+/** The response of `imageremotes/NAME/images`: the images that a remote currently offers. */
 export interface RemoteImageList {
   readonly items: readonly RemoteImageEntry[];
 }
@@ -6,7 +6,7 @@ export interface RemoteImageList {
 /** The newest version of an image. */
 export interface RemoteImageEntry {
   readonly aliases: readonly string[];
-  /** By Debian's name, such as amd64. */
+  /** Debian's name, such as amd64. */
   readonly architecture: string;
   readonly version: string;
   readonly description: string;

@@ -3,7 +3,7 @@ import type { Image } from '../generated/image.ts';
 export interface RemoteWord {
   readonly remote: string;
   readonly alias: string;
-  /** The one for virtual machines. */
+  /** Selects the VM variant. */
   readonly vm?: boolean | undefined;
 }
 

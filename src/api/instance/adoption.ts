@@ -7,14 +7,14 @@ export const adoptionHold = 'adoption';
 /** The id that cloud-init inside knows from elsewhere. With another one it would set up everything anew, host keys included. */
 export const cloudInitIdAnnotation = 'muster.dev/cloud-init-id';
 
-/** The query of the sub-resource `fill`: makes a disk hold what a folder of its member's host holds. */
+/** The query of the `fill` subresource, which copies a host directory into a disk. */
 export interface FillOrder {
-  /** Whose view of the files counts: a daemon may have mounts of its own. */
+  /** The process whose mount namespace is used, because a daemon may have its own. */
   readonly pid: number;
   readonly folder: string;
-  /** The id that files of root inside are stored with. */
+  /** The host ID that owns the files of the container's root. */
   readonly base: number;
-  /** `snapshot`: it never changes. `changing`: it is in use, and this pass only makes the `last` one short. */
+  /** `snapshot`: the source is immutable. `changing`: it is in use, and this pass only shortens the `last` one. */
   readonly pass: 'changing' | 'last' | 'snapshot';
 }
 

@@ -1,7 +1,7 @@
 import { isJsonObject } from '../../base/json-object.ts';
 import type { InstanceApplication } from '../generated/instance.ts';
 
-/** What a container without an init runs. Its image says so, and its Instance may say otherwise. */
+/** The program of a container without an init. The Instance can override the image's settings. */
 export interface Application extends InstanceApplication {
   readonly environment?: Readonly<Record<string, string>>;
 }

@@ -12,10 +12,10 @@ import type {
 import type { Profile } from '../generated/profile.ts';
 import { machineDefaults } from './machines.ts';
 
-/** What an instance is made of once its profiles are counted in. */
+/** An instance's settings with its profiles applied. */
 export interface ExpandedInstance {
   readonly isMachine?: true;
-  /** Of a virtual machine that says anything about it. */
+  /** Set only for a VM with migration settings. */
   readonly migration?: InstanceMigration;
   readonly resources: InstanceResources;
   readonly boot: InstanceBoot;
@@ -23,7 +23,7 @@ export interface ExpandedInstance {
   readonly readiness: InstanceReadiness;
   readonly security: InstanceSecurity;
   readonly config: Readonly<Record<string, string>>;
-  /** Without those of type `none`. */
+  /** Excludes devices of type `none`. */
   readonly devices: ReadonlyMap<string, InstanceDevice>;
 }
 

@@ -4,7 +4,7 @@ import type { ExpandedInstance } from './expand-instance.ts';
 import { coversAddress } from './proxy-address.ts';
 import type { ObjectName } from '../resource.ts';
 
-/** What the cluster lets one instance have of its member, from all entries that are about it. */
+/** The host resources granted to one instance, merged from all matching entries. */
 export interface HostAccess {
   readonly paths: readonly string[];
   readonly nodes: readonly string[];

@@ -7,9 +7,9 @@ import { readyCondition } from '../report-condition.ts';
 
 export interface Waiting {
   readonly kind: 'waiting';
-  /** It will not go on by itself. */
+  /** The instance cannot progress without user action. */
   readonly isStalled: boolean;
-  /** It goes on when its member is back, which may take days. */
+  /** The instance continues when its member returns, which may take days. */
   readonly isMemberOffline: boolean;
   readonly message: string;
 }

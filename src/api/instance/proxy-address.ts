@@ -1,4 +1,4 @@
-/** An end of a proxy that is no Unix socket: `tcp:0.0.0.0:8000-8010`. */
+/** A proxy endpoint that is not a Unix socket, such as `tcp:0.0.0.0:8000-8010`. */
 export interface ProxyAddress {
   readonly protocol: string;
   /** Without brackets. */

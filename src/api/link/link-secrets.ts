@@ -5,36 +5,33 @@ import { clusterLinks } from '../generated/resources.ts';
 import { systemNamespace } from '../names.ts';
 import { linkTokenPlace } from './link.ts';
 
-/**
- * Whom a link trusts, and with what it proves itself. It stands in a Secret and not in the link's status: who may write
- * that must not be able to put a key of their own there.
- */
+/** A link's own key and the peer that it trusts. Stored in a Secret, so that permission to write the link's status cannot install a key. */
 export interface LinkRecord {
-  /** Of the ClusterLink: a later one of the same name inherits nothing. */
+  /** The ClusterLink's uid, so that a new link with the same name inherits nothing. */
   readonly uid: string;
-  /** Signed by itself; only the key counts. A public link has none. */
+  /** Self-signed; only the key matters. Absent for a public link. */
   readonly own?: { readonly certPem: string; readonly keyPem: string };
-  /** What the token carries, until it is used. */
+  /** The token's secret, until the token is used. */
   readonly secret?: string | undefined;
   readonly peer?: LinkPeer;
-  /** Of a public link, once its fingerprint is confirmed. */
+  /** Set for a public link once its fingerprint is confirmed. */
   readonly site?: PublicSite;
 }
 
 export interface LinkPeer {
-  /** SHA-256 of its public key for this link, lower-case hex. */
+  /** SHA-256 of the peer's public key for this link, in lower-case hex. */
   readonly fingerprint: string;
-  /** For which it shows that key. */
+  /** The TLS server name for which the peer presents that key. */
   readonly serverName: string;
   readonly addresses: readonly string[];
 }
 
 export interface PublicSite {
-  /** The fingerprint from which all of this was learnt. */
+  /** The fingerprint that the user confirmed. */
   readonly confirmed: string;
-  /** PEM of those that count there now. */
+  /** PEM of the CAs that the site currently trusts. */
   readonly authorities: readonly string[];
-  /** SHA-256 of the keys of the members that answered last, which keep them when their authority is exchanged. */
+  /** SHA-256 of the keys of the members that last responded. These keys survive a CA rotation. */
   readonly memberKeys: readonly string[];
 }
 

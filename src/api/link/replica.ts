@@ -30,7 +30,7 @@ export type ReplicaMode = 'leader' | 'standby';
 export interface ReplicaState {
   readonly mode: ReplicaMode | undefined;
   readonly cluster: string | undefined;
-  /** Of a standby. Each demotion has another. */
+  /** The stamp of a standby namespace, which changes with each demotion. */
   readonly since: string | undefined;
 }
 
@@ -69,11 +69,11 @@ export function judgeModes({ local, remote, isRestore }: Replication, cluster: s
     : undefined;
 }
 
-/** The namespace of the same name in another cluster, with its instances and volumes and those here. */
+/** The namespace with the same name in another cluster, with the instances and volumes on both sides. */
 export interface OtherNamespace extends Pick<ReplicaState, 'mode' | 'since'> {
-  /** A replicator goes there. */
+  /** A replicator targets that cluster. */
   readonly isTarget: boolean;
-  /** Only a standby can fetch what the other has. */
+  /** The local namespace is a standby. Only a standby can fetch from the other cluster. */
   readonly isStandbyHere: boolean;
   readonly theirs: readonly KubernetesObject[];
   readonly ours: readonly KubernetesObject[];

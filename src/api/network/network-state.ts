@@ -1,8 +1,8 @@
-/** The `state` of a Network: what one member sees of it at this moment. */
+/** The `state` of a Network, as one member currently sees it. */
 export interface NetworkState {
-  /** Of the network's interface and its tunnels, as the host counts them. */
+  /** The host's counters for the network's interface and tunnels. */
   readonly counters: Readonly<Record<string, Readonly<Record<'received' | 'sent', Counters>>>>;
-  /** Of the cards on this member. */
+  /** The DHCP leases of the NICs on this member. */
   readonly leases: readonly Lease[];
   readonly neighbours: readonly Neighbour[];
 }

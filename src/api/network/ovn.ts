@@ -73,7 +73,7 @@ export interface SigningKey {
   readonly keyPem: string;
 }
 
-/** Certificates of OVN's own authority, which open nothing of the cluster. */
+/** Issues certificates from OVN's own CA, which the cluster's API does not trust. */
 export interface OvnSigner {
   createKey(): { readonly keyPem: string; readonly publicKeyPem: string };
   createAuthority(nowMs: number): Promise<SigningKey>;

@@ -11,7 +11,7 @@ export const zoneKeysSecret = 'zone-keys';
 const longestName = 253;
 
 export interface ZoneContent {
-  /** As a zone file has them, without the SOA. */
+  /** Zone file lines, without the SOA. */
   readonly lines: readonly string[];
   readonly digest: string;
 }

@@ -1,7 +1,7 @@
 import { parseBytes, QuantityError } from '../formats/quantity.ts';
 import type { ExpandedInstance } from '../instance/expand-instance.ts';
 
-/** What an instance reserves on its member, running or not: its limits. Without a limit it reserves nothing. */
+/** What an instance reserves on its member, running or not. This equals its limits; no limit reserves nothing. */
 export interface Demand {
   readonly cpus: number;
   readonly memoryBytes: number;

@@ -49,7 +49,7 @@ export function isCordoned({ spec }: Member): boolean {
 
 export interface QuorumVerdict {
   readonly problem?: string;
-  /** The members whose votes a verdict without a problem counts on. */
+  /** The members whose votes a successful verdict depends on. */
   readonly reliesOn: readonly string[];
 }
 

@@ -4,7 +4,7 @@ import type { Cluster } from '../generated/cluster.ts';
 import type { InstanceMigration } from '../generated/instance.ts';
 import type { Member } from '../generated/member.ts';
 
-/** What a live move has to keep to. */
+/** The limits of a live move. */
 export interface LiveLimits {
   /** Infinity for no limit. */
   readonly bytesPerSecond: number;

@@ -1,11 +1,11 @@
 export type PlacementReason = 'evacuation' | 'healing' | 'move' | 'new' | 'rebalance';
 
-/** What an expression of the administrator's placement program sees. */
+/** The variables of a placement program's expressions. */
 export interface ProgramInput {
   readonly reason: PlacementReason;
   readonly instance: {
     readonly name: string;
-    /** `namespace` is a reserved word of CEL; this is LXD's word for it. */
+    /** The namespace, under LXD's name, because `namespace` is reserved in CEL. */
     readonly project: string;
     readonly type: string;
     readonly image: string;

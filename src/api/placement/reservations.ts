@@ -6,9 +6,9 @@ import { demandOf, readBytes, type Demand } from './demand.ts';
 /** What an instance or a volume reserves, and where. */
 export interface Claim {
   readonly demand: Demand;
-  /** What its status says. */
+  /** The member in the object's status. */
   readonly member: string | undefined;
-  /** Where it is about to be. */
+  /** The member that the object is moving to. */
   readonly target: string | undefined;
 }
 

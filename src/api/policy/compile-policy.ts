@@ -12,7 +12,7 @@ import { nameAfter, PeerSets, type PeerSources } from './peer-sets.ts';
 export interface PolicySources extends PeerSources {
   /** The Network's `spec.acls`. */
   readonly networkAcls: readonly string[];
-  /** Of all namespaces. */
+  /** The ACLs of all namespaces. */
   readonly acls: readonly NetworkACL[];
 }
 

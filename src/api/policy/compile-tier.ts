@@ -5,7 +5,7 @@ import type { Action, CompiledRule, Direction, Service, Tier } from './compiled-
 import type { Peer, PeerSets } from './peer-sets.ts';
 
 export interface TierTools {
-  /** Of the cards that are guarded. */
+  /** The namespace of the protected NICs. */
   readonly namespace: string;
   readonly peers: PeerSets;
   readonly problems: string[];

@@ -2,27 +2,25 @@ import type { NetworkACLIngressRule } from '../generated/network-acl.ts';
 import type { Labels } from '../label-selector.ts';
 
 /**
- * The ACLs of one network as every backend has to carry them out:
- *
- * - A connection passes the egress of the card that makes it, then the ingress of the card that it leads to.
- * - Answers, and ICMP errors about it, pass. What its maker sends is judged by the rules of now.
- * - ARP, neighbour discovery, DHCP and the network's own DNS always pass.
- * - A forward comes first: rules see the client's address, and the address and port of the target.
+ * The ACLs of one network, with the semantics that every backend implements. A connection passes the egress rules of
+ * its source NIC, then the ingress rules of its destination NIC. Replies and related ICMP errors pass; the initiator's
+ * packets are checked against the current rules. ARP, neighbor discovery, DHCP and the network's DNS always pass.
+ * Forwards apply first, so rules see the client's address and the target's address and port.
  */
 export interface CompiledPolicy {
-  /** Cards that are in none are not guarded. */
+  /** A NIC that is in no group is not filtered. */
   readonly groups: readonly CardGroup[];
-  /** Subnets of both families that do not overlap, IPv4 first. A name stays while the addresses change. */
+  /** Non-overlapping subnets, IPv4 first. A set keeps its name when its addresses change. */
   readonly sets: ReadonlyMap<string, readonly string[]>;
-  /** What is missing or too much, and so fails closed; in sentences for people. */
+  /** Messages about missing references and exceeded limits, which fail closed. */
   readonly problems: readonly string[];
 }
 
-/** Cards that have the same rules. */
+/** NICs that have the same rules. */
 export interface CardGroup extends Readonly<Record<Direction, readonly Tier[]>> {
-  /** Hexadecimal digits, as the names of sets. It stays while cards come and go, and rules change. */
+  /** Hex digits, like the names of sets. Stable when NICs or rules change. */
   readonly name: string;
-  /** Their ids. */
+  /** The IDs of the NICs. */
   readonly cards: readonly string[];
   readonly problems: readonly string[];
 }
@@ -44,9 +42,9 @@ export interface CompiledRule extends Match {
 }
 
 export interface Match {
-  /** Names of sets, one of which has the other side's address. Absent: anybody. Never empty. */
+  /** Names of sets, one of which must contain the peer's address. Absent matches any peer. Never empty. */
   readonly peers?: readonly string[];
-  /** One of these. Absent: anything. Never empty. */
+  /** One of these must match. Absent matches any service. Never empty. */
   readonly services?: readonly Service[];
 }
 
@@ -55,24 +53,24 @@ export type Service =
   | { readonly protocol: 'icmp' | 'icmpv6'; readonly type?: number; readonly code?: number }
   | { readonly protocol: 'tcp' | 'udp'; readonly first: number; readonly last: number };
 
-/** A network card, as policies see it. */
+/** The properties of a NIC that policies use. */
 export interface PolicyCard {
   readonly id: string;
   readonly namespace: string;
   readonly instance: string;
-  /** Its instance's. */
+  /** The labels of its instance. */
   readonly labels: Labels;
-  /** Those that it names itself. */
+  /** The ACLs that the NIC lists itself. */
   readonly acls: readonly string[];
-  /** That the network has given it: never what the instance says. */
+  /** The addresses that the network assigned, never those that the guest reports. */
   readonly addresses: readonly string[];
-  /** What else it may send from: addresses that it makes for itself, subnets that are routed to it. */
+  /** Other allowed source addresses: autoconfigured addresses and routed subnets. */
   readonly otherAddresses: readonly string[];
 }
 
 /** One rule of a single list, for a backend without tiers. */
 export interface FlatRule extends Omit<CompiledRule, keyof Match> {
-  /** All of these. */
+  /** All of these must match. */
   readonly matches: readonly Match[];
 }
 

@@ -9,14 +9,14 @@ import { selects } from '../label-selector.ts';
 import { keyOf } from '../resource.ts';
 import type { PolicyCard } from './compiled-policy.ts';
 
-/** A forward as every backend has to carry it out. */
+/** A forward, in the form that every backend implements. */
 export interface CompiledForward {
   /** `NAMESPACE/NAME` */
   readonly key: string;
   readonly listenAddress: string;
-  /** Absent: all protocols and ports. Accepted forwards do not overlap, but for a moment after a change. */
+  /** Absent means all protocols and ports. Accepted forwards overlap only briefly after a change. */
   readonly ports?: readonly ForwardedPorts[];
-  /** Ready, and of the listen address's family. Without any, connections are rejected. */
+  /** The ready targets in the listen address's family. If there are none, connections are rejected. */
   readonly targets: readonly { readonly card: string; readonly address: string }[];
   readonly healthCheck?: Readonly<ReturnType<typeof withDefaults>>;
 }
@@ -25,7 +25,7 @@ export interface ForwardedPorts {
   readonly protocol: 'tcp' | 'udp';
   readonly first: number;
   readonly last: number;
-  /** Absent: the port stays. */
+  /** Absent keeps the original port. */
   readonly targetPort?: number;
 }
 

@@ -1,7 +1,7 @@
 import { containsSubnet } from '../../base/net/subnets.ts';
 import type { CompiledPolicy, CompiledRule, Direction, Match, Service } from './compiled-policy.ts';
 
-/** The first of a connection. Without a port it is a ping. */
+/** The first packet of a connection. Without a port, it is a ping. */
 export interface Packet {
   readonly source: string;
   readonly destination: string;

@@ -8,10 +8,10 @@ import type { PolicyCard } from './compiled-policy.ts';
 export type Peer = AclPeer;
 
 export interface PeerSources {
-  /** All that selectors can match. */
+  /** All NICs that selectors can match. */
   readonly cards: readonly PolicyCard[];
   readonly getAddressSet: (namespace: string, name: string) => NetworkAddressSet | undefined;
-  /** Undefined where the namespace is not known. */
+  /** Returns undefined for an unknown namespace. */
   readonly getNamespaceLabels: (namespace: string) => Labels | undefined;
 }
 

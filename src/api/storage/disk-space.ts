@@ -1,8 +1,8 @@
-/** Of the root disk of a container, as its `state` has it. */
+/** The usage of a container's root disk, as reported in its `state`. */
 export interface DiskSpace {
   readonly usedBytes: number;
-  /** What it can still write: less than the rest of its size where the pool is short of room. */
+  /** What the container can still write, which the pool's free space also limits. */
   readonly availableBytes: number;
-  /** Its limit; without one, what it has and what the pool has left. */
+  /** The disk's limit or, without one, its usage plus the pool's free space. */
   readonly sizeBytes: number;
 }

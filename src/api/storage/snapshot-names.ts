@@ -1,7 +1,7 @@
 import type { Snapshot } from '../generated/snapshot.ts';
 import { nameVolumeSnapshot } from './snapshot-source.ts';
 
-/** What people write as `web/before`. */
+/** A parsed snapshot argument, such as `web/before`. */
 export interface SnapshotWord {
   readonly instance: string;
   readonly snapshot: string;

@@ -9,13 +9,13 @@ export interface TraceStep {
   /** An instance, a member, a network or a forward. */
   readonly place: string;
   readonly what: string;
-  /** The packet gets no further. */
+  /** The packet stops here. */
   readonly end?: 'arrived' | 'dropped' | 'rejected' | 'unreachable';
 }
 
 export interface Way {
   readonly steps: readonly TraceStep[];
-  /** As the ACLs of the card at its end see it. */
+  /** The source address as the destination NIC's ACLs see it. */
   readonly source: string;
 }
 

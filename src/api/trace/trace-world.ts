@@ -12,7 +12,7 @@ import type { PolicySources } from '../policy/compile-policy.ts';
 import type { PolicyCard } from '../policy/compiled-policy.ts';
 import { keyBeside, keyOf } from '../resource.ts';
 
-/** All that the way of a packet depends on. */
+/** The objects that determine a packet's path. */
 export interface TraceWorld extends Omit<PolicySources, 'cards' | 'networkAcls'> {
   readonly networks: readonly Network[];
   readonly cards: readonly TraceCard[];

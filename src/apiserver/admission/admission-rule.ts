@@ -11,7 +11,7 @@ import type { ObjectPlace } from '../registry/storage-key.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 
-/** What every write rests on, and rules look at. */
+/** The dependencies of every write and of the admission rules. */
 export interface WriteDeps {
   readonly store: WritableStore;
   readonly clock: Clock;
@@ -28,16 +28,16 @@ export interface AdmissionRequest {
   readonly place: ObjectPlace;
   readonly subresource?: string | undefined;
   readonly user: User;
-  /** What is about to be stored; absent on delete. */
+  /** The object to store. Absent on delete. */
   readonly object?: JsonObject;
-  /** What is there; absent on create. */
+  /** The stored object. Absent on create. */
   readonly stored?: JsonObject;
 }
 
 export interface Admitted {
-  /** Takes the place of `object`. */
+  /** Replaces the request's `object`. */
   readonly object?: JsonObject;
-  /** Must still hold when the write is committed; the write is tried again when one does not. */
+  /** Preconditions of the commit. The write is retried if one fails. */
   readonly conditions?: readonly Condition[];
   /** Committed together with the object. */
   readonly companions?: readonly WriteOperation[];

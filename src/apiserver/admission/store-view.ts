@@ -5,7 +5,7 @@ import { storageKey, storagePrefix, type ObjectPlace } from '../registry/storage
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 
-/** Objects of Muster's own kinds, each decoded once. */
+/** Objects of Muster's own kinds, with a decode cache. */
 export interface StoreView {
   readonly get: <T extends KubernetesObject>(resource: Resource<T>, place: ObjectPlace) => T | undefined;
   readonly list: <T extends KubernetesObject>(resource: Resource<T>, namespace?: string) => readonly T[];

@@ -6,11 +6,11 @@ import { dryRunAnnotation } from './audit-event.ts';
 export interface AuditFilter {
   readonly namespace: string | undefined;
   readonly sinceMs: number;
-  /** Who sent it, or for whom. */
+  /** Matches the sender or the impersonated user. */
   readonly user: string | undefined;
   readonly kind: { readonly group: string; readonly resource: string } | undefined;
   readonly name: string | undefined;
-  /** Empty for all. */
+  /** Empty matches all verbs. */
   readonly verbs: readonly string[];
   readonly isDenied: boolean;
 }

@@ -15,9 +15,9 @@ export interface AuditOptions extends LineFileOptions {
 /** Who did what, when, from where, and with which outcome. */
 export interface AuditLog {
   levelOf(exchange: Exchange): AuditLevel;
-  /** Called when the answer begins where its end may be days away: a shell, say. */
+  /** Called when a long-running response starts, such as that of a shell. */
   recordStart(exchange: Exchange, code: number, receivedMs: number): void;
-  /** Called once, with the end of the answer. */
+  /** Called once, when the response ends. */
   record(exchange: Exchange, code: number, answer: Answer | undefined, receivedMs: number): void;
   close(): Promise<void>;
 }

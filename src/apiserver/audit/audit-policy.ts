@@ -12,7 +12,7 @@ export interface AuditResources {
   readonly resourceNames: readonly string[];
 }
 
-/** One rule of an `audit.k8s.io/v1` Policy. An empty list says nothing about its matter. */
+/** One rule of an `audit.k8s.io/v1` Policy. An empty list matches everything. */
 export interface AuditRule {
   readonly level: AuditLevel;
   readonly users: readonly string[];

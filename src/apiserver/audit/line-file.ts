@@ -6,16 +6,16 @@ import type { Logger } from '../../base/logger.ts';
 
 export interface LineFileOptions {
   readonly path: string;
-  /** A file that has grown beyond this becomes `path.1`, and that one `path.2`. */
+  /** A larger file is rotated to `path.1`, and that to `path.2`. */
   readonly maxBytes: number;
-  /** Older ones that are kept. */
+  /** The number of rotated files to keep. */
   readonly maxBackups: number;
 }
 
 export interface LineFile {
-  /** Never waits and never throws: a log that cannot be written must not stop what it is about. */
+  /** Never blocks or throws, so that a log failure does not fail the request. */
   write(line: string): void;
-  /** Resolves when everything that was written before has reached the file, or could not. */
+  /** Resolves when all earlier writes have reached the file or failed. */
   flush(): Promise<void>;
 }
 

@@ -7,7 +7,7 @@ export interface LinePage {
   readonly lines: readonly string[];
   readonly cursor: string | undefined;
   readonly hasMore: boolean;
-  /** Pieces without an end of line, which were passed over. */
+  /** The number of skipped fragments without a newline. */
   readonly tornCount: number;
   readonly hasGap: boolean;
 }

@@ -4,7 +4,7 @@ import { type AnyRequest, headerOf } from '../http/exchange.ts';
 import { type ServiceAccountTokens, serviceAccountIssuer } from './service-account-tokens.ts';
 import type { User } from './user.ts';
 
-/** Says who a token of its issuer stands for; undefined when it is of another issuer. Throws `Unauthorized`. */
+/** Returns the user of a token, or undefined for another issuer's token. Throws `Unauthorized`. */
 export interface TokenIssuer {
   readonly issuer: () => string | undefined;
   verify(token: string): Promise<User>;

@@ -7,11 +7,11 @@ import type { Identities } from './identities.ts';
 import { type User, anonymousUser, authenticatedGroup, unauthorized } from './user.ts';
 
 export interface CertificateAuthenticatorDeps {
-  /** PEM of the authorities that count now. The same array until that changes. */
+  /** Returns the PEM of the trusted CAs. The array's identity changes only when they do. */
   readonly authorities: () => readonly string[];
   readonly clock: Clock;
   readonly identities: Identities;
-  /** Whether the key still belongs to that member: the certificate of a removed one stays signed for years. */
+  /** Whether the key still belongs to that member. A removed member's certificate stays valid for years. */
   readonly isMemberKey?: (memberName: string, publicKeySha256: string) => boolean;
 }
 

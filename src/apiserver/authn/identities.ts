@@ -11,7 +11,7 @@ import { type User, authenticatedGroup } from './user.ts';
 const prefix = storagePrefix('muster.dev', 'identities');
 
 export interface Identities {
-  /** The user of that name while their Identity is the very one, by its uid; undefined once it is deleted. */
+  /** Returns the user if an Identity with that name and uid exists. */
   find(name: string, uid: string): User | undefined;
 }
 

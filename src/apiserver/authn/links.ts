@@ -15,16 +15,16 @@ import { authenticatedGroup, unauthorized } from './user.ts';
 export interface KnownLink {
   readonly link: ClusterLink;
   readonly record: LinkRecord;
-  /** Shows the link's own key, at either end of a connection. Undefined without one that can be used. */
+  /** Returns a TLS context with the link's key, for either end of a connection. Undefined if there is no usable key. */
   context(): SecureContext | undefined;
 }
 
-/** The links as this member's store has them now. One that is being deleted is gone. */
+/** The links in this member's store, excluding those that are being deleted. */
 export interface Links {
   find(name: string): KnownLink | undefined;
-  /** The one by which another cluster may come that asks for this name in its handshake. */
+  /** Returns the link that accepts connections for this TLS server name. */
   answering(serverName: string): KnownLink | undefined;
-  /** Calls back when a link or its record has changed. The answer unsubscribes. */
+  /** Calls back when a link or its record changes. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
 }
 

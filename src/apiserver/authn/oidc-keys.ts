@@ -4,7 +4,7 @@ import type { Clock } from '../../base/clock.ts';
 export interface KeyCacheDeps {
   readonly fetchKeys: () => Promise<JSONWebKeySet>;
   readonly clock: Pick<Clock, 'now'>;
-  /** A refresh has failed, and the known keys stay in use. */
+  /** Called when a refresh fails. The known keys stay in use. */
   readonly onStale: (error: unknown) => void;
 }
 

@@ -10,13 +10,13 @@ import { createKeyCache, type KeyCacheDeps } from './oidc-keys.ts';
 type Form = Readonly<Record<string, string>>;
 type Settings = Readonly<Pick<ClusterOidc, 'caBundle' | 'issuerURL'>>;
 
-/** An identity provider, as it describes itself. */
+/** An identity provider, as its discovery document describes it. */
 export interface Provider {
   readonly keys: JWTVerifyGetKey;
   readonly authorizationUrl: string | undefined;
-  /** Absent where it does not say which it has. */
+  /** Absent if the provider does not list its scopes. */
   readonly scopes: readonly unknown[] | undefined;
-  /** Exchanges the code that a browser has brought for an ID token, which is not verified yet. */
+  /** Exchanges an authorization code for an ID token, which is not yet verified. */
   redeem(form: Form, clientSecret?: string): Promise<string>;
 }
 

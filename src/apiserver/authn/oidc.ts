@@ -11,7 +11,7 @@ import { type User, authenticatedGroup, unauthorized } from './user.ts';
 export type OidcSettings = Readonly<ClusterOidc>;
 
 export interface OidcDeps {
-  /** As they are now. */
+  /** Returns the current settings. */
   readonly settings: () => OidcSettings | undefined;
   readonly clock: Clock;
   readonly logger: Logger;

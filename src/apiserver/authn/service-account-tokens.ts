@@ -20,7 +20,7 @@ export interface TokenBearer {
 export interface TokenRequest extends TokenBearer {
   readonly audiences: readonly string[];
   readonly expirationSeconds: number;
-  /** The token ends with this object. */
+  /** The token is valid only while this Secret exists. */
   readonly boundSecret?: SecretName;
 }
 
@@ -36,9 +36,9 @@ export interface IssuedToken {
 
 export interface ServiceAccountTokens {
   issue(request: TokenRequest): Promise<IssuedToken>;
-  /** A token without an end. It is good while it stands in that Secret, under `token`. */
+  /** Issues a token that does not expire. It is valid while that Secret holds it under `token`. */
   issueFor(secret: SecretName, bearer: TokenBearer): Promise<string>;
-  /** Who the token says, while the ServiceAccount is there; throws `Unauthorized`. */
+  /** Returns the token's user if its ServiceAccount exists. Throws `Unauthorized`. */
   verify(token: string, audiences?: readonly string[]): Promise<User>;
 }
 

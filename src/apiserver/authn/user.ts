@@ -1,12 +1,12 @@
 import { apiError } from '../../api/api-error.ts';
 
-/** Who sends a request. */
+/** The sender of a request. */
 export interface User {
   readonly name: string;
   readonly groups: readonly string[];
-  /** Tells it apart from an earlier one of the same name. */
+  /** Distinguishes the user from an earlier one with the same name. */
   readonly uid?: string;
-  /** Further facts, which RBAC does not look at. */
+  /** Additional attributes, which RBAC ignores. */
   readonly extra?: Readonly<Record<string, readonly string[]>>;
 }
 

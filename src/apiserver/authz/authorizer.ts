@@ -11,14 +11,14 @@ export interface Decision {
   readonly reason: string;
 }
 
-/** Role based access control: what no bound rule covers is forbidden. */
+/** Role-based access control: a request is forbidden unless a bound rule allows it. */
 export interface Authorizer {
   decide(user: User, attributes: Attributes): Decision;
-  /** Every rule that the user has in the namespace, or in the whole cluster when it is absent. */
+  /** Returns the user's rules in the namespace, or cluster-wide if none is given. */
   rulesFor(user: User, namespace: string | undefined): readonly PolicyRule[];
-  /** Where the user's rules come from. With `everywhere`, also those of each namespace. */
+  /** Returns the bindings that give the user's rules. `everywhere` includes those of all namespaces. */
   grantsOf(user: User, namespace: string | typeof everywhere | undefined): Iterable<Grant>;
-  /** Whose subjects `decide` would allow it. */
+  /** Returns the bindings whose subjects `decide` would allow. */
   grantsFor(attributes: Attributes): Iterable<Grant>;
 }
 
@@ -78,7 +78,7 @@ export function behindView<T extends Attributes>(attributes: T): T {
 export interface Grant {
   readonly binding: Binding;
   readonly kind: 'ClusterRoleBinding' | 'RoleBinding';
-  /** Of a RoleBinding. */
+  /** Set for a RoleBinding. */
   readonly namespace?: string;
   readonly rules: readonly PolicyRule[];
 }

@@ -16,7 +16,7 @@ export interface RoleReference {
 export interface Role {
   readonly labels: Readonly<Record<string, string>>;
   readonly rules: readonly PolicyRule[];
-  /** The role also has the rules of every ClusterRole that one of these chooses. */
+  /** The role also has the rules of every ClusterRole that one of these selectors matches. */
   readonly aggregates: readonly LabelSelector[];
 }
 

@@ -10,11 +10,11 @@ import { type PolicyRule, rbacGroup } from './policy-rule.ts';
 
 /** The RBAC objects of the store, parsed once and kept current by the watch feed. */
 export interface PolicyCache {
-  /** Bindings for the whole cluster, the defaults included. */
+  /** Returns the cluster-wide bindings, including the defaults. */
   clusterBindings(): Iterable<Binding>;
-  /** Without a namespace, those of all. */
+  /** Returns the bindings of one namespace, or of all. */
   namespaceBindings(namespace: string | undefined): Iterable<readonly [namespace: string, Binding]>;
-  /** All rules of the role, aggregated ones included; undefined when it does not exist. */
+  /** Returns the role's rules, including aggregated ones, or undefined if it does not exist. */
   rulesOf(role: RoleReference, namespace: string | undefined): readonly PolicyRule[] | undefined;
   close(): void;
 }

@@ -1,6 +1,6 @@
 export const rbacGroup = 'rbac.authorization.k8s.io';
 
-/** A rule of a Role or ClusterRole, complete. */
+/** A rule of a Role or ClusterRole, with all fields present. */
 export interface PolicyRule {
   readonly verbs: readonly string[];
   readonly apiGroups: readonly string[];

@@ -10,11 +10,11 @@ export interface ControllerDeps extends WriteDeps {
   readonly logger: Logger;
   readonly tokens: ServiceAccountTokens;
   readonly sessions: Sessions;
-  /** PEM of those by whom clients know this cluster. The same array until that changes. */
+  /** Returns the PEM of the CAs that clients should trust. The array's identity changes only when they do. */
   readonly authorities: () => readonly string[];
 }
 
-/** What one pass works with, while this member leads. */
+/** The context of one reconcile on the leader. */
 export interface ControllerContext extends ControllerDeps {
   readonly term: number;
   readonly signal: AbortSignal;

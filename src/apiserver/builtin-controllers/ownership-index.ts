@@ -3,14 +3,14 @@ import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 
-/** Keys of the few objects that garbage collection has to look at, out of all. */
+/** The keys of the objects that garbage collection must check. */
 export interface OwnershipIndex {
-  /** Objects with owners, of which one may have gone since they were found in order. */
+  /** Objects with an owner that may have been deleted since they were last checked. */
   readonly suspects: ReadonlySet<string>;
-  /** Objects that wait for what is to become of their dependents. */
+  /** Objects that wait for their dependents to be deleted or orphaned. */
   readonly waiting: ReadonlySet<string>;
   dependentsOf(ownerUid: string): Iterable<string>;
-  /** The object is in order as it is in the store now. */
+  /** Marks the stored version of the object as checked. */
   acquit(key: string): void;
   close(): void;
 }

@@ -1,4 +1,4 @@
-/** One thing that is wrong with the text of an expression, and where: an offset into the text. */
+/** A problem in an expression, with its offset in the text. */
 export interface CelProblem {
   readonly offset: number;
   readonly message: string;

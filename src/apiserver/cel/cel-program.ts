@@ -9,11 +9,11 @@ import { functionTable } from './function-table.ts';
 import { parseExpression } from './parse-expression.ts';
 import type { Scope } from './scope.ts';
 
-/** A CEL expression that has been checked: it can only fail for want of values. */
+/** A type-checked CEL expression, which can fail only on its input values. */
 export interface CelProgram {
   readonly type: CelType;
   readonly mentions: ReadonlySet<string>;
-  /** The most that one evaluation can cost, given how large the values can get. */
+  /** The worst-case cost of one evaluation, given the maximum sizes of its values. */
   readonly maxCost: number;
   /** Throws `CelEvaluationError`, or `CelBudgetError` when the budget is used up. */
   evaluate(values: ReadonlyMap<string, CelValue>, budget: CelBudget): CelValue;

@@ -5,7 +5,7 @@ import type { Fold, TypedNode } from './typed-node.ts';
 
 export interface Estimate {
   readonly cost: number;
-  /** The most parts that the value can have, and what is known about the items of a list or map. */
+  /** The maximum size of the value, and of the items of a list or map. */
   readonly size: number;
   readonly type: CelType;
 }

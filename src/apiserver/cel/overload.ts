@@ -1,16 +1,16 @@
 import { type CelType, celTypes, listOf, mapOf, optionalOf } from './cel-type.ts';
 import type { CelValue } from './cel-value.ts';
 
-/** The types and the cost of a function are the same for the check, the estimate and the evaluation. */
+/** A function's types and cost, shared by the checker, the estimator and the evaluator. */
 export interface Overload {
-  /** `size`, `cel.bind`, `_+_`; with a dot in front when it is called on its first argument. */
+  /** Such as `size`, `cel.bind` or `_+_`. A leading dot marks a member function. */
   readonly name: string;
   readonly args: readonly CelType[];
   readonly result: CelType;
   readonly run: (...args: never[]) => CelValue;
-  /** Steps beyond the call itself, from the sizes of the arguments. */
+  /** Returns the cost beyond the call itself, from the sizes of the arguments. */
   readonly cost: (sizes: readonly number[]) => number;
-  /** How large the result can get; by default as large as the arguments together. */
+  /** Returns the maximum size of the result. The default is the sum of the arguments' sizes. */
   readonly size: (sizes: readonly number[]) => number;
 }
 

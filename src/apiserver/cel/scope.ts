@@ -1,6 +1,6 @@
 import type { CelValue } from './cel-value.ts';
 
-/** The names that are known at some place, the innermost first. */
+/** The variables in scope, innermost first. */
 export interface Scope {
   readonly name: string;
   readonly value: CelValue;

@@ -5,7 +5,7 @@ import { unescapeText, unescapeBytes } from './unescape.ts';
 
 export interface Token {
   readonly kind: 'end' | 'literal' | 'name' | 'quoted-name' | 'sign';
-  /** The sign, the name, or the digits of a number. */
+  /** The operator, the identifier or the digits of a number. */
   readonly text: string;
   readonly offset: number;
   readonly value?: Literal;

@@ -60,17 +60,17 @@ export interface TypedEntry {
   readonly isOptional: boolean;
 }
 
-/** A macro that goes through a list or a map. */
+/** A macro that iterates over a list or map. */
 export interface Fold {
   readonly kind: 'fold';
   readonly type: CelType;
   readonly fold: FoldKind;
   readonly range: TypedNode;
-  /** The item, or with a second name the index; the key of a map. */
+  /** The first variable: a list's item, or its index if there is a second variable; a map's key. */
   readonly first: string;
   readonly second?: string;
-  /** What decides, or which items are taken. */
+  /** The condition or filter. */
   readonly predicate?: TypedNode;
-  /** What an item becomes. */
+  /** The transformation of an item. */
   readonly body?: TypedNode;
 }

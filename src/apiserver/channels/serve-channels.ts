@@ -7,10 +7,10 @@ import { resizeProgram, showProgram, type ServedProgram } from './served-program
 import { takeWebSocket, type UpgradeRequest } from './take-connection.ts';
 
 export interface ChannelRequest extends UpgradeRequest {
-  /** Says which streams the client has. */
+  /** Specifies the client's streams. */
   readonly query: URLSearchParams;
   readonly clock: Clock;
-  /** Called when nobody will come back: the client has closed in order, or has been told how the program ended. */
+  /** Called when the client will not reconnect: it closed cleanly, or received the exit status. */
   readonly finish?: () => void;
 }
 

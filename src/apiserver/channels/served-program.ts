@@ -3,14 +3,14 @@ import { apiError, isApiError, type Status } from '../../api/api-error.ts';
 import { channels, describeExit } from '../../api/formats/channels.ts';
 import { describeError } from '../../base/describe-error.ts';
 
-/** What runs, with the streams that the client has asked for. */
+/** A running program, with the streams that the client requested. */
 export interface ServedProgram {
   readonly stdin: Writable;
   readonly stdout: Readable;
   readonly stderr: Readable;
   resize(size: { readonly columns: number; readonly rows: number }): void;
   signal(signal: number): void;
-  /** Its exit code. */
+  /** Resolves with the exit code. */
   readonly ended: Promise<number>;
 }
 

@@ -4,7 +4,7 @@ import { createWebSocketStream, WebSocketServer, type WebSocket } from 'ws';
 import { apiError } from '../../api/api-error.ts';
 import type { UpgradeResponse } from '../http/upgrade.ts';
 
-/** A request for another protocol, and its answer, which has not begun. */
+/** A protocol upgrade request, and its response, which has not started. */
 export interface UpgradeRequest {
   readonly request: IncomingMessage;
   readonly response: UpgradeResponse;

@@ -14,7 +14,7 @@ import {
 import { type DiscoveredVersion, discoverVersions } from './resource-list.ts';
 
 export interface Discovery {
-  /** Answers `/api`, `/apis` and what lies directly below; undefined for every other path. */
+  /** Serves `/api`, `/apis` and the paths directly below them. Returns undefined for other paths. */
   answer(exchange: Exchange): Answer | undefined;
 }
 

@@ -5,20 +5,20 @@ import type { KindRegistry } from '../registry/kind-registry.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import type { StreamedSubresource } from '../subresources/streamed-subresource.ts';
 
-/** One line of discovery: a kind, or a sub-resource of it. */
+/** One discovery entry: a resource or a subresource. */
 export interface DiscoveredResource {
   /** The plural, or `plural/subresource`. */
   readonly name: string;
   readonly singularName: string;
   readonly namespaced: boolean;
   readonly kind: string;
-  /** Where the kind is of another group than the resource. */
+  /** Set if the kind is in another group than the resource. */
   readonly group?: string;
   readonly version?: string;
   readonly verbs: readonly string[];
   readonly shortNames?: readonly string[];
   readonly categories?: readonly string[];
-  /** Changes with the version in which the objects are stored: who has to rewrite them all looks at it. */
+  /** Changes with the storage version. Storage migrators watch it. */
   readonly storageVersionHash?: string;
 }
 

@@ -34,12 +34,12 @@ export const bodyRooms: Readonly<Record<BodySender, Room>> = {
   },
 };
 
-/** What the body of one request takes in memory, from its first byte until the request is over. */
+/** The memory that one request body uses, from its first byte until the request ends. */
 export interface BodyHold extends Disposable {
   readonly room: Room;
-  /** Throws when there is no room for so many more. */
+  /** Throws if the budget does not allow this many more bytes. */
   take(bytes: number): void;
-  /** Says who sends it, as soon as that is known. */
+  /** Sets the sender's class, once that is known. */
   countAs(sender: BodySender): void;
 }
 

@@ -5,15 +5,15 @@ import type { RequestInfo } from '../http/request-info.ts';
 import { Counts } from './counts.ts';
 
 /**
- * Room for requests, in compartments: whatever people ask, members and controllers keep theirs. Nothing is queued;
- * who finds no room is told to come back, which clients of Kubernetes do by themselves.
+ * Concurrency limits by client class, so that users cannot starve members and controllers. Nothing is queued: a
+ * request over the limit gets a retry response, which Kubernetes clients handle.
  */
 export interface FlowControl {
-  /** Throws `TooManyRequests`. The answer is called once, when the request is over. */
+  /** Throws `TooManyRequests`. Call the returned function once, when the request ends. */
   enter(user: User, info: RequestInfo, isStream: boolean): () => void;
-  /** The same for paths that are open to everybody, where nobody has to say who they are. */
+  /** Like `enter`, for public paths that need no authentication. */
   enterAsStranger(address: string): () => void;
-  /** There, for a cluster that has shown the key of this link. Starts and power cuts hang on the answer, so strangers cannot take its room. */
+  /** Like `enter`, for a linked cluster on a public path. Starts and fencing depend on these requests, so they have their own limit. */
   enterAsLink(name: string): () => void;
   usage(): readonly LevelUsage[];
 }

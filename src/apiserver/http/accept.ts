@@ -34,13 +34,13 @@ function quality({ parameters }: MediaRange): number {
   return Number.isNaN(value) ? 1 : value;
 }
 
-/** How a resource is shown: as itself, as rows for people, or its metadata only. */
+/** The requested form of a resource: the object, a Table, or only its metadata. */
 export interface Representation {
   readonly shape: 'metadata' | 'metadata-list' | 'object' | 'table';
   readonly encoding: 'json' | 'yaml';
   /** The meta.k8s.io version that the client asked for. */
   readonly metaVersion: string;
-  /** Without `metadata.managedFields`. */
+  /** Omits `metadata.managedFields`. */
   readonly dropsOwners?: boolean;
 }
 

@@ -16,7 +16,7 @@ export interface Answer {
   readonly contentType: string;
   readonly body: Uint8Array | string;
   readonly headers?: Record<string, string>;
-  /** The bytes go as they are: they may be packed already. */
+  /** Send the bytes unchanged, because they may already be compressed. */
   readonly isFinal?: boolean;
 }
 

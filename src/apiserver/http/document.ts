@@ -2,11 +2,11 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { Answer } from './answer.ts';
 import { type Exchange, headerOf } from './exchange.ts';
 
-/** A document that clients cache: the same bytes until the kinds change. */
+/** A document that clients cache. Its bytes change only with the kinds. */
 export interface CachedDocument {
   readonly contentType: string;
   readonly body: Uint8Array | string;
-  /** Names the content; worked out from the body when the maker of the document has not done so. */
+  /** Identifies the content. Computed from the body if it is not given. */
   readonly hash?: string;
 }
 

@@ -10,28 +10,28 @@ export type AnyRequest = Http2ServerRequest | IncomingMessage;
 export type AnyResponse = Http2ServerResponse | ServerResponse;
 
 export interface RequestLog {
-  /** For whom it counts. */
+  /** The effective user. */
   user: string;
-  /** Where the client is. */
+  /** The client's address. */
   address?: string | undefined;
-  /** Who has logged in, and for whom they act with `--as`. */
+  /** The authenticated user, and the one impersonated with `--as`. */
   sender?: User;
   actsAs?: User;
-  /** The name of the Session by which they have. */
+  /** The name of the sender's Session. */
   session?: string;
   decision?: { readonly isAllowed: boolean; readonly reason: string };
-  /** That of a new object stands in the body, not in the path. */
+  /** The name of a created object, which is in the body instead of the path. */
   createdName?: string;
-  /** It was carried out as a dry run; a parameter that merely says so proves nothing. */
+  /** The request was executed as a dry run. The query parameter alone does not prove that. */
   isDryRun?: boolean;
-  /** Set where the audit policy wants bodies. */
+  /** Set if the audit policy logs bodies. */
   keepsBody?: boolean;
   requestBody?: Buffer;
-  /** Gives the room back that the request takes. */
+  /** Releases the request's flow control slot. */
   leave?: () => void;
 }
 
-/** One request and its answer, the same for HTTP/1.1 and HTTP/2. */
+/** One request and its response, for HTTP/1.1 and HTTP/2. */
 export interface Exchange {
   readonly request: AnyRequest;
   readonly response: AnyResponse;
@@ -39,7 +39,7 @@ export interface Exchange {
   readonly url: URL;
   /** Undefined when the path is malformed. */
   readonly info: RequestInfo | undefined;
-  /** Watches and other long answers: no deadline, and they do not count as load. */
+  /** Set for watches and other long responses, which have no deadline and do not count as load. */
   readonly isStream: boolean;
   /** Aborts when the client goes away or the request's deadline passes. */
   readonly signal: AbortSignal;
@@ -48,11 +48,11 @@ export interface Exchange {
   /** Texts for `Warning:` headers; kubectl prints them. */
   readonly warnings: Set<string>;
   readonly clock: Clock;
-  /** The room that its body has in memory. */
+  /** The memory budget of the request's body. */
   readonly body: BodyHold;
-  /** Ties the answer's Audit-Id header to the log line. */
+  /** The response's Audit-Id header, which identifies the log line. */
   readonly auditId: string;
-  /** What the logs will say of the request, filled in as it becomes known. */
+  /** The request's log fields, filled in as they become known. */
   readonly log: RequestLog;
 }
 

@@ -5,12 +5,9 @@ import type { Certified } from '../../base/net/read-peer-certificate.ts';
 import type { Logger } from '../../base/logger.ts';
 import { containFaults } from './contain-faults.ts';
 
-/**
- * Where the parts of this process ask: with HTTP and with the same checks of rights as everybody, but with no network
- * and no TLS between.
- */
+/** The API for components in this process: HTTP with the usual authorization, but without network or TLS. */
 export interface InnerDoor {
-  /** Answers the client's end. Its requests count as those of whoever holds this certificate. */
+  /** Returns the client's end of a connection that is authenticated as the certificate's holder. */
   connect(certificate: X509Certificate): Duplex;
   close(): void;
 }

@@ -3,9 +3,9 @@ import type { Http2SecureServer, ServerHttp2Session } from 'node:http2';
 import type { TLSSocket } from 'node:tls';
 import type { AnyRequest } from './exchange.ts';
 
-/** Where clients are whose connections were accepted elsewhere and handed over: their sockets do not know it. */
+/** The client addresses of connections that were handed over, whose sockets do not report them. */
 export interface RemoteAddresses {
-  /** Runs `accept`, which begins the TLS handshake of a client at this address. */
+  /** Runs `accept`, which starts the TLS handshake of a client at this address. */
   remember(address: string, accept: () => void): void;
   of(request: AnyRequest): string | undefined;
 }

@@ -17,7 +17,7 @@ export interface ResourceRequest {
   readonly namespace?: string;
   readonly name?: string;
   readonly subresource?: string;
-  /** What follows the sub-resource, such as a file's path. */
+  /** The path after the subresource, such as a file's path. */
   readonly rest: string;
 }
 

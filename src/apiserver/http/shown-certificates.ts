@@ -10,26 +10,26 @@ export interface CertificateAndKey {
 }
 
 export interface IssuedCertificate extends CertificateAndKey {
-  /** Lower-case names for which it is not shown though it carries them. */
+  /** Lower-case names for which the certificate is not served, although it covers them. */
   readonly except: readonly string[];
 }
 
-/** Which certificate a client is shown. */
+/** Selects the certificate to serve to a client. */
 export interface ShownCertificates {
-  /** For clients that name the server; undefined leaves it to the default. */
+  /** Selects by SNI. Returns undefined for the default certificate. */
   readonly choose: (serverName: string) => SecureContext | undefined;
-  /** The second one is for clients; members, and hosts that join, are shown the first one all the same. */
+  /** The second certificate is for clients. Members and joining hosts always get the first. */
   readonly replaceMember: (member: CertificateAndKey, outward?: CertificateAndKey) => void;
-  /** One that people have brought along; undefined takes it back. */
+  /** Sets the custom certificate. Undefined removes it. */
   readonly showCustom: (custom: CertificateAndKey | undefined) => void;
-  /** One that the cluster has fetched itself; the custom one goes first. */
+  /** Sets the ACME certificate. The custom one takes precedence. */
   readonly showIssued: (issued: IssuedCertificate | undefined) => void;
 }
 
 export interface ShownCertificatesOptions {
   readonly member: CertificateAndKey;
   readonly common: Pick<SecureContextOptions, 'ca' | 'minVersion'>;
-  /** Becomes what is shown to clients that name no server: those that connect to an IP address. */
+  /** Sets the certificate for clients without SNI, such as those that connect to an IP address. */
   readonly setDefault: (options: SecureContextOptions) => void;
 }
 

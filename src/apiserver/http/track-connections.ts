@@ -3,9 +3,9 @@ import type { TLSSocket } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
 
 export interface Connections {
-  /** Cuts those that are for nobody any more, with the watches on them. */
+  /** Closes the connections that are no longer authorized, with their watches. */
   cut(isVoid: (socket: TLSSocket) => boolean): void;
-  /** Says goodbye on each connection, so that what was written still arrives, and then cuts it. */
+  /** Ends each connection gracefully, so that pending data arrives, and then destroys it. */
   close(clock: Clock): Promise<void>;
 }
 

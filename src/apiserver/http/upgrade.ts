@@ -3,7 +3,7 @@ import type { Http2SecureServer } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { AnyResponse } from './exchange.ts';
 
-/** A connection that is not for HTTP any more, and what the client has already sent on it. */
+/** An upgraded connection, and the bytes that the client has already sent on it. */
 export interface TakenConnection {
   readonly connection: Socket;
   readonly head: Buffer;

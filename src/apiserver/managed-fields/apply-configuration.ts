@@ -14,16 +14,16 @@ import { mergeValues } from './typed/merge-values.ts';
 import { removeFields } from './typed/remove-fields.ts';
 
 export interface ApplyRequest {
-  /** An empty object when there is none yet. */
+  /** An empty object if the object does not exist yet. */
   readonly live: JsonObject;
   readonly managers: readonly Manager[];
-  /** What the applier wants, checked against the type, with the name of the object. */
+  /** The applied configuration, type-checked, with the object's name. */
   readonly configuration: JsonObject;
   readonly self: ManagerIdentity;
   readonly isForced: boolean;
   readonly time: string;
   readonly findType: FindType;
-  /** Fills in what the schema says where nobody says anything. */
+  /** Fills in the schema's defaults. */
   readonly applyDefaults: (object: JsonObject) => JsonObject;
 }
 

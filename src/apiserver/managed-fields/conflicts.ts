@@ -3,7 +3,7 @@ import type { Manager } from './manager.ts';
 import { type FieldSet, listPaths } from './sets/field-set.ts';
 import { formatPath } from './sets/path-element.ts';
 
-/** Fields that an applier sets to another value than their owner did. */
+/** Fields that an applier sets to a different value than their owner did. */
 export interface Conflict {
   readonly manager: Manager;
   readonly fields: FieldSet;

@@ -3,13 +3,13 @@ import { type JsonObject, asText, isJsonObject } from '../../base/json-object.ts
 import type { FieldSet } from './sets/field-set.ts';
 import { encodeFields, parseFields } from './sets/fields-v1.ts';
 
-/** One entry of managedFields: who owns which fields, and through which way of writing. */
+/** One entry of managedFields: a manager, its operation and its fields. */
 export interface Manager {
   readonly name: string;
   readonly operation: 'Apply' | 'Update';
   readonly apiVersion: string;
   readonly subresource: string;
-  /** RFC 3339; empty when the entry came without. */
+  /** RFC 3339, or empty if the entry had no time. */
   readonly time: string;
   readonly fields: FieldSet;
 }

@@ -7,7 +7,7 @@ import { emptySet, isEmptySet, subtract, union } from './sets/field-set.ts';
 import { createComparison, findLosses, keepOwners, retypeManagers } from './transfer-ownership.ts';
 
 export interface UpdateRecord {
-  /** An empty object when there was none. */
+  /** An empty object for a create. */
   readonly before: JsonObject;
   readonly after: JsonObject;
   readonly managers: readonly Manager[];

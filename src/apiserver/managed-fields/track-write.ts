@@ -18,23 +18,23 @@ export type Tracking = ApplyTracking | UpdateTracking;
 export interface UpdateTracking {
   readonly kind: 'update';
   readonly self: ManagerIdentity;
-  /** `metadata.managedFields` as the request has it: clients may rewrite who owns what. */
+  /** The request's `metadata.managedFields`, which clients may rewrite. */
   readonly sent: unknown;
-  /** A patch that ends in an empty list means it; a PUT may come from a client that does not know the field. */
+  /** In a patch, an empty list clears the managers. In a PUT, it may come from a client that does not know the field. */
   readonly isPatch: boolean;
 }
 
 export interface ApplyTracking {
   readonly kind: 'apply';
   readonly self: ManagerIdentity;
-  /** Everybody's fields after the apply. */
+  /** All managers after the apply. */
   readonly managers: readonly Manager[];
 }
 
 export interface TrackedWrite {
   /** Undefined for a new object. */
   readonly stored: JsonObject | undefined;
-  /** As it would be stored, with the managedFields of `stored`. */
+  /** The object to store, with the managedFields of `stored`. */
   readonly object: JsonObject;
   /** Whether anything besides managedFields differs. */
   readonly isChanged: boolean;

@@ -10,12 +10,12 @@ export interface Change {
   readonly findType: FindType;
 }
 
-/** What one manager loses through somebody else's write. */
+/** The fields that one manager loses to another's write. */
 export interface Loss {
   readonly manager: Manager;
-  /** Fields that got another value: an applier may not take these without force. */
+  /** Fields whose value changed. An applier needs force to take them. */
   readonly conflicts: FieldSet;
-  /** The manager with what it still has. */
+  /** The manager with its remaining fields. */
   readonly rest: Manager;
 }
 

@@ -7,7 +7,7 @@ import type { KindRegistry } from '../registry/kind-registry.ts';
 import { addProcessMetrics } from './process-metrics.ts';
 import { addStoreMetrics } from './store-metrics.ts';
 
-/** What operators watch: everything that this member counts, in Prometheus' form. */
+/** This member's metrics, in Prometheus' format. */
 export interface ApiMetrics {
   countRequest(info: RequestInfo | undefined, outcome: RequestOutcome): void;
   countDroppedAudit(lines: number): void;
@@ -18,7 +18,7 @@ export interface ApiMetrics {
 export interface RequestOutcome {
   readonly code: number;
   readonly seconds: number;
-  /** How long a watch lasted says nothing about the server. */
+  /** Streams are excluded from latency, because their duration is the client's choice. */
   readonly isStream: boolean;
 }
 

@@ -8,11 +8,11 @@ import { encodeV2Document } from './v2-protobuf.ts';
 
 export interface OpenApiDocument {
   readonly body: Buffer;
-  /** Of the body; it is the ETag, and part of the address that the index gives. */
+  /** The hash of the body, used as the ETag and in the index's URLs. */
   readonly hash: string;
 }
 
-/** What is published about a set of kinds. Documents are built when they are first asked for, and kept. */
+/** The OpenAPI documents of a set of kinds, built on first use and cached. */
 export interface OpenApiDocuments {
   /** The body of `/openapi/v3`. */
   readonly index: () => JsonObject;

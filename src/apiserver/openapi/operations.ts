@@ -14,11 +14,11 @@ export interface Operation {
   readonly action: Action;
   readonly description: string;
   readonly parameters: readonly Parameter[];
-  /** Name of the schema of the body that is sent. */
+  /** The name of the request body's schema. */
   readonly body?: string;
-  /** Name of the schema of the answer. */
+  /** The name of the response's schema. */
   readonly answer: string;
-  /** The kind that is acted on, where a sub-resource is a kind of its own. */
+  /** Set if a subresource has its own kind. */
   readonly document?: SubresourceDocument;
 }
 

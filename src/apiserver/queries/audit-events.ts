@@ -16,7 +16,7 @@ import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import { checkVerb, findResource, type Query, type Question } from './query.ts';
 
-/** The members of the cluster, asked in its own name. */
+/** The other members, queried with the cluster's own identity. */
 export interface OtherMembers {
   listNames(): readonly string[];
   /** A GET with a deadline. */

@@ -7,7 +7,7 @@ const instanceResources = ['addresses', 'cpu', 'memory', 'storage'] as const;
 export type InstanceResource = (typeof instanceResources)[number];
 type Amounts = Readonly<Record<InstanceResource, number>>;
 
-/** What instances are allowed; `unlimited` counts those that may have all that their member has. */
+/** The summed limits of instances. `unlimited` counts the instances without a limit. */
 export interface ComputeUse extends Amounts {
   readonly unlimited: Amounts;
 }

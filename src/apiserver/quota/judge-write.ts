@@ -14,23 +14,23 @@ export interface CountedWrite {
   readonly place: ObjectPlace & { readonly namespace: string };
   readonly operation: WriteOperation & { readonly kind: 'put' };
   readonly object: JsonObject;
-  /** What is there; absent on create. */
+  /** The stored object. Absent on create. */
   readonly stored?: { readonly entry: StoredEntry; readonly object: JsonObject };
-  /** A member reports the size of an image. No other limit may refuse that. */
+  /** A member reports the size of an image. No other limit may reject that write. */
   readonly isImageReport?: boolean;
 }
 
-/** What one measure says before and after a write. */
+/** One measure before and after a write. */
 export interface Difference {
   readonly before: number;
   readonly after: number;
-  /** The write makes something that may have all of it, so that no sum can be told. */
+  /** The write creates something without a limit, so the sum is undefined. */
   readonly isUnlimited: boolean;
   /** The write lowers the size of a disk. That frees nothing: the disk may hold more than its new size. */
   readonly isShrunk?: boolean;
   /**
-   * The write has to be put in order with the others that count. Also where it adds nothing: who takes a limit from an
-   * instance and who raises that of its profile may both think so.
+   * The write must be serialized with other counted writes, even if it adds nothing: removing an instance's limit and
+   * raising its profile's may each look harmless.
    */
   readonly isCounted: boolean;
 }

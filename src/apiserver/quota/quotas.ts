@@ -17,19 +17,19 @@ export interface Quota {
 }
 
 export interface QuotaLimit {
-  /** As the quota calls it. */
+  /** The resource name in the quota. */
   readonly name: string;
   readonly text: string;
   readonly hard: number;
   readonly measure: QuotaMeasure;
 }
 
-/** The quotas that there are. Where there is none, nothing is counted, and a write pays one look into a map. */
+/** The existing quotas. In a namespace without one, a write costs only a map lookup. */
 export interface Quotas {
   of(namespace: string): readonly Quota[];
   list(): Iterable<Quota>;
   readonly usage: UsageIndex;
-  /** Runs one after the other what counts in the same namespace: all but one would lose against each other. */
+  /** Serializes the counted writes of a namespace, which would otherwise conflict. */
   inTurn<T>(namespace: string, task: () => Promise<T>): Promise<T>;
   close(): void;
 }

@@ -8,10 +8,10 @@ import { decodeStoredJson } from '../schema/decode-json.ts';
 import { ComputeLedger, type InstanceClaim, type ProfileClaim } from './compute-ledger.ts';
 import { instancePrefix, profilePrefix, quotaPrefix } from './prefixes.ts';
 
-/** How much each namespace holds, at the revision of this member's cache. */
+/** Each namespace's usage, at the revision of this member's cache. */
 export interface UsageIndex {
   countOf(prefix: string, namespace: string): number;
-  /** Stored bytes of all its objects but the quotas, which the API itself writes. */
+  /** Returns the stored bytes of the namespace's objects, excluding quotas. */
   bytesOf(namespace: string): number;
   /** The sum of `sizeOf` over its volumes or its images. */
   sizeOf(prefix: string, namespace: string): number;

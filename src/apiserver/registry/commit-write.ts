@@ -6,13 +6,13 @@ import type { ResourceKind } from './resource-kind.ts';
 
 export interface Write {
   readonly operation: WriteOperation;
-  /** Written together with it, or not at all. */
+  /** Written in the same transaction. */
   readonly companions?: readonly WriteOperation[];
-  /** The object's own revision and whatever else must still hold. */
+  /** The object's own revision, and any other preconditions. */
   readonly conditions: readonly Condition[];
   readonly isDryRun: boolean;
   readonly term?: number | undefined;
-  /** The object is on its way out: the write is taken on a full disk too. */
+  /** The write is part of a deletion, so it is accepted on a full disk. */
   readonly isRemoval?: boolean;
 }
 

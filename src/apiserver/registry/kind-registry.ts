@@ -1,14 +1,14 @@
 import type { ServedKind } from '../schema/served-kind.ts';
 import type { ResourceKind } from './resource-kind.ts';
 
-/** Everything that is served at this moment. */
+/** The kinds that are currently served. */
 export interface KindRegistry {
   find(group: string, version: string, plural: string): ResourceKind | undefined;
   /** All kinds, in the order of discovery: groups by name, versions best first. */
   list(): readonly ResourceKind[];
-  /** Grows with every change of the kinds: caches of documents hang on it. */
+  /** Increases with each change of the kinds, which invalidates cached documents. */
   readonly generation: number;
-  /** Calls back after each change. The answer unsubscribes. */
+  /** Calls back after each change. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
   close(): void;
 }

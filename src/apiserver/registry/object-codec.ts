@@ -7,26 +7,26 @@ import type { KindSchema } from '../schema/kind-schema.ts';
 import type { StoredForm } from '../schema/served-kind.ts';
 import { findOwners } from './find-owners.ts';
 
-/** Stored bytes to objects of one version and back. Decoded objects are shared: nobody may change them. */
+/** Converts between stored bytes and objects of one version. Decoded objects are shared and must not be modified. */
 export interface ObjectCodec {
   readonly decode: (entry: StoredEntry) => JsonObject;
-  /** The same for one of so many that none of them is remembered: they would drive out what is asked for often. */
+  /** Decodes without caching, for large reads that would evict frequently used objects. */
   readonly glance: (entry: StoredEntry) => JsonObject;
   encode(object: JsonObject): Uint8Array;
-  /** The decoded object as JSON, in pieces to be put together; what is stored is not written anew where it can be sent. */
+  /** Returns the object's JSON in pieces, reusing the stored bytes where possible. */
   pieces(entry: StoredEntry): readonly Uint8Array[];
-  /** The same without `managedFields`. */
+  /** Like `pieces`, without `managedFields`. */
   barePieces(entry: StoredEntry): readonly Uint8Array[];
-  /** The object's metadata in the same way. */
+  /** Like `pieces`, for the metadata only. */
   metadataPieces(entry: StoredEntry): readonly Uint8Array[];
 }
 
 export interface CodecVersions {
-  /** What clients see. */
+  /** The version that clients see. */
   readonly apiVersion: string;
-  /** What is written into the store. */
+  /** The version that is stored. */
   readonly storedApiVersion: string;
-  /** Where the store holds the objects in another form than clients see. */
+  /** Set if the stored form differs from the one that clients see. */
   readonly form?: Pick<StoredForm, 'fromStored'> & Partial<StoredForm>;
 }
 

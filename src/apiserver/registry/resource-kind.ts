@@ -9,7 +9,7 @@ export interface ResourceKind {
   readonly schema: KindSchema;
   readonly prefix: string;
   readonly apiVersion: string;
-  /** The one in which its objects lie in the store. */
+  /** The version in which objects are stored. */
   readonly storedApiVersion: string;
   readonly codec: ObjectCodec;
   readonly tabulator: Tabulator;

@@ -19,17 +19,17 @@ export interface Pruned {
 }
 
 /**
- * What the API server asks of a kind's schema. A write runs `prune`, `applyDefaults`, then `validate`; a read from
- * the store runs the first two, since the schema may have changed. No function changes its argument; the first two
- * return the same reference when there is nothing to change.
+ * A kind's schema. A write runs `prune`, `applyDefaults`, then `validate`. A read runs the first two, because the
+ * schema may have changed. No function modifies its argument, and the first two return the same reference if nothing
+ * changes.
  */
 export interface KindSchema {
   prune(object: JsonObject): Pruned;
   /** Drops nulls that the schema does not allow, then fills in defaults. */
   applyDefaults(object: JsonObject): JsonObject;
   /**
-   * Checks metadata, schema, list types, CEL rules and values not served yet. `stored` is the object being replaced, if
-   * any: what was wrong in it before, and is unchanged, passes, so that a stricter schema does not freeze old objects.
+   * Checks metadata, schema, list types, CEL rules and unsupported values. Invalid values that are unchanged from
+   * `stored` pass, so that a stricter schema does not block updates of old objects.
    */
   validate(object: JsonObject, stored?: JsonObject): StatusCause[];
   /** Value of a selectable field as the selector compares it: text, "" when absent. */

@@ -1,4 +1,4 @@
-/** The part of OpenAPI v3 that a structural schema may use, as it stands in a CRD. */
+/** The subset of OpenAPI v3 that a CRD's structural schema may use. */
 export interface OpenApiSchema {
   readonly type?: string;
   readonly format?: string;
@@ -38,9 +38,6 @@ export interface OpenApiSchema {
   readonly 'x-kubernetes-map-type'?: 'atomic' | 'granular';
   readonly 'x-kubernetes-validations'?: readonly unknown[];
   readonly 'x-kubernetes-group-version-kind'?: readonly Readonly<Record<string, string>>[];
-  /**
-   * What this release can act on: values, or how the keys of a map may begin. Everything else is refused by name; where
-   * the list is empty, the field as a whole.
-   */
+  /** The supported values, or the supported key prefixes of a map. Everything else is rejected, and an empty list rejects the field. */
   readonly 'x-muster-served'?: readonly unknown[];
 }

@@ -42,15 +42,15 @@ export interface ServedKind {
   /** Dotted paths without the leading dot, besides metadata.name and metadata.namespace. */
   readonly selectableFields: readonly string[];
   readonly columns: readonly PrinterColumn[];
-  /** Rules that a schema cannot say; runs only when the schema found nothing. */
+  /** Checks rules that a schema cannot express. Runs only if the schema validation passed. */
   readonly validateMore?: (object: JsonObject, stored: JsonObject | undefined) => Iterable<StatusCause>;
-  /** What a write changes before it is checked, such as merging a Secret's stringData. */
+  /** Transforms an object before validation, such as by merging a Secret's stringData. */
   readonly prepare?: (object: JsonObject, stored: JsonObject | undefined) => JsonObject;
-  /** Set when the store has the objects as another kind, in another form. */
+  /** Set if the objects are stored as another kind, in another form. */
   readonly storedAs?: StoredForm;
-  /** Set when the kind is only what clients of Kubernetes see of another one, which alone can be written. */
+  /** Set if the kind is a read-only view of another kind. */
   readonly view?: View;
-  /** Clients may list the kind, and create nothing of it. */
+  /** Clients may list the kind, but cannot create objects of it. */
   readonly isAbsent?: boolean;
   /** Shown as a `Warning:` header on every request of a deprecated version. */
   readonly deprecationWarning?: string;
@@ -67,10 +67,10 @@ export type KindName = Pick<ServedKind, 'group' | 'plural' | 'version'>;
 
 export interface View {
   readonly of: KindName;
-  /** What it shows is not in the object: the members are asked for it, each time. */
+  /** The view shows live data, which is collected from the members on each request. */
   readonly isMeasured?: true;
-  /** What can be done with it besides reading: a patch may change a little of the object behind it. */
+  /** A patch of the view may change some fields of the underlying object. */
   readonly canPatch?: true;
-  /** Called for nobody but those who ask. */
+  /** Builds the view. Called only on request. */
   readonly show: (stored: JsonObject) => JsonObject;
 }

@@ -5,10 +5,10 @@ import { childPath, indexPath } from './field-path.ts';
 import { isJsonObject, valueAt } from '../../base/json-object.ts';
 import { encodeJson } from './encode-json.ts';
 
-/** What ajv reports, at its place in the object, in the wording of Kubernetes. */
+/** An ajv error, with its path and in Kubernetes' wording. */
 export interface TranslatedError {
   readonly cause: StatusCause;
-  /** Keys and indexes from the root to the value that is wrong. */
+  /** The keys and indexes from the root to the invalid value. */
   readonly place: readonly string[];
 }
 

@@ -23,7 +23,7 @@ export type CertificateSigner = (request: {
 
 export interface CertificateDeps extends ReadDeps {
   readonly authorizer: Authorizer;
-  /** Absent where the server has no authority to sign with. */
+  /** Absent if the server has no CA key. */
   readonly signCertificate?: CertificateSigner | undefined;
 }
 

@@ -3,13 +3,13 @@ import { metaTypes } from '../openapi/schema-names.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 
 /**
- * An address of its own for what is stored with an object, or made from it, and answered at once. Discovery and OpenAPI
- * read this; `dispatch` knows who serves it.
+ * A subresource that is stored with an object or derived from it. Discovery and OpenAPI read this description, and
+ * `dispatch` routes the requests.
  */
 export interface StoredSubresource {
   readonly name: string;
   readonly verbs: readonly ResourceVerb[];
-  /** What is sent and answered, where that is not the object itself. */
+  /** The kind that is sent and returned, if it is not the object itself. */
   readonly document?: SubresourceDocument;
   isOf(kind: ServedKind): boolean;
 }

@@ -3,17 +3,17 @@ import type { User } from '../authn/user.ts';
 import type { ResourceVerb } from '../http/request-info.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 
-/** A part of an object that is not stored with it, such as an image's content. Served by whoever knows it. */
+/** A subresource that is not stored with its object, such as an image's content. */
 export interface StreamedSubresource {
   readonly group: string;
   readonly plural: string;
   readonly name: string;
   readonly verbs: readonly ResourceVerb[];
-  /** Where the query and a `NotFound` are another server's, as behind a proxy: finds the object itself, or throws. */
+  /** Finds the object or throws. For proxies, whose query and `NotFound` errors belong to another server. */
   readonly find?: (name: string) => JsonObject;
   /**
-   * Called after authentication, authorization and a fresh read of the object. It writes the response itself, has no
-   * deadline but the signal, and may throw an `ApiError` as long as it has written nothing.
+   * Called after authentication, authorization and a fresh read of the object. Writes the response itself, with no
+   * deadline other than the signal. May throw an `ApiError` before it has written anything.
    */
   handle(request: SubresourceRequest): Promise<void>;
 }
@@ -23,15 +23,15 @@ export const sessionHeader = 'muster-session';
 
 export interface SubresourceRequest {
   readonly verb: ResourceVerb;
-  /** The object as the API shows it; it must not be changed. */
+  /** The object as the API returns it. Must not be modified. */
   readonly object: JsonObject;
-  /** The object as it is by now, for work that took long. */
+  /** Reads the current version of the object, for long operations. */
   readonly readAgain: () => Promise<JsonObject>;
-  /** What follows the sub-resource in the path. */
+  /** The path after the subresource. */
   readonly rest: string;
   readonly query: URLSearchParams;
   readonly user: User;
-  /** The Session by which they have signed in, here or at the member that has handed the request on. */
+  /** The sender's Session, on this member or on the one that forwarded the request. */
   readonly session?: { readonly name: string; readonly hasEnded: () => boolean } | undefined;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;

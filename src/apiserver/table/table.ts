@@ -13,17 +13,17 @@ export interface TableRequest {
   readonly apiVersion: string;
   /** Milliseconds, for ages. */
   readonly now: number;
-  /** Leaves out of a row's metadata who owns which field. */
+  /** Omits managedFields from each row's metadata. */
   readonly hidesOwners?: boolean;
 }
 
-/** Turns objects of one kind into rows; kept with the kind, since compiling its columns takes time. */
+/** Converts objects of one kind to rows. Cached with the kind, because compiling its columns is slow. */
 export interface Tabulator {
   /** `metadata` is that of the list or, for a single object, its resourceVersion. */
   table(objects: readonly JsonObject[], metadata: JsonObject, request: TableRequest): JsonObject;
   /** One event of a watch; only the first carries the columns. */
   watchTable(object: JsonObject, isFirst: boolean, request: TableRequest): JsonObject;
-  /** The parts of a table, for whoever writes it without building it. */
+  /** The column definitions, for callers that stream a table. */
   readonly columnDefinitions: readonly ColumnDefinition[];
   cells(object: JsonObject, now: number): readonly unknown[];
 }

@@ -29,7 +29,7 @@ import type { ResourceContext, VerbAnswer } from './resource-context.ts';
 import { updateObject } from './write/update-object.ts';
 import { type WatchDeps, watchObjects } from './watch/watch-objects.ts';
 
-/** What the verbs need together; each says itself what it looks at. */
+/** The combined dependencies of all verbs. */
 export interface DispatchDeps
   extends CertificateDeps, MeasureDeps, ReviewDeps, TokenDeps, WatchDeps, WriteDeps {
   readonly store: WritableStore;

@@ -13,9 +13,9 @@ export interface ResourceContext {
   readonly kind: ResourceKind;
   readonly user: User;
   readonly representation: Representation;
-  /** The leader's term that the client writes under; the store refuses the write when it is over. */
+  /** The leader term of the client. The store rejects the write if that term has ended. */
   readonly term: number | undefined;
-  /** Whether the same request would be let in now: logins are revoked and roles taken away while a watch is open. */
+  /** Whether the request is still authorized. Logins and roles can be revoked while a watch is open. */
   readonly isStillAllowed: () => Promise<boolean>;
 }
 
@@ -35,7 +35,7 @@ export interface ListAnswer {
   readonly remainingItemCount?: number;
 }
 
-/** An answer that is no object of the kind: a Status, a review. It is never shown as a table. */
+/** A response that is not an object of the kind, such as a Status or a review. Never shown as a Table. */
 export interface PlainAnswer {
   readonly kind: 'plain';
   readonly code: number;

@@ -1,7 +1,7 @@
 import type { Exchange } from '../http/exchange.ts';
 
 export interface Cookie {
-  /** With the prefix, browsers take it from this very host alone, and only over HTTPS. */
+  /** With the prefix, browsers accept the cookie only from this exact host, over HTTPS. */
   readonly name: `__Host-${string}`;
   readonly sameSite: 'Lax' | 'Strict';
   readonly lifeMs: number;

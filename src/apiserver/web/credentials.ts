@@ -17,7 +17,7 @@ export type Credential =
 export interface Proof {
   readonly credential: Credential;
   readonly user: User;
-  /** When the credential ends. */
+  /** When the credential expires. */
   readonly untilMs: number;
 }
 

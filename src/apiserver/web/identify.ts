@@ -18,7 +18,7 @@ export interface IdentifyDeps {
   readonly clock: Clock;
 }
 
-/** With what has proven it, unless that is a certificate. */
+/** A user, with the credential that authenticated it, unless that is a certificate. */
 export interface Sender {
   readonly user: User;
   readonly token?: string;

@@ -3,10 +3,10 @@ import { EncryptJWT, jwtDecrypt } from 'jose';
 import type { Clock } from '../../base/clock.ts';
 import type { TokenKeys } from '../authn/service-account-tokens.ts';
 
-/** Texts that only members can read or make. Each is good for one `purpose`, and until a time. */
+/** Encrypts strings so that only members can read or create them. Each has one `purpose` and an expiry time. */
 export interface Seals {
   close(purpose: string, content: object, untilMs: number): Promise<string>;
-  /** Undefined where it is not ours, for another purpose, or over. */
+  /** Returns undefined if the seal is invalid, expired or for another purpose. */
   open(
     purpose: string,
     seal: string,

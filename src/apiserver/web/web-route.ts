@@ -8,7 +8,7 @@ import { deleteOwn, issueCode, listOwn, showSession, signIn, signOut } from './s
 import { finishSignOn, startSignOn, type SignOnDeps } from './sign-on.ts';
 
 export interface WebDeps extends SignOnDeps {
-  /** Where the built page is. */
+  /** The directory of the built web page. */
   readonly webFolder?: string | undefined;
 }
 

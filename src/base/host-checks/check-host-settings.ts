@@ -2,7 +2,7 @@ import type { ShutdownUnitState } from '../shutdown-unit.ts';
 import type { HostCheck } from './host-check.ts';
 
 export interface HostSettings {
-  /** Those that exist and can be read. */
+  /** The sysctls that exist and are readable. */
   readonly sysctls: ReadonlyMap<string, number>;
   readonly missingModules: readonly string[];
   readonly kernel: string;

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 
-/** A connection whose other end may have shown who it is. Of TLS: `{}` where it has not, and null once it is closed. */
+/** A connection whose peer may have presented a certificate. TLS returns `{}` if it did not, and null after the close. */
 export interface Certified {
   getPeerCertificate(): { readonly raw?: Buffer } | null;
 }

@@ -2,7 +2,7 @@ import { UsageError } from '../usage-error.ts';
 import type { Disk, Plan, PlannedInstance, PlannedVolume } from './plan.ts';
 import { defaultProject, type OldServer } from './read-inventory.ts';
 
-/** What changes sides together: a volume cannot be written on both. */
+/** Instances and volumes that are adopted together, because a volume cannot be written on both sides. */
 export interface Group {
   readonly instances: readonly PlannedInstance[];
   readonly volumes: readonly PlannedVolume[];

@@ -11,10 +11,10 @@ export interface SourceFlags {
   readonly serverCert?: string;
 }
 
-/** Where the daemon on this host keeps its pools. */
+/** The local LXD or Incus daemon, and where it keeps its pools. */
 export interface LocalDaemon {
   readonly pid: number;
-  /** As that process sees it. */
+  /** The path in that process's mount namespace. */
   readonly directory: string;
 }
 

@@ -2,9 +2,9 @@ import { isJsonObject } from '../../base/json-object.ts';
 import type { Described, Values } from '../lxd/lxd-objects.ts';
 import { keptKey } from '../lxd/translate-config.ts';
 
-/** What an object of the old side was like before `muster adopt` changed it. It is kept in that object, in the same write. */
+/** The original settings of a source object that `muster adopt` changed. They are stored in that object, in the same write. */
 export interface Kept {
-  /** An empty value: the key was not set. */
+  /** An empty value means that the key was not set. */
   readonly config: Values;
   readonly wasRunning?: boolean;
 }

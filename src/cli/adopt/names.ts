@@ -3,11 +3,11 @@ import { mapName, mapNames, namedKinds, type NamedKind } from '../lxd/map-name.t
 import { UsageError } from '../usage-error.ts';
 import { defaultProject, type Inventory, type OldProject } from './read-inventory.ts';
 
-/** A thing of the old side. */
+/** The name of an object in the source installation. */
 export interface OldName {
   readonly kind: NamedKind;
   readonly name: string;
-  /** Of what is within one. */
+  /** Set for objects that belong to a project. */
   readonly project?: string | undefined;
 }
 

@@ -17,17 +17,17 @@ export interface AdoptFlags extends SourceFlags {
   readonly map: readonly string[];
 }
 
-/** Both sides, for one command. */
+/** The source and the cluster, for one command. */
 export interface Adoption extends ClusterConnection {
   readonly api: LxdApi;
   readonly inventory: Inventory;
   readonly nameOf: NameOf;
   readonly plan: Plan;
-  /** The names of `--map`. */
+  /** The names given with `--map`. */
   readonly asked: ReadonlyMap<string, string>;
-  /** Absent where the old side is reached by an address. */
+  /** Absent if the source is remote. */
   readonly here?: { readonly daemon: LocalDaemon; readonly member: string } | undefined;
-  /** Unlike `signal`, it outlasts Ctrl-C: for putting things back. */
+  /** Unlike `signal`, this is not aborted by Ctrl-C, so that a rollback can finish. */
   readonly lasting: AbortSignal;
 }
 

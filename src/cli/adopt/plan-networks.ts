@@ -13,9 +13,9 @@ import { defaultProject, type OldProject } from './read-inventory.ts';
 export interface NetworkPlan {
   readonly bridges: readonly PlannedBridge[];
   readonly others: readonly string[];
-  /** A card that names an interface of the host gets a Network of its own. */
+  /** A NIC that names a host interface gets its own Network. */
   findFor(project: OldProject, card: Values): Planned | undefined;
-  /** With those that `findFor` has added. */
+  /** Includes the networks that `findFor` has added. */
   list(): readonly Planned[];
 }
 

@@ -7,14 +7,14 @@ import { oldNameAnnotation, sourceLabel } from './marks.ts';
 import { formatOldName, type NameOf, type OldName } from './names.ts';
 import type { Inventory } from './read-inventory.ts';
 
-/** What one thing of the old side becomes. */
+/** The object that one source object becomes. */
 export interface Planned<T extends KubernetesObject = KubernetesObject> {
   readonly old: OldName;
   readonly resource: Resource<T>;
   readonly object: T;
-  /** What it had and will not have. */
+  /** The settings that cannot be adopted. */
   readonly left: readonly string[];
-  /** What else has to be there for it. */
+  /** The objects that it depends on. */
   readonly needs: readonly Planned[];
 }
 
@@ -33,7 +33,7 @@ export type PlannedInstance = PlannedDisk<Instance, LxdInstance> & {
 };
 export type Disk = PlannedInstance | PlannedVolume;
 
-/** A bridge that the old side runs, and that instances of both share until it is handed over. */
+/** A bridge of the source, which instances on both sides share until it is handed over. */
 export interface PlannedBridge {
   readonly name: string;
   readonly borrowed: Planned;
@@ -41,7 +41,7 @@ export interface PlannedBridge {
 }
 
 export interface Plan {
-  /** Namespaces, groups, pools, ACLs, networks and profiles, each after what it needs. */
+  /** Namespaces, groups, pools, ACLs, networks and profiles, in dependency order. */
   readonly shared: readonly Planned[];
   readonly bridges: readonly PlannedBridge[];
   readonly images: readonly (Planned & { readonly original: LxdImage })[];
@@ -49,14 +49,14 @@ export interface Plan {
   readonly instances: readonly PlannedInstance[];
   /** For the Cluster's `spec.proxy`; without credentials. */
   readonly proxy?: object | undefined;
-  /** What is left as a whole. */
+  /** The objects that are not adopted at all. */
   readonly others: readonly string[];
 }
 
 export interface Planning {
   readonly inventory: Inventory;
   readonly nameOf: NameOf;
-  /** The old side is on the hosts of members. */
+  /** The source runs on the members' hosts. */
   readonly borrowsBridges: boolean;
 }
 

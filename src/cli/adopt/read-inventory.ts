@@ -16,9 +16,9 @@ import { LxdError, type LxdApi } from './lxd-api.ts';
 export interface OldServer {
   /** `lxd` or `incus`. */
   readonly product: string;
-  /** The same on all members of a cluster, and after its certificate is renewed. */
+  /** The same on all members of the source cluster, and stable across certificate renewals. */
   readonly id: string;
-  /** The member that answers. */
+  /** The member that responded. */
   readonly name: string;
   readonly pid: number;
   readonly isClustered: boolean;
@@ -26,7 +26,7 @@ export interface OldServer {
 
 export interface OldProject extends Described {
   readonly instances: readonly LxdInstance[];
-  /** Those that its instances use, also where they are the default project's. */
+  /** The profiles that its instances use, including those of the default project. */
   readonly profiles: readonly LxdProfile[];
   readonly volumes: readonly (LxdVolume & { readonly pool: string })[];
   readonly networks: readonly LxdNetwork[];
@@ -41,7 +41,7 @@ export interface Inventory {
   readonly projects: readonly OldProject[];
   /** Absent if it has no proxy settings, or none that can be translated. */
   readonly proxy?: ProxyChange | undefined;
-  /** What is there besides, by kind and name. */
+  /** The other objects, by kind and name. */
   readonly others: readonly string[];
 }
 

@@ -26,7 +26,7 @@ export interface TakeFlags extends PlaceFlags {
   readonly force?: boolean;
   /** `--no-snapshots` makes it false. */
   readonly snapshots?: boolean;
-  /** Stop before anything is stopped. */
+  /** Only prepare, without stopping any instance. */
   readonly prepare?: boolean;
 }
 

@@ -4,7 +4,7 @@ import { describeError } from '../../base/describe-error.ts';
 
 export interface LogDeps {
   readonly readPage: (member: string, cursor: string | undefined) => Promise<AuditPage>;
-  /** Of what the entries do not show. */
+  /** Warns about gaps that the entries do not show. */
   readonly warn: (message: string) => void;
 }
 

@@ -7,7 +7,7 @@ import { UsageError } from '../usage-error.ts';
 
 const apiGroup = 'rbac.authorization.k8s.io';
 
-/** Nothing for the whole cluster. */
+/** Empty for the whole cluster. */
 export interface Scope {
   readonly namespace?: string | undefined;
   readonly instance?: string | undefined;

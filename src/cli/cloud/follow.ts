@@ -8,10 +8,10 @@ import { openProgressLine } from '../progress-line.ts';
 import { findNamed, readObjects, type CloudObjects } from './survey.ts';
 import { cloudNames } from './wish.ts';
 
-/** One thing that is waited for. */
+/** One object that the command waits for. */
 export interface Awaited {
   readonly message: string;
-  /** Nothing but a person will help, as far as its owner can tell. */
+  /** Its controller reports that it needs user action. */
   readonly isStalled?: boolean;
 }
 

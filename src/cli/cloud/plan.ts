@@ -24,14 +24,14 @@ import {
   type OvnWish,
 } from './wish.ts';
 
-/** One object that is made, or changed by a merge patch. */
+/** One object to create, or to change with a merge patch. */
 export interface Change {
   readonly resource: Resource<KubernetesObject>;
   readonly name: string;
-  /** Absent for one that is made. */
+  /** Absent for an object to create. */
   readonly stored?: KubernetesObject | undefined;
   readonly spec: object;
-  /** For people. */
+  /** A description for the user. */
   readonly what: string;
 }
 
@@ -43,7 +43,7 @@ export interface TakenDisk {
 
 export interface CloudPlan {
   readonly disks: readonly TakenDisk[];
-  /** Each waits by itself for what it needs, so that the cluster goes on without this program. */
+  /** Each object waits for its own dependencies, so the cluster continues if this program exits. */
   readonly changes: readonly Change[];
 }
 

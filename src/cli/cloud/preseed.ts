@@ -7,7 +7,7 @@ import { localDrivers, type CephWish, type DiskWish, type LocalDriver, type OvnW
 import { parseRange } from '../../base/net/address-ranges.ts';
 import { describeError } from '../../base/describe-error.ts';
 
-/** MicroCloud's, which is the same file on all hosts. */
+/** MicroCloud's preseed, which is the same file on all hosts. */
 export interface CloudPreseed {
   readonly initiator: string | undefined;
   readonly initiatorAddress: string | undefined;

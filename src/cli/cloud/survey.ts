@@ -35,11 +35,11 @@ export interface CloudHost extends HostResources {
   readonly name: string;
 }
 
-/** The cloud as it is, and what its hosts have. */
+/** The current state of the cloud, and its hosts' resources. */
 export interface Survey extends CloudObjects {
-  /** Those members that are online. */
+  /** The online members. */
   readonly hosts: readonly CloudHost[];
-  /** Absent where instances have begun to use it: other disks and cards are not for us to give them. */
+  /** Absent once instances use the profile, because their disks and NICs must not change. */
   readonly freeProfile: Profile | undefined;
 }
 

@@ -1,7 +1,7 @@
 export type LocalDriver = 'btrfs' | 'lvm' | 'zfs';
 export const localDrivers: readonly LocalDriver[] = ['btrfs', 'lvm', 'zfs'];
 
-/** What a person or a preseed wants added to the cloud. What is there already is not named, and stays as it is. */
+/** What the prompts or a preseed add to the cloud. Existing parts are not listed and stay unchanged. */
 export interface CloudWish {
   readonly local?: LocalWish | undefined;
   readonly ceph?: CephWish | undefined;
@@ -11,13 +11,13 @@ export interface CloudWish {
 export interface DiskWish {
   readonly member: string;
   readonly path: string;
-  /** Whether it may hold something, which is then lost. */
+  /** Whether existing data on the disk may be erased. */
   readonly wipe: boolean;
 }
 
 export interface LocalWish {
   readonly driver: LocalDriver;
-  /** A member without one keeps its part in a file. */
+  /** A member without a disk keeps its pool in a file. */
   readonly disks: readonly DiskWish[];
 }
 
@@ -30,7 +30,7 @@ export interface CephWish {
 }
 
 export interface OvnWish {
-  /** By member. Without any, the way out is a bridge on each member that translates addresses. */
+  /** By member. If empty, the uplink is a NAT bridge on each member. */
   readonly parents: ReadonlyMap<string, string>;
   readonly tunnelAddresses?: ReadonlyMap<string, string>;
   readonly ipv4Gateway?: string | undefined;

@@ -30,9 +30,9 @@ export interface InitFlags {
   /** A file, or "-" for standard input. */
   readonly preseed?: string;
   readonly discover?: true;
-  /** How many hosts shall join. */
+  /** The number of hosts to wait for. */
   readonly expect?: number;
-  /** Nobody is asked whether a host that knows the passphrase may join. */
+  /** Admit hosts that know the passphrase without asking. */
   readonly yes?: true;
   readonly sessionTimeout: number;
 }

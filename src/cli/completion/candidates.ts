@@ -1,10 +1,10 @@
 import type { Command, Option } from 'commander';
 
-/** What may come next on a command line. */
+/** Completions for a command line. */
 export interface Candidates {
   /** Subcommands, flags or values, with what they do. */
   readonly words: readonly { readonly word: string; readonly help: string }[];
-  /** What the command, or the flag before it, expects here: "member", "group", …. */
+  /** The kind of argument that is expected here, such as "member" or "group". */
   readonly argument?: string;
 }
 

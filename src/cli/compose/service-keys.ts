@@ -14,7 +14,7 @@ import type { Note, Variables } from './interpolate.ts';
 
 export interface Surroundings {
   readonly variables: Variables;
-  /** By its path as the file has it. Undefined: it cannot be read. */
+  /** Takes the path as written in the Compose file. Returns undefined if the file cannot be read. */
   readonly readEnvFile: (path: string) => Variables | undefined;
 }
 

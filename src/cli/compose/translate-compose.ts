@@ -11,18 +11,18 @@ import { interpolate, type Note } from './interpolate.ts';
 import { translateService, type Surroundings } from './service-keys.ts';
 
 export interface ComposeWishes extends Surroundings {
-  /** Unless the file has a name. */
+  /** Used if the file has no name. */
   readonly project: string;
-  /** Of the volumes. */
+  /** The pool for the volumes. */
   readonly pool: string;
 }
 
 type Made = Image | ImageRemote | Instance | StorageVolume;
 
 export interface Composition {
-  /** What is referred to comes first. */
+  /** In dependency order. */
   readonly objects: readonly Made[];
-  /** Each begins with the key that it is about. */
+  /** Each note starts with the key that it concerns. */
   readonly notes: readonly string[];
 }
 

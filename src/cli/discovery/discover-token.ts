@@ -5,7 +5,7 @@ import { interfaceAddressOf } from './interface-address.ts';
 import { readPassphrase } from './passphrase.ts';
 
 export interface DiscoverTokenOptions {
-  /** Of the member that this host becomes. */
+  /** The name of the new member. */
   readonly name: string;
   /** `host:port` of this host. */
   readonly address: string;
@@ -13,9 +13,9 @@ export interface DiscoverTokenOptions {
   /** Seconds. */
   readonly lookupTimeout: number;
   readonly sessionTimeout: number;
-  /** Otherwise it is asked for. */
+  /** If absent, the user is prompted for it. */
   readonly passphrase?: string | undefined;
-  /** What runs on the other host. */
+  /** The command that runs on the other host. */
   readonly initiatorCommand?: string;
   readonly askPassphrase: (question: string) => Promise<string>;
   readonly tell: (line: string) => void;

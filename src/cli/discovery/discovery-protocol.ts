@@ -10,7 +10,7 @@ export const longestMessage = 8_192;
 
 const protocol = 'muster-discovery/1';
 
-/** What the initiator answers, to whoever asks: nothing of it is secret, and nothing is believed. */
+/** The initiator's response to any query. It is neither secret nor trusted. */
 export interface Announcement {
   readonly sessionId: string;
   /** Name of the member that has opened the session. */
@@ -18,14 +18,14 @@ export interface Announcement {
   readonly port: number;
 }
 
-/** What a host wants; sealed. The nonce ties the answer to it. */
+/** A host's encrypted join request. The nonce binds the response to it. */
 export interface JoinIntent {
   readonly nonce: string;
   readonly name: string;
   readonly address: string;
 }
 
-/** Sealed. */
+/** The encrypted response to a join request. */
 export interface JoinVerdict {
   readonly nonce: string;
   readonly token?: string;

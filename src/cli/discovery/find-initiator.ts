@@ -22,9 +22,9 @@ export interface FoundInitiator extends Announcement {
 }
 
 export interface LookUp {
-  /** Address of the interface on which to ask. */
+  /** The address of the interface to search on. */
   readonly host: string;
-  /** Asked alone, where multicast does not reach it. */
+  /** Query only this address, for networks without multicast. */
   readonly initiatorAddress?: string;
   readonly timeoutMs: number;
 }
@@ -82,7 +82,7 @@ export async function findInitiator({ host, initiatorAddress, timeoutMs }: LookU
 
 export interface AskForToken extends Pick<JoinIntent, 'address' | 'name'> {
   readonly passphrase: string;
-  /** As long as the person at the initiator may take to answer. */
+  /** How long the user at the initiator may take to confirm. */
   readonly timeoutMs: number;
 }
 

@@ -13,17 +13,17 @@ import { runTrustSession } from './trust-session.ts';
 
 export interface OpenSessionOptions {
   readonly kubeconfig: string;
-  /** Of this member. */
+  /** The name of this member. */
   readonly name: string;
   readonly host: string;
   readonly timeoutSeconds: number;
-  /** Ends the session once so many hosts are members. */
+  /** Ends the session once this many hosts are members. */
   readonly expected: number | undefined;
-  /** Whoever knows the passphrase is let in. */
+  /** Admit hosts that know the passphrase without asking. */
   readonly isUnasked: boolean;
-  /** Only these are let in. */
+  /** Admit only these names. */
   readonly names?: readonly string[] | undefined;
-  /** One that the hosts know already, and that is not shown. */
+  /** A passphrase that the hosts already know. It is not printed. */
   readonly passphrase?: string | undefined;
   readonly joinCommand?: string;
   readonly tell: (line: string) => void;

@@ -2,10 +2,10 @@ import { createCipheriv, createDecipheriv, hkdfSync, randomBytes, scrypt } from 
 
 export type Direction = 'to-initiator' | 'to-joiner';
 
-/** Closes messages for those who know the passphrase of a session: whoever can open or make one knows it too. */
+/** Encrypts and authenticates messages with a session's passphrase. */
 export interface Seal {
   close(direction: Direction, message: object): string;
-  /** Undefined when it was not closed with the same passphrase, or for the other direction. */
+  /** Returns undefined if the passphrase or the direction differs. */
   open(direction: Direction, sealed: string): Readonly<Record<string, unknown>> | undefined;
 }
 

@@ -20,9 +20,9 @@ export interface TrustSessionOptions {
   readonly passphrase: string;
   /** Name of this member. */
   readonly name: string;
-  /** Address of the interface on which hosts are looked for. */
+  /** The address of the interface to listen on. */
   readonly host: string;
-  /** A join token for the host, or a `UsageError` that says why it gets none. */
+  /** Returns a join token for the host, or throws a `UsageError` with the reason. */
   readonly admit: (host: Pick<JoinIntent, 'address' | 'name'>) => Promise<string>;
   readonly tell: (line: string) => void;
 }

@@ -1,6 +1,6 @@
 import { plainLine } from '../../base/plain-line.ts';
 
-/** What one look has found; `help` is there when something should be done. */
+/** The result of one check. `help` is set if the user should act. */
 export interface Finding {
   readonly subject: string;
   readonly state: 'bad' | 'good' | 'unknown' | 'warning';

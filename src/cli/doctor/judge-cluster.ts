@@ -18,7 +18,7 @@ import { judgeNetworks } from './judge-networks.ts';
 import { judgeBackups, judgeUpgrade } from './judge-upkeep.ts';
 
 export interface ClusterReading {
-  /** The member that was asked does: all objects are then as it has last heard of them. */
+  /** The member that responded has no quorum, so all objects may be stale. */
   readonly lacksQuorum?: boolean;
   readonly cluster: Cluster | undefined;
   readonly members: readonly Member[];
@@ -30,9 +30,9 @@ export interface ClusterReading {
   readonly backups?: { readonly schedules: readonly BackupSchedule[]; readonly nowMs: number };
   /** Pools, networks, images, links and Git repositories. */
   readonly others: readonly Conditioned[];
-  /** The member's clock minus this host's, by name, as far as members could be asked. */
+  /** Each reachable member's clock minus this host's, by name. */
   readonly clockSkewMs: ReadonlyMap<string, number>;
-  /** Members that do not answer from here, and why. */
+  /** The members that are unreachable from this host, with the reason. */
   readonly unreachable: ReadonlyMap<string, string>;
 }
 

@@ -5,7 +5,7 @@ import { hostCheckTypes, type HostCheck, type HostCheckType } from '../../base/h
 import { good, warning, type Finding } from './finding.ts';
 
 export interface HostCheckReading {
-  /** As the command itself has found this host. */
+  /** The checks that the command itself ran on this host. */
   readonly local: readonly HostCheck[];
   /** The member in the data directory. */
   readonly ownName: string | undefined;

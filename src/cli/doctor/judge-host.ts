@@ -1,15 +1,15 @@
 import { gibibyte } from '../../base/sizes.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 
-/** What was read of this host; undefined where it could not be. */
+/** The facts read from this host. A field is undefined if it could not be read. */
 export interface HostReading {
   readonly isRoot: boolean;
-  /** Programs that were looked for, and the Debian package of each that is missing. */
+  /** The missing programs, each with its Debian package. */
   readonly missingPackages: readonly string[];
-  /** The same for what only application containers need. */
+  /** Like `missingPackages`, for programs that only application containers need. */
   readonly missingForApplications: readonly string[];
   readonly hasUserNamespaces: boolean;
-  /** Ids that root may hand out, from /etc/subuid. */
+  /** Root's subordinate IDs, from /etc/subuid. */
   readonly subordinateIds: number;
   readonly dataDir: string;
   readonly freeBytes: number | undefined;
@@ -17,7 +17,7 @@ export interface HostReading {
   readonly syncMs: number | undefined;
   /** The member of the data directory, if there is one. */
   readonly member: { readonly name: string; readonly address: string } | undefined;
-  /** Whether its port answers. */
+  /** Whether its port accepts connections. */
   readonly isListening: boolean | undefined;
 }
 

@@ -2,7 +2,7 @@ import { open, type FileHandle } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { formatTarHeader, readTarHeader, tarBlockBytes, tarEnd, tarPadding } from '../../base/tar.ts';
 
-/** A tar archive in a file, written piece by piece: how long an entry is may be known at its end only. */
+/** Writes a tar archive to a file. An entry's size need not be known in advance. */
 export interface ArchiveWriter {
   add(name: string, content: AsyncIterable<Buffer>): Promise<void>;
   end(): Promise<void>;

@@ -3,15 +3,15 @@ import { describeError } from '../../base/describe-error.ts';
 import type { HostRecord } from './host-record.ts';
 import { HostRefused, type HostSource, type HostState } from './host-source.ts';
 
-/** What a host is made for: to join a cluster, or to found one. */
+/** The purpose of a new host: to join a cluster or to create one. */
 export interface Goal {
-  /** Asked at most once, and only for a host that has none yet: a new token voids the one before. */
+  /** Called at most once, and only for a host without user data, because a new token revokes the previous one. */
   buildUserData(): Promise<string>;
-  /** Undefined when it is reached; else what is missing, which may be empty. */
+  /** Returns undefined once the goal is reached. Otherwise returns what is missing, which may be empty. */
   findMissing(state: HostState): Promise<string | undefined>;
-  /** Whether the host may have something by now that would be lost with it. */
+  /** Whether the host may already have data that deleting it would lose. */
   isUnderway(): Promise<boolean>;
-  /** Undoes what was noted for a host that is gone. */
+  /** Removes the records of a deleted host. */
   forget(): Promise<void>;
 }
 
@@ -19,7 +19,7 @@ export interface BringUpDeps {
   readonly source: HostSource;
   readonly clock: Clock;
   readonly tell: (line: string) => void;
-  /** By the clock. */
+  /** The deadline, by the wall clock. */
   readonly endMs: number;
   readonly keepsFailed: boolean;
 }

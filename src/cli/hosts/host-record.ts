@@ -5,16 +5,16 @@ import type { ClusterConnection } from '../cluster-connection.ts';
 export const sourceKinds = ['vm', 'maas'] as const;
 export type SourceKind = (typeof sourceKinds)[number];
 
-/** That a host was asked for. It is written before anything is made, so that all can be found again. */
+/** The request for a host. It is written first, so that everything created for it can be found. */
 export interface HostRecord {
   readonly name: string;
   readonly source: SourceKind;
-  /** Random. What is made carries it, and nothing else is ever deleted. */
+  /** A random value that marks everything created for the host. Nothing without it is deleted. */
   readonly claim: string;
-  /** Where that is, as `HostSource` says: elsewhere, to find nothing proves nothing. */
+  /** Identifies the `HostSource`. Finding nothing in another source proves nothing. */
   readonly placeId: string;
   readonly place: string;
-  /** Of a virtual machine. */
+  /** Set for a VM. */
   readonly namespace?: string;
 }
 

@@ -1,26 +1,26 @@
 import type { HostRecord } from './host-record.ts';
 
-/** Where hosts come from. It keeps nothing itself: what there is of a host is found by the claim of its record. */
+/** A provider of hosts. It keeps no state: a host's resources are found by the claim in its record. */
 export interface HostSource {
-  /** For the records of its hosts. */
+  /** Stored in the records of its hosts. */
   readonly where: Pick<HostRecord, 'namespace' | 'place' | 'placeId' | 'source'>;
   /** Changes nothing. */
   observe(host: HostRecord): Promise<HostState>;
-  /** Makes what is missing of a host that is `unstarted`, and boots it. Throws `HostRefused` where it is told no. */
+  /** Creates the missing parts of an `unstarted` host, and boots it. Throws `HostRefused` if the provider refuses. */
   start(host: HostRecord, userData: string): Promise<void>;
-  /** What helps a person to see why it has not come; lines that are safe to show. */
+  /** Returns printable lines that help to explain why the host has not come up. */
   explain(host: HostRecord): Promise<readonly string[]>;
-  /** Takes away all that carries the claim. Succeeds where there is nothing. */
+  /** Removes everything with the claim. Succeeds if there is nothing. */
   remove(host: HostRecord): Promise<void>;
 }
 
 export interface HostState {
-  /** `unstarted`: nothing has its user data yet. */
+  /** `unstarted` means that no host has the user data yet. */
   readonly kind: 'failed' | 'started' | 'unstarted';
   readonly message: string;
   readonly addresses?: readonly string[];
   readonly failureDomain?: string;
-  /** What MAAS calls it. */
+  /** The host's name in MAAS. */
   readonly maasMachine?: string;
 }
 

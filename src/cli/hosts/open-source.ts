@@ -15,7 +15,7 @@ import { openMaasSource, type MaasWishes } from './maas/maas-source.ts';
 import { openMachineSource } from './vm/machine-source.ts';
 import { readMachineShape, type MachineFlags } from './vm/read-machine-shape.ts';
 
-/** What says where a source is. */
+/** The flags that identify a host source. */
 export interface PlaceFlags extends GlobalFlags {
   /** The kubeconfig of the cluster that runs the virtual machines. */
   readonly on?: string;

@@ -15,12 +15,12 @@ export interface Download {
   readonly sha256?: string;
 }
 
-/** How a new host comes by Muster. */
+/** How Muster is installed on a new host. */
 export interface Installation {
   readonly repository?: { readonly url: string; readonly key: Buffer };
   readonly bundle?: Download;
   readonly files: readonly Download[];
-  /** For apt. */
+  /** The package names for apt. */
   readonly names: readonly string[];
 }
 

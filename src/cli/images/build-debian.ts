@@ -10,9 +10,9 @@ import { diskTools, finishingMachine, machinePackages, packingDisk } from './deb
 export interface DebianImage {
   /** Such as bookworm. */
   readonly suite: string;
-  /** Besides those that boot it. */
+  /** Packages in addition to the base system. */
   readonly packages: readonly string[];
-  /** Where the packages come from, now and inside; else where debootstrap looks. */
+  /** The mirror for the build and for the image's apt sources. The default is debootstrap's. */
   readonly mirror?: string | undefined;
   readonly isMachine: boolean;
   readonly nowMs: number;

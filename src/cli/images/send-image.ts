@@ -12,12 +12,12 @@ export interface SentImage extends Pick<Image['spec'], 'expiresAt' | 'type'> {
   readonly digest: string;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly labels?: Readonly<Record<string, string>>;
-  /** Of an image that is two files, the size of the first one. */
+  /** For a split image, the size of the first file. */
   readonly metadataBytes?: number | undefined;
   readonly open: () => Readable;
-  /** What it is called where somebody would put it by hand. */
+  /** The file's name in a member's import directory. */
   readonly file: string;
-  /** Who is to have it; unless said the cluster chooses, for a tenant cannot see the members. */
+  /** The member that stores the image. By default the cluster chooses, because tenants cannot list members. */
   readonly member?: string | undefined;
 }
 

@@ -5,18 +5,18 @@ import type { LxdInstance, LxdSnapshot, LxdVolume } from '../lxd/lxd-objects.ts'
 import type { Range, Spool } from './scratch-file.ts';
 import type { LeaveOut } from './tree-writer.ts';
 
-/** What some other program has written. All of them are told in the words of LXD, from which there is a translation. */
+/** A backup written by another program, described in LXD's terms, which are then translated. */
 export interface Backup {
-  /** For people: "an export of LXD or Incus". */
+  /** A description for the user, such as "an export of LXD or Incus". */
   readonly what: string;
-  /** It has at least one of the two. */
+  /** A backup has an instance, volumes or both. */
   readonly instance?: LxdInstance | undefined;
   readonly volume?: LxdVolume | undefined;
   /** Oldest first. */
   readonly snapshots: readonly LxdSnapshot[];
-  /** What has not even a word in LXD. */
+  /** Settings that have no equivalent in LXD. */
   readonly left: readonly string[];
-  /** Reads all of the file, and fails unless it is whole. Answers the disks by their snapshots; the present one is "". */
+  /** Reads the whole file, and fails if it is incomplete. Returns the disks by snapshot name, with "" for the current disk. */
   read(reading: Reading): Promise<ReadonlyMap<string, Disk>>;
 }
 
@@ -28,7 +28,7 @@ export interface Reading {
 
 /** The content of an Image. */
 export interface Disk {
-  /** A disk of a machine in a format of its own needs none. */
+  /** Absent for a VM disk image, which needs no metadata. */
   readonly metadata?: Buffer;
   readonly open: () => AsyncIterable<Buffer>;
 }

@@ -17,7 +17,7 @@ export interface FitFlags {
   readonly storage?: string | undefined;
 }
 
-/** What the cluster has. Undefined where the user may not see it: then the instance says what is missing. */
+/** The cluster's existing objects. A list is undefined if the user may not read it; the instance then reports what is missing. */
 export interface Here {
   readonly profiles: readonly Profile[] | undefined;
   readonly networks: readonly string[] | undefined;
@@ -27,9 +27,9 @@ export interface Here {
 
 export interface Fitted {
   readonly spec: InstanceSpec;
-  /** What has no counterpart. */
+  /** Settings that have no equivalent. */
   readonly left: readonly string[];
-  /** What is otherwise here than it was there, in sentences. */
+  /** Messages about what differs from the original. */
   readonly notes: readonly string[];
 }
 

@@ -3,7 +3,7 @@ import type { LxdSnapshot } from '../lxd/lxd-objects.ts';
 import { mapNames } from '../lxd/map-name.ts';
 
 export interface FittedSnapshot {
-  /** There, and here. */
+  /** The snapshot's original name and its new one. */
   readonly was: string;
   readonly name: string;
   readonly description: string | undefined;

@@ -6,10 +6,10 @@ import { readRange } from './scratch-file.ts';
 import { createByteReader, type ByteReader } from './tar/byte-reader.ts';
 import { isTarHeader } from './tar/header-fields.ts';
 
-/** A file of this host, without its compression. */
+/** A local file, decompressed. */
 export interface Content extends AsyncDisposable {
   readonly compression: string | undefined;
-  /** Unknown where it is compressed. */
+  /** Unknown if the file is compressed. */
   readonly sizeBytes: number | undefined;
   readonly reader: ByteReader;
 }
@@ -17,7 +17,7 @@ export interface Content extends AsyncDisposable {
 export interface Source {
   readonly file: string;
   readonly signal: AbortSignal;
-  /** Hears how far the reading is. */
+  /** Receives the read progress. */
   readonly tell?: (how: string) => void;
 }
 

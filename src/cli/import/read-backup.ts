@@ -7,7 +7,7 @@ import type { Spool } from './scratch-file.ts';
 import { showText } from './tar/entry.ts';
 
 export interface ReadBackup {
-  /** By its snapshot there; the present one is "". */
+  /** Takes the snapshot's original name, or "" for the current disk. */
   treeOf(disk: string, name?: string): Promise<Pick<Tree, 'archive' | 'disk' | 'entry'>>;
 }
 

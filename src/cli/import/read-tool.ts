@@ -4,7 +4,7 @@ import { showText } from './tar/entry.ts';
 
 export interface Tool {
   readonly words: readonly string[];
-  /** Of Debian. */
+  /** The Debian package. */
   readonly packageName: string;
   readonly input?: AsyncIterable<Buffer>;
 }

@@ -45,7 +45,7 @@ export async function* readRange(file: FileHandle, { start, end }: Range): Async
   }
 }
 
-/** One scratch file, which holds what is to be sent until all of the archive has been found whole. */
+/** A temporary file that holds the upload until the whole archive has been validated. */
 export interface Spool extends AsyncDisposable {
   append(bytes: Buffer): Promise<Range>;
   read(ranges: readonly Range[]): AsyncGenerator<Buffer>;

@@ -9,10 +9,10 @@ import { withoutHoles } from './tar/find-holes.ts';
 import { formatHeaders } from './tar/format-headers.ts';
 import { withAclsAsAttributes, type FindId } from './tar/owners.ts';
 
-/** Packs files as members unpack them. Nothing of them becomes a file of this host. */
+/** Packs files in the format that members unpack, without writing them to this host's file system. */
 export interface TreeWriter {
   add(entry: Entry): Promise<void>;
-  /** Where the gzipped tarball is in the spool. */
+  /** Returns the position of the gzipped tarball in the spool. */
   end(): Promise<readonly Range[]>;
 }
 

@@ -1,11 +1,11 @@
 import { UsageError } from '../usage-error.ts';
 
-/** What the host itself suggests. */
+/** The defaults derived from the host. */
 export interface HostDefaults {
   readonly name: string;
-  /** Of the interface with the default route. */
+  /** The address of the interface with the default route. */
   readonly address: string;
-  /** Of all its interfaces. */
+  /** The addresses of all interfaces. */
   readonly addresses?: readonly string[];
 }
 

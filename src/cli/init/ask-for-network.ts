@@ -7,7 +7,7 @@ import type { HostSurvey } from './survey-host.ts';
 
 export interface NetworkAnswers {
   readonly networks: readonly PreseedNetwork[];
-  /** For the profile "default", where that is not to be on "musterbr0". */
+  /** The NIC of the "default" profile, if it is not on "musterbr0". */
   readonly card?: Readonly<Record<string, string>>;
 }
 

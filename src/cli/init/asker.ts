@@ -1,17 +1,17 @@
-/** Asks a person; the answers of tests come from a script. */
+/** Prompts the user. Tests supply scripted answers. */
 export interface Asker {
-  /** Asks again until `check` finds nothing wrong; an empty answer means the default. */
+  /** Prompts until `check` accepts the answer. An empty answer selects the default. */
   text(question: string, options?: TextOptions): Promise<string>;
-  /** What is typed is not shown. */
+  /** Prompts without echo. */
   secret(question: string): Promise<string>;
   yesNo(question: string, byDefault: boolean): Promise<boolean>;
-  /** One line that is no question. */
+  /** Prints one line. */
   tell(line: string): void;
 }
 
 export interface TextOptions {
-  /** An empty one allows an empty answer. */
+  /** An empty default allows an empty answer. */
   readonly byDefault?: string;
-  /** What is wrong with the answer, and what would be right; undefined when it will do. */
+  /** Returns the problem with an answer and its fix, or undefined if the answer is valid. */
   readonly check?: (answer: string) => string | undefined | Promise<string | undefined>;
 }

@@ -24,7 +24,7 @@ export interface CarryOutDeps {
   readonly daemon: Daemon;
   readonly dataDir: string;
   readonly tell: (line: string) => void;
-  /** The caller goes on, and says itself what comes next. */
+  /** The caller continues, and prints the next steps itself. */
   readonly isPartOfMore?: true;
 }
 

@@ -6,9 +6,9 @@ import { findReleaseRoot } from '../../base/release-root.ts';
 
 /** Runs `musterd` of the same release as this program. */
 export interface Daemon {
-  /** To its end; its progress goes to the terminal. Rejects when it fails. */
+  /** Runs musterd to completion, with its output on the terminal. Rejects if it fails. */
   run(args: readonly string[], input?: string): Promise<void>;
-  /** Starts the member for good; says how. */
+  /** Starts the member as a daemon, and returns how it was started. */
   start(dataDir: string): Promise<string>;
 }
 

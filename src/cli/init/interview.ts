@@ -19,9 +19,9 @@ export interface InterviewDeps {
   readonly asker: Asker;
   readonly host: HostDefaults;
   readonly survey: HostSurvey;
-  /** Why no member of this host can be reached at `host:port`. */
+  /** Returns why a member on this host could not listen at `host:port`. */
   readonly findListeningProblem: (address: string) => Promise<string | undefined>;
-  /** Asks the cluster of the token what this host has to decide; nothing is changed by it. */
+  /** Fetches the member-specific settings from the token's cluster. Changes nothing. */
   readonly lookUpQuestions: (token: string, address: string) => Promise<readonly JoinQuestion[]>;
   readonly ways: JoinWays;
 }

@@ -6,13 +6,13 @@ import { UsageError } from '../usage-error.ts';
 import { checkAddress, withPort, type HostDefaults } from './addresses.ts';
 import type { Asker } from './asker.ts';
 
-/** What takes a look at another host; nothing is changed by it, here or there. */
+/** Operations that contact another host without changing either. */
 export interface JoinWays {
-  /** SHA-256 of the certificate of the cluster to which the member at this address belongs. */
+  /** Returns the SHA-256 of the CA certificate of the member at this address. */
   readonly fetchFingerprint: (addressOfMember: string) => Promise<string>;
-  /** Sends the trust password, and answers a join token. */
+  /** Sends the trust password, and returns a join token. */
   readonly fetchToken: (request: FetchTokenOptions) => Promise<string>;
-  /** Has "muster init --discover" of another host let this one in. */
+  /** Gets a join token from "muster init --discover" on another host. */
   readonly discoverToken: (name: string, address: string) => Promise<string>;
 }
 

@@ -17,15 +17,15 @@ export interface BootstrapPlan {
   readonly name: string;
   /** `host:port`. */
   readonly address: string;
-  /** Where clients are served besides. */
+  /** Additional addresses for clients. */
   readonly clientAddresses: readonly string[];
-  /** With which further hosts can join; an empty one ends that. */
+  /** The password with which hosts can join. An empty one disables that. */
   readonly trustPassword?: string;
-  /** From which further hosts are taken. */
+  /** The MAAS server that provides further hosts. */
   readonly maasServer?: MaasServer;
-  /** What that calls this host. */
+  /** This host's name in MAAS. */
   readonly maasMachine?: string;
-  /** To be made or changed once the cluster answers, in this order. */
+  /** The objects to create or update, in order, once the cluster responds. */
   readonly objects: readonly KubernetesObject[];
 }
 

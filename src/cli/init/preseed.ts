@@ -1,4 +1,4 @@
-/** `lxd init --preseed`, field by field. Everything is optional in the file; what is absent here was absent there. */
+/** The fields of `lxd init --preseed`. All are optional, and no defaults are applied. */
 export interface Preseed {
   readonly config: Readonly<Record<string, string>>;
   readonly networks: readonly PreseedNetwork[];
@@ -34,9 +34,9 @@ export interface PreseedCluster {
   readonly serverAddress?: string;
   readonly clusterAddress?: string;
   readonly clusterToken?: string;
-  /** The trust password; the certificate says whom it may be sent to. */
+  /** The trust password. It is sent only to a member that matches the certificate. */
   readonly clusterPassword?: string;
-  /** PEM, or a file with it. */
+  /** PEM, or the path of a PEM file. */
   readonly clusterCertificate?: string;
   readonly clusterCertificatePath?: string;
   readonly memberConfig: readonly PreseedMemberConfig[];

@@ -3,18 +3,18 @@ import { existsSync, readFileSync, statfsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 
-/** What the questions about storage and networks offer, and check their answers against. */
+/** The host's facts that the storage and network prompts offer and validate against. */
 export interface HostSurvey {
-  /** The drivers of pools whose programs are installed, and that the kernel can serve. */
+  /** The storage drivers whose tools are installed and that the kernel supports. */
   readonly drivers: readonly string[];
-  /** Where the data directory is on btrfs: a folder beside it. */
+  /** If the data directory is on btrfs, a directory beside it. */
   readonly btrfsFolder: string | undefined;
-  /** Whether there is the zpool "rpool", as on a host that boots from ZFS. */
+  /** Whether the zpool "rpool" exists, as on a host that boots from ZFS. */
   readonly hasRootZpool: boolean;
   readonly hasThinTools: boolean;
   readonly freeBytes: number;
   readonly interfaces: ReadonlyMap<string, 'bridge' | 'other'>;
-  /** Ubuntu's has: only there does LXD make a fan unasked. */
+  /** Whether this is an Ubuntu kernel, the only kind on which LXD creates a fan by default. */
   readonly hasFanKernel: boolean;
   readonly isBlockDevice: (file: string) => boolean;
 }

@@ -10,7 +10,7 @@ import { warnOfGit } from './warn-of-git.ts';
 /** Instances and profiles have the same settings and devices, so the same commands serve both. */
 export interface Configured {
   readonly name: string;
-  /** What their commands begin with, for advice. */
+  /** The command prefix, for hints. */
   readonly command: string;
   readonly spec: ProfileSpec;
   /** Takes a merge patch of the spec. */

@@ -5,7 +5,7 @@ import { UsageError } from '../usage-error.ts';
 import { publishForm, readMount, readPublish, toName, volumeForm, type NamedDevice } from './docker-words.ts';
 import { configChangeFor } from './instance-config.ts';
 
-/** What `lxc launch` takes besides image and name. */
+/** The options of `lxc launch`, apart from image and name. */
 export interface LaunchWishes {
   readonly config: readonly string[];
   readonly device: readonly string[];
@@ -20,7 +20,7 @@ export interface LaunchWishes {
   readonly vm?: boolean;
   /** `--no-start` makes it false. */
   readonly start?: boolean;
-  /** From here on, in the words of `docker run`. */
+  /** This and the following options are those of `docker run`. */
   readonly env?: readonly string[];
   readonly publish?: readonly string[];
   readonly volume?: readonly string[];

@@ -5,7 +5,7 @@ import { UsageError } from '../usage-error.ts';
 export interface RemotePath {
   readonly instance: string;
   readonly path: string;
-  /** Whether it ends with a slash, and so can only be a directory. */
+  /** Whether the path ends with a slash, and so must be a directory. */
   readonly isDirectory: boolean;
 }
 

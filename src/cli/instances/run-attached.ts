@@ -4,10 +4,10 @@ import { runRemote, type RemoteProgram } from '../../runtime/run-remote.ts';
 import { createDetachKeys } from './detach-keys.ts';
 
 export interface AttachOptions {
-  /** Whether the program has a terminal, which is then ours. */
+  /** Whether the program has a terminal, which is connected to ours. */
   readonly hasTerminal: boolean;
   readonly hasInput: boolean;
-  /** Whether a person can leave it alone with Ctrl-A q. */
+  /** Whether the user can detach with Ctrl-A q. */
   readonly canDetach?: true;
 }
 

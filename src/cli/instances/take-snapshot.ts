@@ -8,9 +8,9 @@ import { waitForSnapshot } from './snapshot-access.ts';
 
 export interface SnapshotOrder {
   readonly of: SnapshotOf;
-  /** Of the object. */
+  /** The name of the Snapshot object. */
   readonly name: string;
-  /** How long it is kept; for ever where nothing is said. */
+  /** How long to keep the snapshot. The default is forever. */
   readonly expiry?: string | undefined;
   readonly stateful?: boolean | undefined;
 }

@@ -15,7 +15,7 @@ export const instanceCommandMs = 2 * patienceMs + 30_000;
 
 export interface Awaited {
   readonly judge: (instance: Instance) => Progress;
-  /** What can be said of it then: "is stopped". */
+  /** The awaited state, for messages, such as "is stopped". */
   readonly done: string;
 }
 

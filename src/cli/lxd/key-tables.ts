@@ -2,7 +2,7 @@ import { UsageError } from '../usage-error.ts';
 import { splitWords } from '../words/split-words.ts';
 import { ipv4SubnetForm, readIPv4Subnet } from './read-ipv4-subnet.ts';
 
-/** How LXD's flat keys become fields. */
+/** Maps LXD's flat keys to fields. */
 export interface KeyTable {
   readonly takesUserKeys: boolean;
   readonly keys: Readonly<Record<string, KeyRule>>;

@@ -21,7 +21,7 @@ export interface LxdInstance extends LxdProfile {
   readonly expanded_config?: Values | null | undefined;
   readonly expanded_devices?: LxdDevices | null | undefined;
   readonly status?: string | undefined;
-  /** Its member; `none` where there is no cluster. */
+  /** The instance's member, or `none` outside a cluster. */
   readonly location?: string | undefined;
   readonly last_used_at?: string | undefined;
 }
@@ -29,19 +29,19 @@ export interface LxdInstance extends LxdProfile {
 export interface LxdVolume extends Described {
   readonly type?: string | undefined;
   readonly content_type?: string | undefined;
-  /** Paths of the API. */
+  /** API paths. */
   readonly used_by?: readonly string[] | null | undefined;
   readonly location?: string | undefined;
 }
 
-/** Of an instance or of a volume. Its name may begin with that one's and a slash. */
+/** A snapshot of an instance or volume. Its name may start with the parent's name and a slash. */
 export interface LxdSnapshot extends Described {
   readonly created_at?: string | undefined;
   readonly expires_at?: string | null | undefined;
   readonly stateful?: boolean | undefined;
 }
 
-/** Has settings that differ from member to member. */
+/** An object with member-specific settings. */
 export interface PerMember extends Described {
   readonly memberConfigs: Readonly<Record<string, Values>>;
 }
@@ -70,6 +70,6 @@ export interface LxdImage {
 
 export interface Translation<Spec> {
   readonly spec: Spec;
-  /** What has no counterpart, each by its name there: `raw.lxc`, `device eth0: maas.subnet.ipv4`. */
+  /** The settings that have no equivalent, by LXD's name, such as `raw.lxc` or `device eth0: maas.subnet.ipv4`. */
   readonly left: readonly string[];
 }

@@ -3,9 +3,9 @@ import type { Described, Translation, Values } from './lxd-objects.ts';
 
 export interface ConfigRules {
   readonly keys: KeyTable['keys'];
-  /** Keys that go into `spec.config` as they are. */
+  /** Keys that are copied unchanged into `spec.config`. */
   readonly free?: RegExp;
-  /** Matches `KEY=VALUE` where nobody would miss it: LXD's own notes, and what is always so here. */
+  /** Matches each `KEY=VALUE` that can be dropped silently: LXD's internal state, and Muster's fixed behavior. */
   readonly needless?: RegExp;
 }
 

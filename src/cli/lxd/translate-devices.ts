@@ -4,12 +4,12 @@ import { UsageError } from '../usage-error.ts';
 import type { LxdDevices, Translation, Values } from './lxd-objects.ts';
 import { mapName } from './map-name.ts';
 
-/** What the things are called here that an instance or a profile refers to. Undefined: there is no such thing here. */
+/** Maps the names that an instance or profile refers to. Returns undefined if there is no such object here. */
 export interface Naming {
   nameOf(kind: 'acl' | 'pool' | 'profile', name: string): string;
   volumeOf(pool: string, name: string): string | undefined;
   networkOf(card: Values): string | undefined;
-  /** Whether it is a bridge that LXD still runs: cards on it have no ACLs, routes or NAT of ours. */
+  /** Whether LXD still manages the bridge. NICs on it have no ACLs, routes or NAT from Muster. */
   isBorrowed?(network: string): boolean;
 }
 

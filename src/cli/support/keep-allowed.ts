@@ -1,6 +1,6 @@
 import { isJsonObject } from '../../base/json-object.ts';
 
-/** As much of OpenAPI as it takes to tell a field of Muster from a key that somebody has made up. */
+/** The subset of OpenAPI that distinguishes Muster's fields from user-defined keys. */
 export interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly additionalProperties?: Schema | boolean;
@@ -9,7 +9,7 @@ export interface Schema {
   readonly format?: string;
 }
 
-/** Where the texts go that were looked at. */
+/** Collects the strings that were examined. */
 export interface Tally {
   readonly kept: string[];
   readonly withheld: string[];

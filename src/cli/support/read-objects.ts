@@ -14,9 +14,9 @@ import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { eventSchema, keepAllowed, metadataSchema, type Schema, type Tally } from './keep-allowed.ts';
 
-/** What goes into a bundle, not scrubbed yet. */
+/** The content of a bundle, before it is scrubbed. */
 export interface Gathered extends Tally {
-  /** By the names of their files: texts, or what becomes JSON. */
+  /** By file name: a string, or a value to write as JSON. */
   readonly files: Map<string, unknown>;
   readonly problems: string[];
 }

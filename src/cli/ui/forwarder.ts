@@ -13,11 +13,11 @@ import { passRequest, withMember, type Asked } from './pass-request.ts';
 export interface ForwarderDeps {
   readonly ways: MemberWays;
   readonly port: number;
-  /** The link names 127.0.0.1, whose cookies every other port there gets too. */
+  /** The link uses 127.0.0.1, whose cookies every other local port receives too. */
   readonly isByIp: boolean;
-  /** Whether the connection is of the person who runs this. */
+  /** Whether the connection belongs to the user who runs this command. */
   readonly isOwnUser: (socket: Socket) => Promise<boolean>;
-  /** Told of the link that signs in again after a sign-out. */
+  /** Receives the new sign-in link after a sign-out. */
   readonly tellLink: (link: string) => void;
 }
 

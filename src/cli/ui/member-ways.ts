@@ -12,7 +12,7 @@ import { chooseEndpoint } from '../choose-endpoint.ts';
 export interface Way {
   readonly endpoint: ApiEndpoint;
   readonly connection: ApiConnection;
-  /** Aborts when another member is taken: one whose host is off would leave watches and shells silent for ever. */
+  /** Aborts when another member is chosen. A powered-off host would otherwise leave watches and shells hanging. */
   readonly left: AbortController;
 }
 

@@ -9,9 +9,9 @@ import type { MemberWays, Way } from './member-ways.ts';
 export interface Asked {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  /** As it was read when it was let in, with its query. */
+  /** The path and query that were authorized. */
   readonly path: string;
-  /** Of a WebSocket: what has come behind the request. */
+  /** For a WebSocket, the bytes received after the request. */
   readonly head?: Buffer | undefined;
   readonly signal: AbortSignal;
 }

@@ -5,7 +5,7 @@ export const manifestName = 'manifest.json';
 /** One line for each key, in the order of their revisions: `{"key", "revision", "value"}`, the value in base64. */
 export const storeName = 'store.jsonl';
 
-/** What a backup says of itself; the first file in it. */
+/** A backup's description, which is its first file. */
 export interface BackupManifest {
   readonly format: typeof backupFormat;
   readonly clusterId: string;

@@ -5,7 +5,7 @@ import { parseTar } from '../../base/tar.ts';
 export interface ReadBackup {
   readonly manifest: BackupManifest;
   readonly entries: readonly StoredEntry[];
-  /** The small files beside it, as text. */
+  /** The small accompanying files, as text. */
   readonly files: ReadonlyMap<string, string>;
 }
 

@@ -6,9 +6,9 @@ import { formatTarHeader, paddedBytes, tarEnd, tarPadding } from '../../base/tar
 
 export interface BackupContent {
   readonly manifest: Omit<BackupManifest, 'entryCount' | 'files'>;
-  /** The state at one revision; entries never change, so that it may be written slowly. */
+  /** The state at one revision. Entries are immutable, so they can be written slowly. */
   readonly entries: readonly StoredEntry[];
-  /** Small files beside it. */
+  /** Small accompanying files. */
   readonly files: ReadonlyMap<string, string>;
   readonly nowMs: number;
 }

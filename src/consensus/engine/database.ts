@@ -1,7 +1,6 @@
 /**
- * What the store needs of dqlite. A connection reaches the node of this member only, and the node
- * executes statements only while it leads: elsewhere they fail with a `DatabaseError` that
- * `isNotLeader` recognises.
+ * The store's interface to dqlite. A connection reaches only this member's node, which executes statements only while
+ * it leads. Otherwise they fail with a `DatabaseError` that `isNotLeader` recognizes.
  */
 export interface DatabaseClient {
   connect(signal: AbortSignal): Promise<DatabaseConnection>;
@@ -32,10 +31,9 @@ export interface RaftNode {
 }
 
 /**
- * One connection. dqlite answers requests of a connection in order, one at a time; requests made
- * meanwhile wait here. A request whose `signal` aborts while it waits is never sent and disturbs no other.
- * When it was already sent, the connection is closed: the late answer could not be told from the next
- * one, and closing is also what makes dqlite give up a long query and roll an open transaction back.
+ * One connection. dqlite handles its requests one at a time, so others queue here. A request that is aborted while
+ * queued is never sent. Aborting a sent request closes the connection, because its late response could not be told
+ * from the next one; that also makes dqlite cancel the query and roll back.
  */
 export interface DatabaseConnection {
   /**
@@ -45,13 +43,13 @@ export interface DatabaseConnection {
    */
   exec(sql: string, params: readonly SqlValue[], signal: AbortSignal): Promise<ExecResult>;
   query(sql: string, params: readonly SqlValue[], signal: AbortSignal): Promise<QueryResult>;
-  /** The leader as this node knows it; undefined while there is none, and always on spares. */
+  /** Returns the leader that this node knows, or undefined. Always undefined on spares. */
   leader(signal: AbortSignal): Promise<{ readonly id: string; readonly address: string } | undefined>;
   cluster(signal: AbortSignal): Promise<readonly RaftNode[]>;
   addNode(id: string, address: string, signal: AbortSignal): Promise<void>;
   assignRole(id: string, role: RaftRole, signal: AbortSignal): Promise<void>;
   removeNode(id: string, signal: AbortSignal): Promise<void>;
-  /** Hands leadership to another voter; with id 0 dqlite chooses. */
+  /** Transfers the leadership to another voter. With ID 0, dqlite chooses one. */
   transfer(id: string, signal: AbortSignal): Promise<void>;
   /** The database file and its write-ahead log as they are on this node. */
   dump(signal: AbortSignal): Promise<ReadonlyMap<string, Uint8Array>>;

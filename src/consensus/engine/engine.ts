@@ -22,10 +22,10 @@ export interface EngineOptions {
   readonly id: string;
   /** The helper's private socket. */
   readonly socketPath: string;
-  /** Absent where nobody else votes: then the node speaks with no other. */
+  /** Absent for a node without peers. */
   readonly raft?: RaftIdentity;
   readonly failureDomain: number;
-  /** The file that is given up when the disk is full, and who wants to know when that happens. */
+  /** The reserve file that is released when the disk is full, and a callback for that event. */
   readonly reserve?: { readonly file: string; readonly onUse: () => void };
   readonly timing?: Partial<EngineTiming>;
   readonly clock: Clock;
@@ -63,13 +63,13 @@ export interface Engine {
   readonly database: DatabaseClient;
   /** Pid of the running helper; for tests that kill it. */
   readonly pid: number | undefined;
-  /** Calls back each time the helper died unasked. The answer unsubscribes. */
+  /** Calls back each time the helper exits unexpectedly. Returns a function that unsubscribes. */
   onExit(callback: () => void): () => void;
-  /** Takes over a connection of another member's node, of which `hello` was read. */
+  /** Takes over a Raft connection from another member, of which `hello` has been read. */
   acceptRaft(socket: Socket, hello: Buffer): void;
-  /** Replaces the directory; streams with members that are no longer in it end at once. */
+  /** Replaces the peer directory, and closes the streams of removed peers. */
   updatePeers(peers: readonly Peer[]): void;
-  /** Kills the helper, which then starts anew: the way out where the library itself does not go on. */
+  /** Kills and restarts the helper, to recover from a stuck libdqlite. */
   restart(): void;
   close(): Promise<void>;
 }

@@ -5,7 +5,7 @@ import { ConsensusError } from '../consensus-error.ts';
 export interface HelperCommand {
   readonly helperPath: string;
   readonly args: readonly string[];
-  /** Begins the error: "DOING: what the helper said". */
+  /** The prefix of the error: "DOING: the helper's message". */
   readonly doing: string;
   readonly limitMs: number;
 }

@@ -5,7 +5,7 @@ import { splitAddress } from '../link/split-address.ts';
 import type { TlsMaterial } from '../link/pinned-tls.ts';
 import type { Peer } from '../membership/membership.ts';
 
-/** What the helper has to know before it speaks with the nodes of other members. */
+/** What the helper needs to connect to other members' nodes. */
 export interface RaftIdentity {
   readonly tls: TlsMaterial;
   readonly peers: readonly Peer[];

@@ -4,17 +4,17 @@ import { scanClientHello } from './client-hello.ts';
 import { peerProtocol, raftProtocol } from './pinned-tls.ts';
 import { createWaitingRoom } from './waiting-room.ts';
 
-/** Where a client is. */
+/** A client's address. */
 export interface RemoteEnd {
   readonly address: string;
   readonly port: number;
 }
 
-/** Who takes over a connection. The next bytes of the socket are the first of the client's TLS stream. */
+/** The handlers of new connections. The socket's next bytes are the start of the client's TLS stream. */
 export interface FrontDoorRoutes {
   readonly api: (socket: Socket, remote: RemoteEnd) => void;
   readonly peer: (socket: Socket) => void;
-  /** The socket goes to another process, so what was read of it goes along instead of being put back. */
+  /** The socket goes to another process, so the bytes already read are passed with it. */
   readonly raft: (socket: Socket, hello: Buffer) => void;
 }
 

@@ -6,11 +6,11 @@ import { ConsensusError } from '../consensus-error.ts';
 import { createFrontDoor, type FrontDoorRoutes } from './front-door.ts';
 import type { HostPort } from './split-address.ts';
 
-/** The member's one port, open. */
+/** The member's open port. */
 export interface Link {
-  /** The port that is listened on; differs from the one asked for when that was 0. */
+  /** The actual port, which differs from the requested one if that was 0. */
   readonly port: number;
-  /** Takes nothing more, and ends what those who took connections over have left open. */
+  /** Stops accepting, and closes the connections that are still open. */
   close(): Promise<void>;
 }
 

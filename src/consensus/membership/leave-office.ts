@@ -8,11 +8,11 @@ export interface LeaveOfficeOptions {
   readonly self: Peer;
   readonly membership: Membership;
   readonly isLeading: () => boolean;
-  /** Who follows this leader, the one that has for longest first. */
+  /** Returns this leader's followers, longest-connected first. */
   readonly followers: () => readonly string[];
-  /** Announces here, where this member leads, that it goes; answers within the limit whether that was seen to. */
+  /** On the leader: announces that this member is stopping. Returns whether its vote was handled within the limit. */
   readonly announce: (limitMs: number) => Promise<boolean>;
-  /** Tells the leader that this member goes; answers whether that one has seen to its vote. */
+  /** Notifies the leader that this member is stopping. Returns whether the leader has handled its vote. */
   readonly tellLeader: (isElecting: boolean, signal: AbortSignal) => Promise<boolean>;
   readonly clock: Clock;
   readonly logger: Logger;

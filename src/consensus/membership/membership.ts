@@ -1,11 +1,11 @@
 import type { Departures } from './departures.ts';
 
-/** One member as the consensus layer knows it: the identity is the key, the address only where it lives. */
+/** A member as the consensus layer sees it. Its key is its identity, and its address may change. */
 export interface Peer {
   /** The Raft node id: an unsigned 64-bit number in decimal. The member that bootstraps has 1. */
   readonly id: string;
   readonly name: string;
-  /** Its name before, while there are objects that still name it so: until then both are its own. */
+  /** The previous name, which stays reserved while objects refer to it. */
   readonly formerName?: string;
   /** `host:port` of the member's one port. */
   readonly address: string;
@@ -13,18 +13,18 @@ export interface Peer {
   readonly publicKeySha256: string;
   /** The failure domain as dqlite wants it: a number, 0 for "default". */
   readonly failureDomain: number;
-  /** The address was edited here while the daemon was stopped, and holds until the member itself says otherwise. */
+  /** The address was edited offline, and stays until the member reports another. */
   readonly isEdited?: true;
 }
 
-/** Who belongs to the cluster. Kept in the store, mirrored in a file for the time before it answers. */
+/** The cluster's members. Stored in the store, and mirrored in a file for use at startup. */
 export interface PeerDirectory {
   list(): readonly Peer[];
   findById(id: string): Peer | undefined;
-  /** Also by the former name of one that is being renamed. */
+  /** Also matches the former name of a member that is being renamed. */
   findByName(name: string): Peer | undefined;
   findByPublicKey(publicKeySha256: string): Peer | undefined;
-  /** Calls back after each change. The answer unsubscribes. */
+  /** Calls back after each change. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
 }
 
@@ -38,42 +38,39 @@ export interface DatabaseNode {
 }
 
 export interface RemoveOptions {
-  /** Somebody has given up what only this member has; the host may still be running it. */
+  /** The user has abandoned the member's data. Its host may still be running. */
   readonly isForced?: boolean;
-  /** Somebody else has its disk: the keys of the cluster that are on it have to be exchanged. */
+  /** An attacker may have the member's disk, so the cluster's keys must be rotated. */
   readonly isCompromised?: boolean;
 }
 
-/** Changes of the Raft configuration. All of them work on the leading member only, else `NotLeader`. */
+/** Changes the Raft configuration. All methods throw `NotLeader` on other members than the leader. */
 export interface Membership {
   readonly peers: PeerDirectory;
-  /** The Raft configuration as the leader has it; members that are not back in it yet are spares. */
+  /** Returns the leader's Raft configuration. Members that have not rejoined it are listed as spares. */
   listNodes(signal: AbortSignal): Promise<readonly DatabaseNode[]>;
-  /** Adds the peer to the directory and as a spare to the Raft configuration. Repeating it changes nothing. */
+  /** Adds the peer to the directory, and to Raft as a spare. Idempotent. */
   add(peer: Peer, signal: AbortSignal): Promise<void>;
-  /**
-   * Removes the peer and leaves a tombstone, so that its id can never come back. Its host resets itself when it
-   * hears of that, unless the removal was forced.
-   */
+  /** Removes the peer, and leaves a tombstone so that its ID cannot return. Its host then resets itself, unless the removal was forced. */
   remove(name: string, signal: AbortSignal, options?: RemoveOptions): Promise<void>;
   /**
-   * Lets a member whose database is lost begin with an empty one under a new id, as a spare: under the old id it
-   * could vote a second time. Answers the member as it is from now on.
+   * Gives a member that lost its database a new ID, as a spare, because it could vote twice under the old one. Returns
+   * the updated peer.
    */
   replace(id: string, signal: AbortSignal): Promise<Peer>;
-  /** Whether the key is that of a member that was removed: it never comes back, its host joins with a new one. */
+  /** Whether the key belonged to a removed member. Its host can rejoin only with a new key. */
   wasRemoved(publicKeySha256: string): boolean;
-  /** Removes a node of the Raft configuration that is no member; refuses one that is. */
+  /** Removes a Raft node that has no member. Rejects one that has. */
   removeLeftover(id: string, signal: AbortSignal): Promise<void>;
   assignRole(name: string, role: DatabaseRole, signal: AbortSignal): Promise<void>;
   transferLeadership(to: string, signal: AbortSignal): Promise<void>;
   /**
-   * The leader's soft state: milliseconds since each member was last heard. Whoever was not heard since
-   * this member leads is absent; on members that do not lead all are.
+   * Returns the milliseconds since the leader last heard from each member. Members not heard in this term are absent.
+   * Empty on followers.
    */
   lastHeard(): ReadonlyMap<string, number>;
-  /** Calls back after each change of nodes or roles through this member. The answer unsubscribes. */
+  /** Calls back after each change of nodes or roles through this member. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
-  /** Who has told this leader that it stops; whoever assigns the roles sees to theirs first. */
+  /** The members that have announced a stop to this leader. Their roles are reassigned first. */
   readonly departures: Departures;
 }

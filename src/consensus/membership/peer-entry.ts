@@ -17,17 +17,17 @@ export type TombstoneReason =
 
 export interface Tombstone extends Peer {
   readonly reason: TombstoneReason;
-  /** It left in order, with nothing that only it had: its host may be made clean. */
+  /** The member left cleanly and held no unique data, so its host may be reset. */
   readonly isReleased?: true;
-  /** Somebody else has its disk, and with it the keys of the cluster, which have still to be exchanged. */
+  /** An attacker may have the member's disk, and the cluster's keys have not been rotated yet. */
   readonly hasKeys?: true;
 }
 
 export type Farewell = Pick<Tombstone, 'hasKeys' | 'isReleased'>;
 
 /**
- * How often the cluster was founded anew from one copy: after the loss of its quorum, or from a backup. What an
- * earlier epoch went on to write does not count.
+ * Increases when the cluster is recreated from one copy, after quorum loss or from a backup. Later writes of an
+ * earlier epoch are ignored.
  */
 export interface Epoch {
   readonly epoch: number;

@@ -10,14 +10,14 @@ import { decodePeer, encodePeer, peersPrefix } from './peer-entry.ts';
 export interface RegisterSelfOptions {
   readonly self: Peer;
   readonly store: WritableStore;
-  /** Only the first member of a cluster enters itself; all others are added by a leader. */
+  /** Only the first member of a cluster registers itself. A leader adds all others. */
   readonly bootstrap: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 export interface Registration {
-  /** Resolves when the directory holds this member as it is now. */
+  /** Resolves when the directory has this member's current record. */
   done(signal: AbortSignal): Promise<void>;
   close(): Promise<void>;
 }

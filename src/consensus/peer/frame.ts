@@ -1,6 +1,6 @@
 import { ConsensusError } from '../consensus-error.ts';
 
-/** What travels between two members: a small JSON header, and bytes that JSON would only blow up. */
+/** A message between members: a small JSON header and a binary payload. */
 export interface Frame {
   readonly header: Header;
   readonly payload: Uint8Array;

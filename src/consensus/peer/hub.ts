@@ -9,11 +9,11 @@ import { encodeFrame, type Frame } from './frame.ts';
 import { readCount } from './messages.ts';
 import type { PeerConnection } from './peer-connection.ts';
 
-/** This member's own, direct connection to the leader, for as long as that lasts. */
+/** This member's direct connection to the leader. */
 export interface Upstream {
   readonly term: number;
   readonly connection: PeerConnection;
-  /** What this member has applied; ends with the connection. */
+  /** The revisions that this member has applied. Ends with the connection. */
   readonly feed: RevisionFeed;
 }
 
@@ -23,7 +23,7 @@ export interface HubOptions {
   readonly logger: Logger;
   readonly frames: BatchFrames;
   readonly upstream: () => Upstream | undefined;
-  /** Monotonic time at which a member was last heard here. */
+  /** The monotonic time at which each member was last heard here. */
   readonly heardMs: ReadonlyMap<string, number>;
 }
 

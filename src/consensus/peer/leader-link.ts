@@ -27,17 +27,17 @@ export interface LeaderLinkOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly timing: PeerTiming;
-  /** Whether this member leads: then there is nobody to follow. */
+  /** Whether this member leads, and so has no leader to follow. */
   readonly isLeading: () => boolean;
   /** Raft id of the leader as the local database node knows it. */
   readonly leaderHint: () => string | undefined;
-  /** Calls back when one of the two may have changed. */
+  /** Calls back when `isLeading` or `leaderHint` may have changed. */
   readonly subscribe: (changed: () => void) => () => void;
-  /** The leader has not been heard for longer than usual: the database may know of another. */
+  /** Called when the leader has been silent for longer than usual. The database may know a new one. */
   readonly onQuiet: () => void;
-  /** How much room this member's database has: the leader counts on those that have some. */
+  /** Returns this member's disk level, which the leader uses for admission. */
   readonly diskLevel: () => DiskLevel;
-  /** What the leader says of the room on all disks. */
+  /** Receives the cluster's disk level from the leader. */
   readonly onSpace: (level: DiskLevel) => void;
   /** Between 0 and 1, for jitter. */
   readonly random: () => number;

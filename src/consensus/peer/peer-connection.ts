@@ -7,19 +7,19 @@ import { encodeFrame, FrameReader, type Frame, type Header } from './frame.ts';
 import { decodeFailure, encodeFailure, readCount, type Encoded } from './messages.ts';
 
 export interface PeerHandlers {
-  /** Answers a request of the other side. `signal` aborts when it gives up or the connection ends. */
+  /** Handles a request from the peer. `signal` aborts when the peer cancels or the connection ends. */
   readonly answer: (frame: Frame, signal: AbortSignal) => Promise<Readonly<Record<string, unknown>>>;
   readonly push: (frame: Frame) => void;
-  /** Anything at all arrived: the other side is alive. */
+  /** Called when any data arrives from the peer. */
   readonly heard: () => void;
-  /** A ping of the other side is overdue: it may be gone, or this process stood still. */
+  /** Called when the peer's ping is overdue: the peer may be gone, or this process was paused. */
   readonly quiet?: () => void;
   readonly closed: (reason: Error) => void;
 }
 
 export interface PeerTiming {
   readonly pingMs: number;
-  /** Who hears no ping for so long takes the other side for gone: a few pings. */
+  /** The peer is considered gone after this long without a ping. */
   readonly silenceLimitMs: number;
 }
 
@@ -35,7 +35,7 @@ export interface PeerConnectionOptions {
   readonly clock: Clock;
   readonly timing: PeerTiming;
   readonly handlers: PeerHandlers;
-  /** Of the two sides one pings and the other answers some of it, so that both wake once for both. */
+  /** One side pings and the other answers some of the pings, so that each wakes only once. */
   readonly leadsPings: boolean;
 }
 

@@ -24,30 +24,30 @@ export interface PeerServerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly timing: PeerTiming;
-  /** The running term of this member, when it leads. */
+  /** Returns this member's current term, if it leads. */
   readonly term: () => LeadingTerm | undefined;
-  /** Name of the member that leads as far as this one knows. */
+  /** Returns the name of the leader that this member knows. */
   readonly leader: () => string | undefined;
-  /** Looks whether this member leads by now, and resolves when it does or does not. */
+  /** Checks whether this member has become the leader, and resolves with the result known. */
   readonly lookForTerm: () => Promise<void>;
-  /** The direct connection of this member to the leader, over which it may serve others. */
+  /** Returns this member's direct connection to the leader, through which it can relay for others. */
   readonly upstream: () => Upstream | undefined;
-  /** So many members without a replica follow the leader itself; the others follow those that hold one. */
+  /** The number of members without a replica that follow the leader directly. The others follow members with one. */
   readonly directSpares: number;
-  /** Told of members that are stopping, and of their return. */
+  /** Notified when members announce a stop, and when they return. */
   readonly departures: Departures;
-  /** The room on the disks of the followers has changed, or who follows. */
+  /** Called when the followers or their disk levels change. */
   readonly onDiskLevels: () => void;
 }
 
 export interface PeerServer {
   /** Monotonic time at which each member was last heard over any connection. */
   readonly heardMs: ReadonlyMap<string, number>;
-  /** Names of the members that follow this one directly, the longest first. */
+  /** Returns the names of the direct followers, longest-connected first. */
   followers(): readonly string[];
-  /** How much room the databases of those have. */
+  /** Returns the disk levels of the direct followers. */
   diskLevels(): ReadonlyMap<string, DiskLevel>;
-  /** Takes over a connection of another member, its TLS bytes unread. */
+  /** Takes over a connection from another member, before its TLS handshake. */
   accept(socket: Socket): void;
   close(): void;
 }

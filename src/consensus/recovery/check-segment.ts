@@ -13,11 +13,11 @@ export function raftChecksum(bytes: Uint8Array): number {
   return crc >>> 0;
 }
 
-/** What a file of the log holds, as far as it can be read. */
+/** The readable content of a log segment. */
 export interface SegmentContent {
   readonly entryCount: number;
   readonly newestTerm: number;
-  /** What is wrong, and where; undefined when nothing is. */
+  /** The damage and its position, or undefined if there is none. */
   readonly problem?: string;
 }
 

@@ -19,7 +19,7 @@ export interface StoredKeys {
 
 export interface NewEpoch {
   readonly reason: Epoch['reason'];
-  /** Everybody who belongs to the cluster from now on, each under an id that was never used. */
+  /** The members of the new epoch, each with a new ID. */
   readonly peers: readonly Peer[];
   readonly nowMs: number;
 }

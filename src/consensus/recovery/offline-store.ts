@@ -15,7 +15,7 @@ import { createTransactionIds } from '../store/transaction-ids.ts';
 
 export interface OfflineOptions {
   readonly helperPath: string;
-  /** The database directory, of which this id is the only voter. Id 1 founds one in an empty directory. */
+  /** The database directory, whose only voter is this ID. ID 1 creates a database in an empty directory. */
   readonly directory: string;
   readonly id: string;
   readonly clock: Clock;
@@ -24,11 +24,11 @@ export interface OfflineOptions {
 
 export interface OfflineStore {
   readonly state: StoreState;
-  /** Writes entries at the revisions that they had. */
+  /** Writes entries at their original revisions. */
   readonly load: (entries: readonly StoredEntry[]) => Promise<void>;
   /**
-   * Writes all operations far above everything that was ever seen, and forgets all history: whoever followed what
-   * came before, or a future that is lost, is told to look anew. Answers the last revision that it has written.
+   * Writes the operations far above all earlier revisions and compacts all history, so that every client must list
+   * again. Returns the last revision written.
    */
   readonly beginAnew: (operations: readonly WriteOperation[]) => Promise<number>;
 }

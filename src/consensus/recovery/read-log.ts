@@ -4,7 +4,7 @@ import type { RaftNode, RaftRole } from '../engine/database.ts';
 import { readEntries } from './check-segment.ts';
 
 export interface LogSummary {
-  /** As this member last heard of it; the newest change may not have reached it. */
+  /** The last configuration that this member received, which may be outdated. */
   readonly configuration: readonly RaftNode[];
   readonly lastTerm: number;
   readonly lastIndex: number;

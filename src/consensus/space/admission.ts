@@ -2,15 +2,15 @@ import { isWorse, type DiskLevel } from './disk-level.ts';
 
 export interface VoterSpace {
   readonly name: string;
-  /** Undefined: it cannot be reached, so no majority counts on it. */
+  /** Undefined if the voter is unreachable, and so does not count toward a majority. */
   readonly level: DiskLevel | undefined;
 }
 
 export interface Admission {
   readonly level: DiskLevel;
-  /** Whose disks have to get room before more is admitted. */
+  /** The members whose disks need more space before more writes are admitted. */
   readonly short: readonly string[];
-  /** Who could lead instead of the member that does, and should. */
+  /** The members that should take over the leadership. */
   readonly heirs: readonly string[];
 }
 

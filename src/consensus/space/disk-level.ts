@@ -4,17 +4,17 @@ import { mebibyte } from '../../base/sizes.ts';
 export type DiskLevel = 'full' | 'low' | 'ok';
 
 export interface DiskMeasure {
-  /** What a process of ours may still take. */
+  /** The space that our processes can still use. */
   readonly freeBytes: number;
-  /** Of the biggest snapshot of the database: the next one is written beside it. */
+  /** The size of the largest database snapshot. The next one is written beside it. */
   readonly snapshotBytes: number;
-  /** Set aside for the time when nothing else is left; not part of what is free. */
+  /** The size of the reserve file, which is not counted as free. */
   readonly reserveBytes: number;
 }
 
 export interface DiskReport extends DiskMeasure {
   readonly level: DiskLevel;
-  /** Less than this left is `low`. */
+  /** The level is `low` below this much free space. */
   readonly neededBytes: number;
 }
 

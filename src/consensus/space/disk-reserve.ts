@@ -4,7 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import { type DiskReport, recovery, segmentBytes, segmentsBytes } from './disk-level.ts';
 
 export interface DiskReserveOptions {
-  /** Sets so much aside in all. */
+  /** Grows the reserve to this total size. */
   readonly grow: (bytes: number) => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;

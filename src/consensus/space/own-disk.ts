@@ -7,7 +7,7 @@ import { measureDisk } from './measure-disk.ts';
 
 export interface OwnDiskOptions {
   readonly databaseDir: string;
-  /** The file that is given up when the disk is full. */
+  /** The reserve file that is released when the disk is full. */
   readonly reserveFile: string;
   readonly helperPath: string;
   readonly clock: Clock;

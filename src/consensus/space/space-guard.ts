@@ -15,11 +15,11 @@ export interface SpaceGuardOptions {
   readonly prefixes: KeptPrefixes;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Monotonic time at which this member began to lead; undefined while it does not. */
+  /** Returns the monotonic time at which this member became the leader, or undefined if it does not lead. */
   readonly leadingSinceMs: () => number | undefined;
-  /** Tells the followers, one of which leads next. */
+  /** Sends the level to the followers, because one of them leads next. */
   readonly announce: (level: DiskLevel) => void;
-  /** Of the members that follow this one, while it leads. */
+  /** Returns the followers' levels, while this member leads. */
   readonly levels: () => ReadonlyMap<string, DiskLevel>;
   readonly listVoters: (signal: AbortSignal) => Promise<readonly string[]>;
   readonly handOver: (to: string, signal: AbortSignal) => Promise<void>;

@@ -1,11 +1,11 @@
 import type { StoredEntry, Transaction, WriteOperation } from '../store/store.ts';
 import type { DiskLevel } from './disk-level.ts';
 
-/** Keys below which writes are let through longer than others. */
+/** Key prefixes that stay writable longer than others when disks fill. */
 export interface KeptPrefixes {
-  /** Without these the cluster could not help itself: at any time. */
+  /** Always writable, because the cluster needs them to recover. */
   readonly vital: readonly string[];
-  /** They say what is wrong: while there is some room. */
+  /** Writable until the disks are full, because they report the problem. */
   readonly telling: readonly string[];
 }
 

@@ -3,18 +3,15 @@ import { createDeadline } from '../../base/deadline.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import type { CommitResult, Transaction, LeadershipView } from './store.ts';
 
-/** Where this member's writes go now: its own sequencer, or a connection to the leader's. */
+/** The current destination of this member's writes: its own sequencer, or a connection to the leader's. */
 export interface CommitTarget {
   readonly term: number;
   /** Name of the member that leads. */
   readonly leader: string;
   readonly isLocal: boolean;
-  /**
-   * Once this member's state has this revision, it holds everything that was ever committed through
-   * a target before this one: what is missing then was never written.
-   */
+  /** At this revision, the local state contains every commit of earlier targets. A write that is missing then was never committed. */
   readonly settledRevision: number;
-  /** Rejects with `Unknown` when it was sent and the answer is lost; with `NotLeader` when not sent. */
+  /** Rejects with `Unknown` if the write was sent and its response is lost, and with `NotLeader` if it was not sent. */
   submit(transaction: Transaction, transactionId: string, signal: AbortSignal): Promise<CommitResult>;
   readPoint(signal: AbortSignal): Promise<number>;
 }

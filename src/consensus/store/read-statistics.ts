@@ -11,7 +11,7 @@ export interface StatisticsSource {
   readonly limits: Pick<CompactionLimits, 'ageMs' | 'minRevisions'>;
   readonly nowMs: number;
   readonly term: number | undefined;
-  /** The running term, on the member that leads. */
+  /** The current term, on the leader. */
   readonly leading: Pick<LeadingTerm, 'queue'> | undefined;
   readonly disk: Pick<DiskReport, 'freeBytes' | 'neededBytes' | 'reserveBytes'>;
 }

@@ -27,7 +27,7 @@ export interface ReplicatedStoreOptions {
   readonly leadership: LeadershipView;
   readonly transactionIds: TransactionIds;
   readonly readStatistics: () => StoreStatistics;
-  /** How long a write or a read barrier waits for somebody to lead: a few elections. */
+  /** How long a write or read barrier waits for a leader: a few election timeouts. */
   readonly leaderPatienceMs: number;
 }
 

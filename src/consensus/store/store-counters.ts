@@ -4,20 +4,20 @@ export const batchSizeBounds = [1, 2, 4, 8, 16, 32, 64, 120] as const;
 export interface CounterValues {
   /** Transactions that this member's sequencer committed. */
   readonly commits: number;
-  /** Transactions whose condition did not hold. */
+  /** Transactions whose preconditions failed. */
   readonly conflicts: number;
-  /** Repeated transactions that were answered with their first outcome. */
+  /** Repeated transactions that got their first outcome. */
   readonly repeats: number;
   /** Transactions refused because a queue was full. */
   readonly overloads: number;
   /** Transactions refused because disks were nearly full. */
   readonly spaceRefusals: number;
   readonly batches: number;
-  /** How many batches had at most this many transactions, not counting those of the bound before. */
+  /** A histogram of batch sizes, by upper bound. The buckets are not cumulative. */
   readonly batchSizes: ReadonlyMap<number, number>;
-  /** Time spent on writing batches, from sending one to the answer. */
+  /** The time from sending each batch to its response, summed. */
   readonly writeMs: number;
-  /** Read points given out under the lease, and those that took a round of their own or a batch's. */
+  /** Reads served under the lease, and those that needed a Raft round. */
   readonly leasedReads: number;
   readonly provenReads: number;
   /** Changes of the leader that this member saw since it started. */

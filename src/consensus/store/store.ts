@@ -2,13 +2,10 @@ import type { ConsensusError } from '../consensus-error.ts';
 import type { CounterValues } from './store-counters.ts';
 
 /**
- * The revisioned key-value store that everything stands on, as whoever reads it has it; to write takes a `WritableStore`.
- * Keys are strings ordered by code unit, values are opaque bytes, and every committed transaction gets the next revision:
- * one counter for the whole store, dense, starting at 1.
- *
- * Each member holds the whole current state and a ring of recent history in memory, so `get`,
- * `range` and `watch` never leave the process. They may lag behind the leader: call `readBarrier`
- * first where the answer has to be linearizable.
+ * The read interface of the revisioned key-value store; writing needs a `WritableStore`. Keys are strings ordered by
+ * code unit, and values are opaque bytes. Each committed transaction gets the next revision, from one dense counter
+ * that starts at 1. Each member holds the current state and recent history in memory, so `get`, `range` and `watch`
+ * are local and may lag. Call `readBarrier` first for a linearizable read.
  */
 export interface Store extends StoreReader {
   /** Resolves when this member's cache holds everything that was committed before the call. */
@@ -19,17 +16,17 @@ export interface Store extends StoreReader {
 
   readonly leadership: LeadershipView;
 
-  /** What this member holds and did since it started. Cheap; for metrics and tests. */
+  /** Returns this member's counters since it started. Cheap, for metrics and tests. */
   readStatistics(): StoreStatistics;
 }
 
 export interface StoreStatistics extends CounterValues {
   readonly revision: number;
   readonly compactedRevision: number;
-  /** How much older than the age limit the oldest revision is that could be compacted; 0 when all is well. */
+  /** How far the oldest compactable revision exceeds the age limit. Normally 0. */
   readonly compactionLagMs: number;
   readonly keys: number;
-  /** Revisions in the history, and bytes of values that only it keeps alive. */
+  /** The number of revisions in the history, and the bytes of values that only it retains. */
   readonly historyLength: number;
   readonly historyBytes: number;
   readonly watchers: number;
@@ -39,17 +36,17 @@ export interface StoreStatistics extends CounterValues {
   /** Transactions that wait for the next batch; 0 on a member that does not lead. */
   readonly queueLength: number;
   readonly queueBytes: number;
-  /** What the database of this member may still take, and what it needs to take any write. */
+  /** The space available to this member's database, and the space that it needs to accept all writes. */
   readonly diskFreeBytes: number;
   readonly diskNeededBytes: number;
-  /** Set aside for deletions on a full disk. */
+  /** Space reserved for deletions on a full disk. */
   readonly diskReserveBytes: number;
 }
 
 export interface StoreReader {
   /** The newest revision in this member's cache. */
   readonly revision: number;
-  /** The oldest revision that can still be read, and watched from; older ones answer `Compacted`. */
+  /** The oldest revision that can be read or watched. Older ones throw `Compacted`. */
   readonly compactedRevision: number;
 
   get(key: string): StoredEntry | undefined;
@@ -58,11 +55,10 @@ export interface StoreReader {
   range(prefix: string, options?: RangeOptions): RangeResult;
 
   /**
-   * Delivers every change with a revision above `fromRevision`, whole revisions at a time, in order,
-   * without a gap, and only for keys that start with `prefix`. Throws `Compacted` when that history is
-   * gone. Past changes are delivered before it returns. The callback must not block; it gets an empty list of changes when the revision moved on
-   * without a change under the prefix, so that bookmarks can follow. `ended` is called once when the
-   * store cannot go on: `Compacted` after this member missed more than is kept, `Closed` at shut-down.
+   * Delivers every change above `fromRevision` to keys that start with `prefix`, in order, without gaps, in whole
+   * revisions. Past changes are delivered before this returns; it throws `Compacted` if they are gone. The callback
+   * must not block. It gets an empty list when the revision advances without a matching change, for bookmarks. `ended`
+   * is called once: with `Compacted` if this member missed too much, or with `Closed` at shutdown.
    */
   watch(prefix: string, fromRevision: number, deliver: WatchCallback, ended: WatchEnd): WatchHandle;
 }
@@ -84,7 +80,7 @@ export interface RangeOptions {
 export interface RangeResult {
   readonly revision: number;
   readonly entries: readonly StoredEntry[];
-  /** Entries that were left out because of `limit`. */
+  /** The number of entries omitted because of `limit`. */
   readonly remaining: number;
 }
 
@@ -101,9 +97,9 @@ export interface Condition {
 export interface Transaction {
   readonly conditions: readonly Condition[];
   readonly operations: readonly WriteOperation[];
-  /** Set by controllers: the commit is refused as `Fenced` unless this term still leads. */
+  /** Set by controllers. The commit fails with `Fenced` unless this term still leads. */
   readonly term?: number;
-  /** Part of a deletion, which makes room in the end: it is taken on a full disk too. */
+  /** The transaction is part of a deletion, so it is accepted on a full disk. */
   readonly isRemoval?: true;
 }
 
@@ -133,6 +129,6 @@ export interface LeadershipView {
   readonly leadingTerm: number | undefined;
   /** Name of the member that leads, as far as this one knows. */
   readonly leader: string | undefined;
-  /** Calls back now and after each change. The answer unsubscribes. */
+  /** Calls back now and after each change. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
 }

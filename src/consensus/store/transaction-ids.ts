@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 
-/** Ids that no other member and no other run of this one gives out. */
+/** Generates IDs that are unique across members and restarts. */
 export interface TransactionIds {
   next(): string;
 }

@@ -1,14 +1,13 @@
 import type { CommitResult, Store, Transaction } from './store.ts';
 
-/** The API server has it, so that every write passes its checks. Who else may is in `.dependency-cruiser.js`. */
+/** Only the API server uses this, so that every write passes its checks. `.dependency-cruiser.js` lists the exceptions. */
 export interface WritableStore extends Store {
   /**
-   * Commits all operations at one new revision, or none. A failed condition is a `conflict` result,
-   * never an error, and does not disturb other transactions in the same batch. Resolves after this
-   * member's own cache holds the revision, so that the caller can read its own write, unless the member was
-   * cut off between the leader's answer and the change itself.
-   * Rejects with a `ConsensusError`; `Unknown` says that the outcome could not be found out. A transaction writes
-   * `operationLimit` keys at most, each once: whoever has more to write does it in steps that can each be the last.
+   * Commits all operations at one new revision, or none. A failed precondition returns `conflict` and does not affect
+   * the rest of the batch. Resolves once the local cache has the revision, unless the member is partitioned right
+   * after the leader's response. Rejects with a `ConsensusError`, which is `Unknown` if the outcome could not be
+   * determined. A transaction writes at most `operationLimit` distinct keys; split larger changes into steps that are
+   * safe to interrupt.
    */
   commit(transaction: Transaction, signal: AbortSignal): Promise<CommitResult>;
 }

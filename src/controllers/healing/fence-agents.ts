@@ -12,10 +12,10 @@ export type RunHook = (
   args?: readonly string[],
 ) => Promise<{ readonly exitCode: number; readonly stderr: string }>;
 
-/** Speaks the protocol of ClusterLabs' fence agents: lines of `name=value` in, an exit code out. */
+/** Runs ClusterLabs' fence agents, which read `name=value` lines and return an exit code. */
 export interface FenceAgents {
   readonly readPower: (device: FenceDevice, signal: AbortSignal) => Promise<'off' | 'on'>;
-  /** Resolves when the device, asked afterwards, says that the host is off. */
+  /** Resolves once the device confirms that the host is off. */
   readonly switchOff: (device: FenceDevice, signal: AbortSignal) => Promise<void>;
 }
 

@@ -25,7 +25,7 @@ import type { World } from '../views/world.ts';
 import type { PowerCuts } from './power-cuts.ts';
 import { bootsBefore, isDelaying, type BootOf } from '../../api/instance/boot-sequence.ts';
 
-/** All that is read here may be stale: each write to an instance names the version that it was decided on. */
+/** These reads may be stale, so each write to an instance is conditional on its version. */
 export interface HealerDeps extends Pick<ControllerTools, 'clock' | 'clusterApi' | 'events'> {
   readonly settings: () => HealingSettings;
   readonly listMembers: () => readonly Member[];
@@ -34,7 +34,7 @@ export interface HealerDeps extends Pick<ControllerTools, 'clock' | 'clusterApi'
   readonly devicesOf: (member: string) => readonly FenceDevice[];
   readonly judgeHealable: (instance: Instance) => Saying | undefined;
   readonly listBeingHealed: () => readonly Instance[];
-  /** Those that have been healed at some time. */
+  /** Returns the instances that have ever been healed. */
   readonly listHealed: () => readonly Instance[];
   readonly bootOf: BootOf;
   readonly findPlace: FindPlace;

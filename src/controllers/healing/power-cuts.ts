@@ -9,13 +9,13 @@ import type { ControllerTools } from '../controller.ts';
 import type { FenceAgents } from './fence-agents.ts';
 import { switchOffGroup } from './switch-off-group.ts';
 
-/** Switches hosts off beside the looks at their members: a device may take a minute to fail. */
+/** Powers hosts off in the background, because a fence device may take a minute to fail. */
 export interface PowerCuts {
-  /** How it stands during this outage of the member; begins it, or tries again, when that is due. */
+  /** Returns the state for the member's current outage, and starts or retries the power-off when it is due. */
   ensure(member: Member): PowerCut;
 }
 
-/** Empty during the first try, and for a member without a device. */
+/** Empty during the first attempt, and for a member without a fence device. */
 export interface PowerCut {
   readonly switchedOffBy?: string;
   readonly problem?: string;

@@ -13,9 +13,9 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 
 export interface OvnAuthority {
   readonly certPem: string;
-  /** Answers the one that is given while that is good, and undefined for what is no key. */
+  /** Returns the given certificate while it is valid, or a new one. Undefined for an invalid key. */
   certify(name: string, publicKeyPem: string, certPem: string | undefined): Promise<string | undefined>;
-  /** Of the controllers. */
+  /** The controllers' credentials. */
   readonly credentials: OvnCredentials;
 }
 

@@ -7,11 +7,11 @@ import { nameSource } from '../../api/storage/snapshot-source.ts';
 import type { Disk } from '../../reconcilers/transfer/judge-plan.ts';
 import type { Side } from './side.ts';
 
-/** One look at a transfer. Each phase can be done again from any point: it sees on both sides what is done already. */
+/** One reconcile of a Transfer. Each phase is idempotent, because it checks both sides for what is already done. */
 export interface Passage {
   readonly stored: Transfer;
   readonly spec: TransferSpec;
-  /** The draft. It is written before the next phase begins. */
+  /** The draft status, which is written before the next phase begins. */
   readonly status: TransferStatus;
   readonly run: string;
   readonly source: Side;
@@ -24,7 +24,7 @@ export type PhaseName = NonNullable<TransferStatus['phase']>;
 
 export interface Waiting {
   readonly waitsFor: string;
-  /** Something has gone wrong, and is tried again. */
+  /** A step failed and will be retried. */
   readonly isTrouble?: boolean;
 }
 

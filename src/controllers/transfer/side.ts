@@ -19,10 +19,10 @@ import {
 import type { ClusterApi, ListOptions } from '../../runtime/cluster-api.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 
-/** How transfers reach clusters. Neither way has the rights of a controller. */
+/** The API clients of a transfer. Neither has a controller's permissions. */
 export interface Clusters {
   readonly own: ClusterApi;
-  /** The other cluster of a link, as that link. */
+  /** Returns a client for the linked cluster, authenticated as the link. */
   readonly linked: (link: string) => ClusterApi;
 }
 

@@ -12,14 +12,11 @@ import { isOtherSpec } from '../../runtime/what-changed.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { References } from './references.ts';
 
-/**
- * Placements and moves that were decided but that the cache does not show yet. Without them, a burst of instances would
- * all see the same member as the emptiest.
- */
+/** Placements and moves that the cache does not show yet. Without them, a burst of instances would all choose the same member. */
 export interface AssumedPlacements {
   readonly assume: (key: string, member: string) => void;
   readonly forget: (key: string) => void;
-  /** Where the instance is, or is about to be. */
+  /** Returns the instance's current or assumed member. */
   readonly memberOf: (instance: Instance) => string | undefined;
 }
 

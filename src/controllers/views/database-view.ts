@@ -6,25 +6,25 @@ import type { DatabaseRole } from '../../reconcilers/member/role-view.ts';
 /** After so long a silence a member may be gone: nothing is made to depend on it. */
 export const silentMs = 3_000;
 
-/** What controllers may ask of, and do to, the consensus layer; the daemon wires it. */
+/** The controllers' interface to the consensus layer, provided by the daemon. */
 export interface DatabaseControl {
   listNodes(signal: AbortSignal): Promise<readonly DatabaseNode[]>;
   assignRole(member: string, role: DatabaseRole, signal: AbortSignal): Promise<void>;
   transferLeadership(to: string, signal: AbortSignal): Promise<void>;
-  /** Takes the member out of the cluster for good. Its host resets itself then, unless this is forced. */
+  /** Removes the member permanently. Its host then resets itself, unless the removal is forced. */
   remove(member: string, signal: AbortSignal, manner: RemovalManner): Promise<void>;
-  /** Milliseconds since each member was last heard; only members that this leader heard. */
+  /** Returns the milliseconds since each member was last heard. Omits members that this leader has not heard. */
   lastHeard(): ReadonlyMap<string, number>;
   readonly departures: DepartureView;
-  /** Calls back after each change of nodes or roles: only the leader makes any. The answer unsubscribes. */
+  /** Calls back after each change of nodes or roles, which only the leader makes. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
 }
 
-/** Members that have told this leader that they are stopping. */
+/** The members that have announced a stop to this leader. */
 export interface DepartureView {
-  /** Stopping or stopped, until they are back. */
+  /** The members that are stopping or stopped, until they return. */
   readonly names: ReadonlySet<string>;
-  /** Lets those stop that wait until their roles have been seen to. */
+  /** Lets the members that wait for their role changes stop. */
   release(names: ReadonlySet<string>): void;
   subscribe(told: () => void): () => void;
 }
@@ -36,9 +36,9 @@ export interface DatabaseNode {
   readonly isLeader: boolean;
 }
 
-/** The last answer of the database, for decisions that cannot wait for one. */
+/** The cached Raft configuration, for synchronous decisions. */
 export interface DatabaseView {
-  /** Undefined until the first answer. */
+  /** Returns undefined until the first response. */
   nodes(): readonly DatabaseNode[] | undefined;
   readonly nodeOf: (member: string) => DatabaseNode | undefined;
   readonly silenceOf: (member: string) => Silence;
@@ -48,7 +48,7 @@ export interface DatabaseView {
 export interface DatabaseViewOptions {
   readonly database: Pick<DatabaseControl, 'lastHeard'>;
   readonly clock: Clock;
-  /** This member: nobody has to hear it. */
+  /** This member, which needs no heartbeat. */
   readonly memberName: string;
 }
 

@@ -2,10 +2,10 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 
-/** The objects of a cache in groups, kept up to date, so that nobody looks through thousands for a few. */
+/** An incrementally maintained index of a cache's objects, by group. */
 export interface ObjectIndex<T> {
   readonly of: (group: string) => readonly T[];
-  /** Those that are in any group. */
+  /** Returns the objects that are in any group. */
   readonly list: () => readonly T[];
   readonly close: () => void;
 }

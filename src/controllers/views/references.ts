@@ -25,24 +25,24 @@ import {
 import type { ControllerInformers } from '../informers.ts';
 import { createReferrers, referenceTo } from './referrers.ts';
 
-/** Who refers to what, answered from the caches. */
+/** Queries about references between objects, served from the caches. */
 export interface References {
-  /** Those that name the object, themselves or through a profile. */
+  /** Returns the instances that refer to the object, directly or through a profile. */
   instancesOf(resource: AnyResource, object: Named): readonly Instance[];
-  /** The same, and profiles with a device that names it, as people name them. */
+  /** Returns display names of those instances, and of profiles with a device that refers to the object. */
   listUsers(resource: AnyResource, object: Named): readonly string[];
-  /** How many instances name the object of this key, without looking at them. */
+  /** Returns the number of instances that refer to this key, in constant time. */
   countUsers(resource: AnyResource, key: string): number;
-  /** Keys of the objects of a kind that the instance names. */
+  /** Returns the keys of the objects of one kind that the instance refers to. */
   keysNamedBy(instance: Instance, resource: AnyResource): readonly string[];
-  /** Of any namespace. */
+  /** Searches all namespaces. */
   instancesWithAddress(reservation: Reservation): readonly Instance[];
-  /** Those of any namespace that have this MAC address without setting it. */
+  /** Returns the instances, in any namespace, that have this MAC address without setting it. */
   instancesWithDefaultHwaddr(reservation: Reservation): readonly Instance[];
   devicesOf(instance: Instance): Devices;
-  /** With those of its profiles that exist. */
+  /** Applies the instance's profiles, skipping missing ones. */
   expand(instance: Instance): ExpandedInstance;
-  /** Lets go of the caches. */
+  /** Unsubscribes from the caches. */
   close(): void;
 }
 

@@ -5,9 +5,9 @@ import { keyOf, type Resource } from '../../api/resource.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
 import type { ControllerInformers } from '../informers.ts';
 
-/** Which instances refer to something, kept up to date: each of them changes often, and there are thousands. */
+/** An incrementally maintained index of the instances that refer to something. */
 export interface Referrers {
-  /** Keys of instances. */
+  /** Returns instance keys. */
   of(reference: string): ReadonlySet<string>;
   close(): void;
 }

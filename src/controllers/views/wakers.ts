@@ -32,9 +32,9 @@ export function onAvailability<T extends KubernetesObject>(
 }
 
 export interface Concern<S extends KubernetesObject, T extends KubernetesObject> {
-  /** Asked once a change, so that what does not matter costs nothing. */
+  /** Called once per change, to skip irrelevant changes cheaply. */
   readonly when?: (change: InformerChange<S>) => boolean;
-  /** Asked for each target. */
+  /** Called for each target. */
   readonly concerns?: (target: T, change: InformerChange<S>) => boolean;
 }
 

@@ -12,7 +12,7 @@ import { createIndexes, type Indexes } from './indexes.ts';
 import { createPlaceFinder } from './place-finder.ts';
 import { createReferences, type References } from './references.ts';
 
-/** All that controllers know; one for all of them. */
+/** The cluster state that all controllers share. */
 export interface World extends Omit<Bookkeeping, 'close'> {
   readonly informers: ControllerInformers;
   readonly references: References;
@@ -22,9 +22,9 @@ export interface World extends Omit<Bookkeeping, 'close'> {
   readonly database: DatabaseView;
   readonly settings: () => ClusterSettings;
   readonly listOnlineMembers: () => readonly string[];
-  /** Whether the cluster has this member, as far as the caches and the database tell. */
+  /** Whether the caches or the database list this member. */
   readonly hasMember: (name: string) => boolean;
-  /** Lets go of the caches. */
+  /** Unsubscribes from the caches. */
   close(): void;
 }
 

@@ -12,7 +12,7 @@ import { openStore } from './open-store.ts';
 
 export interface RunBackupsDeps extends Pick<BackupDeps, 'events' | 'member'> {
   readonly context: MemberContext;
-  /** Speaks for the cluster. */
+  /** Authenticates as a controller. */
   readonly endpoint: ApiEndpoint;
   readonly membership: Pick<Membership, 'peers'>;
   readonly store: Store;

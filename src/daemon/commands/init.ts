@@ -13,7 +13,7 @@ import { describeListening, prepareMember, type PrepareFlags } from './prepare.t
 
 export interface InitFlags extends PrepareFlags {
   readonly name: string;
-  /** Where the disks of the pool "local" go, if not into the data directory. */
+  /** The location of the pool "local", if it is not in the data directory. */
   readonly poolSource?: string;
   readonly poolSpec?: StoragePoolSpec;
 }

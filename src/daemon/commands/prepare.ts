@@ -13,7 +13,7 @@ export interface PrepareFlags {
   readonly drivers?: DriverFamily;
   readonly address: string;
   readonly listen?: string;
-  /** Further addresses at which clients are served. */
+  /** Additional addresses for clients. */
   readonly clientAddress?: readonly string[];
 }
 
@@ -28,7 +28,7 @@ export function describeListening({
   };
 }
 
-/** Of a cluster that is new, what a host had before can only be in the way. */
+/** For a new cluster, leftover state on the host can only conflict. */
 export interface PrepareOptions {
   readonly mayHoldInstances: boolean;
 }

@@ -10,9 +10,9 @@ import type { Consensus } from '../../consensus/consensus.ts';
 
 export interface SelfDeps extends Pick<AddressesDeps, 'apiServer' | 'context'> {
   readonly consensus: Pick<Consensus, 'listen' | 'membership' | 'port' | 'store'>;
-  /** Speaks for the cluster. */
+  /** Authenticates as a controller. */
   readonly clusterApi: ClusterApi;
-  /** Reads as this member. */
+  /** Authenticates as this member. */
   readonly agentApi: ClusterApi;
   readonly kubeconfig: KubeconfigEditor;
   readonly stopWork: () => Promise<void>;

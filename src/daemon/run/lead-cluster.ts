@@ -35,12 +35,12 @@ export interface LeadDeps {
   readonly membership: Membership;
   readonly store: Store;
   readonly record: StoredExchange;
-  /** Followed from the first term on: a member that never leads has no use for them, and later terms find them filled. */
+  /** Started with the first term and kept afterwards. A member that never leads does not need them. */
   readonly informers: ControllerInformers;
   readonly events: EventRecorder;
   readonly runHook: RunHook;
   readonly git: GitFetcher;
-  /** Ends with the member, and not with a term. */
+  /** Aborts when the member stops, not when a term ends. */
   readonly signal: AbortSignal;
 }
 

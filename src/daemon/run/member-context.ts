@@ -3,10 +3,10 @@ import type { DriverFamily } from '../../hostagent/host.ts';
 import type { OwnMember } from '../../membership/files/member-identity.ts';
 import type { ReleasePaths } from './paths.ts';
 
-/** What every part of a running member is given. */
+/** The context of every component of a running member. */
 export interface MemberContext extends OwnMember {
   readonly paths: ReleasePaths;
-  /** Directories of manifests of this member's own. */
+  /** This member's own manifest directories. */
   readonly manifests: readonly string[];
   readonly drivers: DriverFamily;
   readonly version: string;

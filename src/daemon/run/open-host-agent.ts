@@ -49,7 +49,7 @@ import { createStatusGate, type StatusGate } from './status-gate.ts';
 
 export interface HostAgentDeps {
   readonly clusterApi: ClusterApi;
-  /** How this member reaches its own API; the other members are reached in the same way at their addresses. */
+  /** This member's own API endpoint. Other members are reached with the same credentials. */
   readonly endpoint: ApiEndpoint;
   readonly peers: PeerDirectory;
   readonly isOffline: Surroundings['isOffline'];
@@ -57,22 +57,22 @@ export interface HostAgentDeps {
 }
 
 export interface HostAgentPart {
-  /** What the API serves from this host itself. */
+  /** The subresources that this host serves. */
   readonly subresources: readonly StreamedSubresource[];
   readonly usage: UsageReader;
   readonly askMember: ReturnType<typeof createAskMember>;
   readonly awaitInstanceStatus: StatusGate['pass'];
-  /** As they were last heard of. */
+  /** Returns the last known pools. */
   listPools(): readonly StoragePool[];
-  /** Makes this host match its objects until the signal aborts. Instances keep running. */
+  /** Reconciles this host until the signal aborts. Instances keep running. */
   run(deps: HostAgentDeps, signal: AbortSignal): Promise<void>;
   readonly runHook: RunHook;
   readonly git: GitFetcher;
-  /** Where the cluster heals: ends the agent, and says that the silence to come is planned. */
+  /** If the cluster heals: stops the agent, and reports that the coming outage is planned. */
   announceShutdown(): Promise<void>;
-  /** As the service manager sees it. */
+  /** Whether the service manager reports a shutdown. */
   isHostGoingDown(): Promise<boolean>;
-  /** For good: nothing starts them again before this process does. */
+  /** Stops all instances. Nothing restarts them until this process starts again. */
   stopInstances(): Promise<void>;
   close(): void;
 }

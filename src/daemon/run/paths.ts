@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { findReleaseRoot } from '../../base/release-root.ts';
 
-/** What belongs to the release and lies beside the code. */
+/** The paths of the release's files beside the code. */
 export interface ReleasePaths {
   /** The compiled `muster-dqlite`. */
   readonly helper: string;

@@ -37,11 +37,11 @@ export interface RunningMember {
   readonly port: number;
   readonly leadership: Pick<LeadershipView, 'leader' | 'subscribe'>;
   readonly peers: () => readonly Peer[];
-  /** Resolves, its work being stopped, with the new name under which the caller has to start it again. */
+  /** Resolves with the new name once the member has stopped. The caller must restart it under that name. */
   readonly renamed: Promise<string>;
-  /** Hands over to the others what this member does for all, before a stop that no start follows at once. */
+  /** Transfers this member's cluster duties to the others, before a stop that is not a quick restart. */
   leave(): Promise<void>;
-  /** Before a stop with which the host goes down. */
+  /** Used before a stop that is part of a host shutdown. */
   readonly instances: Pick<HostAgentPart, 'isHostGoingDown' | 'stopInstances'>;
   /** Stops everything in order. Instances keep running. */
   stop(): Promise<void>;

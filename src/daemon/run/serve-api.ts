@@ -33,7 +33,7 @@ export interface ServeApiDeps {
   readonly context: MemberContext;
   readonly consensus: Consensus;
   readonly record: StoredExchange;
-  /** Speaks for the cluster. */
+  /** Authenticates as a controller. */
   readonly clusterApi: ClusterApi;
   readonly hostAgent: Pick<
     HostAgentPart,

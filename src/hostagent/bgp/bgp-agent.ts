@@ -13,7 +13,7 @@ export interface BgpAgentDeps {
   readonly speaker: Pick<BgpSpeaker, 'keep' | 'remove'>;
   readonly readWorld: () => BgpWorld;
   readonly readPasswords: (signal: AbortSignal) => Promise<Readonly<Record<string, string>>>;
-  /** What `sessionsOf` says of that network has changed. */
+  /** Called when `sessionsOf` changes for that network. */
   readonly onChange: (network: string) => void;
 }
 

@@ -8,7 +8,7 @@ import type { NetworkHost } from '../network/driver.ts';
 
 export interface Announcement {
   readonly prefix: string;
-  /** By default the member's end of the session. */
+  /** The default is the member's end of the session. */
   readonly nextHop?: string | undefined;
 }
 
@@ -17,7 +17,7 @@ export interface BgpWorld {
   readonly isEvacuated: boolean;
   readonly networks: readonly Network[];
   readonly forwards: readonly NetworkForward[];
-  /** Of the instances that run on this member. */
+  /** Returns the NICs of the instances that run on this member. */
   readonly listCards: (network: Network) => readonly NetworkHost[];
 }
 

@@ -12,7 +12,7 @@ export interface Session {
   readonly holdSeconds: number;
 }
 
-/** All that this member says, and to whom. */
+/** This member's BGP peers and announcements. */
 export interface SpeakerSpec {
   readonly asn: number;
   readonly memberName: string;
@@ -21,9 +21,9 @@ export interface SpeakerSpec {
 }
 
 export interface SpeakerPlan {
-  /** Absent when there is nobody to talk to. */
+  /** Absent if there are no peers. */
   readonly spec: SpeakerSpec | undefined;
-  /** By network, its peers on this member; with the reason where one gets no session. */
+  /** Each network's peers on this member, with the reason for any that gets no session. */
   readonly peersOf: ReadonlyMap<string, readonly { readonly address: string; readonly refusal?: string }[]>;
 }
 

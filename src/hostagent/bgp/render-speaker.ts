@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { SpeakerSpec } from './plan-speaker.ts';
 
-/** One thing of bgpd's configuration, which can be put and taken away by itself. Both begin at the top level. */
+/** One part of bgpd's configuration that can be added and removed separately. Both commands start at the top level. */
 export interface Setting {
-  /** Another whenever `put` is. Tells nothing of a password. */
+  /** Changes whenever `put` does, without revealing a password. */
   readonly digest: string;
   readonly put: readonly string[];
   readonly take: readonly string[];

@@ -6,7 +6,7 @@ import { configFileOf } from './format-config.ts';
 export interface CephTools {
   readonly commands: CommandRunner;
   readonly clock: Clock;
-  /** Of Ceph alone: its configuration, keys, sockets, logs and the data of its monitor. */
+  /** Ceph's own directory: configuration, keys, sockets, logs and monitor data. */
   readonly directory: string;
 }
 

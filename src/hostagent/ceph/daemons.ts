@@ -13,16 +13,16 @@ import { configFileOf } from './format-config.ts';
 export interface Daemon {
   readonly kind: 'mds' | 'mgr' | 'mon' | 'osd';
   readonly id: string;
-  /** Its folder. */
+  /** The daemon's data directory. */
   readonly data: string;
   readonly environment?: readonly string[];
   readonly args?: readonly string[];
-  /** Before each start. */
+  /** Runs before each start. */
   readonly prepare?: () => Promise<void>;
 }
 
 export interface Upkeep {
-  /** It is outdated when this, or its program, is not what it was started with. */
+  /** The daemon is outdated if this, or its program, has changed since it started. */
   readonly revision: string;
   readonly mayRestart: (name: string) => Promise<boolean>;
 }

@@ -7,7 +7,7 @@ export interface CephConfig {
   readonly fsid: string;
   /** IP addresses. */
   readonly monitors: readonly string[];
-  /** What this host is called in the map of disks. */
+  /** This host's name in the CRUSH map. */
   readonly host: string;
   readonly publicAddress: string;
   readonly clusterAddress: string;

@@ -9,7 +9,7 @@ import { formatMonitorAddress } from './format-config.ts';
 
 export interface Founding {
   readonly fsid: string;
-  /** False once any monitor has answered: this one then joins the others, or waits for them. */
+  /** False once any monitor has responded. This monitor then joins the others or waits for them. */
   readonly isFirst: boolean;
 }
 

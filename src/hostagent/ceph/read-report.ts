@@ -17,7 +17,7 @@ interface HealthCheck {
   readonly detail?: readonly { readonly message: string }[];
 }
 
-/** What is read of `ceph report`, which has all maps in one answer. */
+/** The fields used from `ceph report`, which returns all maps at once. */
 export interface CephState {
   readonly health: {
     readonly checks: Readonly<Record<string, HealthCheck>>;

@@ -10,7 +10,7 @@ export interface CgroupSetting {
   readonly version: 'v1' | 'v2';
   readonly file: string;
   readonly value: string;
-  /** What the file has where nothing is set. */
+  /** The file's content when no limit is set. */
   readonly none: string;
 }
 

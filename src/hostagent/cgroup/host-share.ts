@@ -5,12 +5,12 @@ import { allocatableMemoryBytes } from '../../api/placement/allocatable.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isThere } from '../../base/is-there.ts';
 
-/** What all instances of this member may take together; the rest is the host's own. */
+/** The combined limits of all instances on this member. The rest is reserved for the host. */
 export interface InstancesShare {
   readonly memoryBytes: number;
-  /** Threads count as well. */
+  /** Includes threads. */
   readonly processCount: number;
-  /** Of one instance that has no limit of its own. */
+  /** The limit of an instance that sets none. */
   readonly processesEach: number;
 }
 

@@ -4,7 +4,7 @@ import type { CgroupSetting } from './cgroup-files.ts';
 import type { CgroupControllers, InstanceHost } from '../instance/instance-host.ts';
 
 export interface Limiter extends Pick<InstanceHost, 'cgroups' | 'cpus' | 'share'> {
-  /** The numbers of the disk that its root file system lies on; see `findDisk`. */
+  /** The device numbers of the disk that holds the root file system; see `findDisk`. */
   readonly disk?: string | undefined;
 }
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { readText } from '../exec/read-text.ts';
 import type { InstanceUsage, InterfaceUsage } from '../instance/driver.ts';
 
-/** Texts of the kernel's files, by their names; empty where this host has no such file. */
+/** The contents of cgroup files, by name. Empty for a file that this host lacks. */
 export interface UsageTexts {
   readonly cpu: string;
   readonly memory: string;

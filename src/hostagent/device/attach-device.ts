@@ -10,7 +10,7 @@ import type {
   ResolvedTpm,
 } from './driver.ts';
 
-/** One for each type of device that needs something of this host. */
+/** One driver for each device type that needs host resources. */
 export interface DeviceDrivers {
   readonly disk: DeviceDriver<ResolvedDisk>;
   readonly nic: DeviceDriver<ResolvedNic>;

@@ -2,15 +2,15 @@ import type { Network } from '../../api/generated/network.ts';
 import type { NetworkHost } from '../network/driver.ts';
 
 /**
- * Makes one type of device ready on this host. It knows storage and networks and no instances: what it answers can be
- * attached by whatever runs the instance.
+ * Prepares one type of device on this host. It knows storage and networks but not instances, and returns an attachment
+ * for any instance driver.
  */
 export interface DeviceDriver<Device extends ResolvedDevice> {
-  /** Before a start, and before the device is plugged into what runs. Again: the same answer. */
+  /** Called before a start or a hot-plug. Idempotent. */
   attach(device: Device, signal: AbortSignal): Promise<readonly Attachment[] | DeviceTrouble>;
 }
 
-/** What another object or a person has to mend before the device can be attached. */
+/** A problem that another object or the user must fix before the device can be attached. */
 export interface DeviceTrouble {
   readonly reason: string;
   readonly message: string;
@@ -22,67 +22,67 @@ export type DeviceSpec =
 
 export interface NicSpec {
   readonly type: 'nic';
-  /** Unique on this host, and the name of the host's end: at most 15 characters. */
+  /** The name of the host-side interface: unique on this host, and at most 15 characters. */
   readonly id: string;
   /** Name inside the instance. */
   readonly name: string;
-  /** That the host's end is a port of. Without one, the network's script connects it: see `portScriptOf`. */
+  /** The bridge of the host-side interface. Without one, the network's script connects it: see `portScriptOf`. */
   readonly bridge?: string;
-  /** The `interface` of its network, where that is not the bridge. */
+  /** The network's `interface`, if that is not the bridge. */
   readonly network?: string;
-  /** It has no end on the host: the network's script alone gives it to the container. */
+  /** The NIC has no host-side interface. The network's script moves it into the container. */
   readonly isDirect?: true;
-  /** Stands for what that script does, so that a change attaches the card again. */
+  /** A digest of that script, so that a change reattaches the NIC. */
   readonly wiring?: string;
   readonly hwaddr: string;
   readonly mtu?: number;
-  /** From other ports of the bridge that are so. */
+  /** The NIC cannot reach other isolated ports of the bridge. */
   readonly isIsolated?: boolean;
   readonly queueLength?: number;
-  /** A second name of the host's end. */
+  /** An alternative name of the host-side interface. */
   readonly altName?: string;
-  /** The network sets them. They are here so that a change attaches the card again, which tells of one that cannot be had. */
+  /** The network sets these. They are listed so that a change reattaches the NIC, which reports conflicts. */
   readonly routes?: readonly string[];
-  /** As of a folder: the machine has lost the network, and not yet let go of the card. */
+  /** The VM has lost the network, but has not released the NIC yet. */
   readonly isCutOff?: true;
 }
 
-/** A folder of this host. */
+/** A host directory. */
 export interface DirectorySpec {
   readonly type: 'directory';
   readonly id: string;
-  /** Where it is inside. */
+  /** The mount point in the instance. */
   readonly path: string;
-  /** The folder that the cluster grants. */
+  /** The directory that the cluster grants. */
   readonly base: string;
-  /** Below it; `.` for itself. Whoever can write there may have made links of it, which are not followed. */
+  /** Relative to `base`, or `.`. Symbolic links are not followed, because users may write there. */
   readonly source: string;
   readonly isReadOnly?: boolean;
-  /** Files belong inside to the same ids as on the host. */
+  /** Files have the same owners in the instance as on the host. */
   readonly isShifted?: boolean;
-  /** With what is mounted below it. */
+  /** Includes the mounts below the directory. */
   readonly isRecursive?: boolean;
-  /** With what the host mounts below it later. */
+  /** Includes mounts that the host adds later. */
   readonly followsMounts?: boolean;
-  /** A FUSE server with its arguments, which brings the files in place of a folder of the host. */
+  /** The command line of a FUSE server that provides the files, instead of a host directory. */
   readonly server?: readonly string[];
-  /** Left out where the host lacks it. */
+  /** Skipped if the host lacks the directory. */
   readonly isOptional?: boolean;
-  /** Of a machine that has lost the files, and not yet let go of their card. Nobody wants it so: it is unplugged again. */
+  /** The VM has lost the files, but has not released their PCI device yet. The unplug is retried. */
   readonly isCutOff?: true;
 }
 
-/** A volume that a virtual machine sees as a disk or a CD. */
+/** A volume that a VM sees as a disk or CD. */
 export interface DriveSpec {
   readonly type: 'drive';
   readonly id: string;
-  /** Of the device; the guest sees it as the serial number. */
+  /** The device's name, which the guest sees as the serial number. */
   readonly name: string;
-  /** The folder of the volume. */
+  /** The volume's directory. */
   readonly base: string;
   readonly medium: 'block' | 'iso';
   readonly isReadOnly: boolean;
-  /** Other machines may write to it too. */
+  /** Other VMs may write to it too. */
   readonly isShared: boolean;
   readonly sizeBytes?: number;
 }
@@ -111,32 +111,32 @@ export interface NodeSpec {
   readonly mode: string;
   readonly uid: number;
   readonly gid: number;
-  /** Of ZFS, which is managed through this node. */
+  /** The ZFS dataset that is managed through this node. */
   readonly dataset?: string;
 }
 
-/** Addresses as the API has them: `tcp:127.0.0.1:80`. */
+/** A proxy, with addresses in the API's format: `tcp:127.0.0.1:80`. */
 export interface ProxySpec {
   readonly type: 'proxy';
   readonly id: string;
-  /** Where it listens; it connects on the other side. */
+  /** The side on which it listens. It connects on the other. */
   readonly side: 'host' | 'instance';
   readonly listen: string;
   readonly connect: string;
-  /** Each connection begins with a line of the PROXY protocol. */
+  /** Each connection starts with a PROXY protocol header. */
   readonly namesClient?: boolean;
-  /** Of the socket that it listens at, in octal digits. */
+  /** The mode of the listening socket, in octal. */
   readonly mode?: string;
-  /** For nft; in force for as long as it listens. */
+  /** nftables rules that apply while the proxy listens. */
   readonly natRules?: string;
-  /** The id of the card whose address those lead to. */
+  /** The ID of the NIC whose address those rules target. Stored on hosts under this name. */
   readonly natCard?: string;
 }
 
 export interface TpmSpec {
   readonly type: 'tpm';
   readonly id: string;
-  /** The name of its state in the instance's volume. */
+  /** The name of its state file in the instance's volume. */
   readonly stateFile: string;
   readonly path: string;
   readonly resourceManagerPath: string;
@@ -146,7 +146,7 @@ export interface TpmSpec {
 export type ResolvedDevice =
   ResolvedDisk | ResolvedForMachine | ResolvedNic | ResolvedNode | ResolvedProxy | ResolvedTpm;
 
-/** Whatever runs the machine opens it. */
+/** A device that the VM's driver opens itself. */
 export interface ResolvedForMachine {
   readonly type: 'machine';
   readonly spec: DriveSpec | PciSpec;
@@ -165,7 +165,7 @@ export interface ResolvedDisk {
 export interface ResolvedProxy {
   readonly type: 'proxy';
   readonly spec: ProxySpec;
-  /** That of `natCard`. */
+  /** The NIC that `natCard` identifies. */
   readonly card?: Card;
 }
 
@@ -179,7 +179,7 @@ export interface ResolvedNic extends Card {
   readonly spec: NicSpec;
 }
 
-/** A network card as its network sees it. */
+/** A NIC as its network sees it. */
 export interface Card {
   readonly network: Network;
   readonly host: NetworkHost;
@@ -204,9 +204,9 @@ export interface DirectoryAttachment extends Pick<
   'followsMounts' | 'isOptional' | 'isRecursive'
 > {
   readonly kind: 'directory';
-  /** That of `DirectorySpec`, with the id of the device. */
+  /** The `server` of the `DirectorySpec`, with the device's ID. */
   readonly server?: { readonly id: string; readonly words: readonly string[] };
-  /** Below it no link is followed on the way to `source`. */
+  /** No symbolic link is followed between this and `source`. */
   readonly base: string;
   readonly source: string;
   readonly target: string;

@@ -11,7 +11,7 @@ type Grants = Pick<HostAccess, 'gpus' | 'usb'>;
 
 export interface FoundNodes {
   readonly nodes: readonly ResolvedNode[];
-  /** About the first device that is required and not there. */
+  /** Reports the first required device that is missing. */
   readonly trouble?: DeviceTrouble | undefined;
 }
 

@@ -2,14 +2,14 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { listDirectory } from '../exec/list-directory.ts';
 
-/** A graphics card or a USB device of this host. */
+/** A GPU or USB device of this host. */
 export interface Hardware {
   readonly vendorId: string;
   readonly productId: string;
-  /** Empty for a card that is part of a chip and on no PCI bus. */
+  /** Empty for an integrated GPU that is not on a PCI bus. */
   readonly pci?: string;
   readonly serial?: string;
-  /** The character devices by which programs use it. */
+  /** Its character devices. */
   readonly nodes: readonly string[];
 }
 

@@ -10,7 +10,7 @@ import { containsSubnet } from '../../base/net/subnets.ts';
 import type { Network } from '../../api/generated/network.ts';
 
 export interface NicDriver extends DeviceDriver<ResolvedNic> {
-  /** Throws `InUse` when one of them is another card's. */
+  /** Throws `InUse` if another NIC has one of them. */
   takeAddresses(card: Card, signal: AbortSignal): Promise<DeviceTrouble | undefined>;
 }
 

@@ -6,7 +6,7 @@ import { HostError } from '../exec/host-error.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
 import { blankDisk } from '../storage/pool-ground.ts';
 
-/** As `lsblk --json` has it. */
+/** A device in the output of `lsblk --json`. */
 export interface BlockDevice {
   readonly path: string;
   readonly type: string;
@@ -16,7 +16,7 @@ export interface BlockDevice {
   readonly tran: string | null;
   readonly model: string | null;
   readonly serial: string | null;
-  /** The kernel's name of the disk whose partition it is. */
+  /** The kernel name of a partition's parent disk. */
   readonly pkname: string | null;
 }
 

@@ -2,7 +2,7 @@ import { constants } from 'node:os';
 import { getSystemErrorMap } from 'node:util';
 import type { Command, CommandInput } from './command.ts';
 
-/** What `native/muster-exec.c` describes: frames of a length and as many bytes, little-endian. */
+/** The request of `native/muster-exec.c`, sent as length-prefixed, little-endian frames. */
 export interface RunRequest {
   readonly id: number;
   readonly command: Command & Required<Pick<Command, 'outputLimitBytes' | 'timeoutMs'>>;
@@ -11,7 +11,7 @@ export interface RunRequest {
 export interface BrokerAnswer {
   readonly id: number;
   readonly ending: CommandEnding;
-  /** Killed, and still there: it hangs in the kernel. A second answer, `gone`, follows when it has ended. */
+  /** The process was killed but hangs in the kernel. A second response, `gone`, follows when it exits. */
   readonly isStuck: boolean;
   readonly stdout: string;
   readonly stderrTail: string;

@@ -16,7 +16,7 @@ import { toCommandError, whyStuck } from './command-error.ts';
 import { HostError } from './host-error.ts';
 
 export interface CommandBroker extends CommandRunner {
-  /** Ends the broker and every command that runs. */
+  /** Stops the broker and all running commands. */
   close(): void;
 }
 

@@ -1,13 +1,13 @@
-/** One program run to its end. There is no shell: arguments arrive as they are. */
+/** A program to run to completion, without a shell. */
 export interface Command {
   readonly program: string;
   readonly args: readonly string[];
   readonly input?: CommandInput;
-  /** After this time the whole process group is killed; `Infinity` is never. */
+  /** The process group is killed after this time. `Infinity` disables the timeout. */
   readonly timeoutMs?: number;
-  /** It has others to end when it is not wanted any more: it is asked to, and killed only when it does not. */
+  /** The program has its own children to stop, so it is asked to exit before it is killed. */
   readonly isSession?: true;
-  /** More output than this is a failure: what is cut cannot be parsed. */
+  /** More output is an error, because truncated output cannot be parsed. */
   readonly outputLimitBytes?: number;
 }
 
@@ -16,11 +16,11 @@ export type CommandInput =
   /** Opened by the broker, so that the program itself needs no right to reach the path. */
   | { readonly kind: 'file'; readonly path: string };
 
-/** Runs commands away from this process, whose size would make each start slow. */
+/** Runs commands outside this process, whose size would make each spawn slow. */
 export interface CommandRunner {
   /**
-   * Answers standard output. Any other ending than exit code 0 is a `HostError`; when the signal aborts, the
-   * command is killed and the signal's reason thrown.
+   * Returns standard output. Throws a `HostError` unless the command exits with 0. If the signal aborts, kills the
+   * command and throws the signal's reason.
    */
   run(command: Command, signal: AbortSignal): Promise<string>;
 }

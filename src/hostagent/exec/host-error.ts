@@ -13,7 +13,7 @@ export type HostErrorCode =
 
 /** What is known about the command that failed. */
 export interface FailedCommand {
-  /** The program and its arguments, for people. */
+  /** The program and its arguments, for messages. */
   readonly command: string;
   /** Absent when a signal ended the command, or when it could not be started. */
   readonly exitCode?: number;

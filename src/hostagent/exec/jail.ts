@@ -7,12 +7,12 @@ import type { Command } from './command.ts';
 /** Ours: see `vm/main.c`. */
 export const vmProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-vm');
 
-/** All that a jailed program can write to, which is its current folder. */
+/** The only directory that a jailed program can write to, which is its working directory. */
 export interface Jail {
   readonly folder: string;
-  /** The program runs as the first of them. */
+  /** The program runs as the first of these IDs. */
   readonly ids: IdMap;
-  /** The user that its files are stored with. */
+  /** The user that owns its files on disk. */
   readonly storedAs: number;
 }
 

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { readOnce } from '../../base/read-once.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 
-/** A process id is used again some day; with the start time it names one process for ever (in one boot). */
+/** A PID and its start time, which together identify a process within one boot. */
 export interface ProcessIdentity {
   readonly pid: number;
   /** Clock ticks since the host booted. */

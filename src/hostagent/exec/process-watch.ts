@@ -17,7 +17,7 @@ export interface LinkAddress {
 
 export interface Watcher {
   readonly onEnd: () => void;
-  /** Its network namespace has got an address. Called for the first few only, so that it cannot keep us busy. */
+  /** Called when the network namespace gets an address. Limited to the first few, so that a container cannot keep us busy. */
   readonly onAddress?: () => void;
 }
 

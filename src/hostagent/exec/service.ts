@@ -3,11 +3,11 @@ import { HostError } from './host-error.ts';
 import { identifyProcess, isAlive, sendSignal } from './process-identity.ts';
 import { readText } from './read-text.ts';
 
-/** A program that goes into the background and lives on when musterd ends. */
+/** A daemon that outlives musterd. */
 export interface Service {
   readonly program: string;
   readonly pidFile: string;
-  /** Begins one of its arguments and is ours alone, such as an option with a path: a process id may be another's by now. */
+  /** A unique prefix of one of its arguments, such as an option with a path. It guards against PID reuse. */
   readonly mark: string;
 }
 

@@ -6,53 +6,50 @@ export interface TerminalSize {
   readonly rows: number;
 }
 
-/** A program with its streams. Each has its own pace: who reads one slowly holds up nothing but the program. */
+/** A program and its streams. A slow reader blocks only that program. */
 export interface Session {
-  /** Ends the program's input when it is ended. */
+  /** Ending this stream closes the program's input. */
   readonly stdin: Writable;
-  /** Of a program with a terminal, everything that it shows. */
+  /** With a terminal, this carries all output. */
   readonly stdout: Readable;
   readonly stderr: Readable;
   resize(size: TerminalSize): void;
-  /** To the program itself, by the signal's number. */
+  /** Sends a signal, by number, to the program itself. */
   signal(signal: number): void;
-  /**
-   * The exit code, which is an answer here and no error: 128 and the number where a signal ended the program. What it
-   * wrote may still be on its way. Rejects with the reason of the signal that the session was opened with.
-   */
+  /** Resolves with the exit code, or 128 plus the signal number. Output may still be in flight. Rejects with the abort signal's reason. */
   readonly ended: Promise<number>;
 }
 
 export interface SessionCommand {
   /** The program and its arguments. Without any, the login shell of the user. */
   readonly words: readonly string[];
-  /** With this size it gets a terminal, else pipes. */
+  /** Allocates a terminal of this size. Otherwise the program gets pipes. */
   readonly terminal?: TerminalSize;
-  /** The program has no other environment, but for `HOME` and `USER`, which the place has for its user. */
+  /** The whole environment, apart from `HOME` and `USER`. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Else the user's home. */
+  /** The default is the user's home directory. */
   readonly directory?: string;
-  /** Where and as whom it runs, if not as root on this host. */
+  /** The container and user to run in. The default is root on this host. */
   readonly container?: ContainerUser;
-  /** No program, but what is done with files: see `session/files.h`. The exit code is an error number. */
+  /** Runs a file operation instead of a program: see `session/files.h`. The exit code is an errno. */
   readonly isFiles?: true;
-  /** With `isFiles`: those below this directory, as root of these ids. */
+  /** With `isFiles`: works below this directory, as root of this ID map. */
   readonly rootfs?: { readonly directory: string; readonly ids: IdMap };
-  /** No program, but a connection to this TCP port at the loopback of the container. */
+  /** Connects to this TCP port on the container's loopback, instead of running a program. */
   readonly port?: number;
-  /** No program, but the console of the container: for one at a time, and until the signal aborts. */
+  /** Attaches to the container's console until the signal aborts. Only one client can attach. */
   readonly isConsole?: true;
 }
 
 export interface ContainerUser {
-  /** As liblxc knows it: the directory that holds its containers, and the name. */
+  /** liblxc's container directory (lxcpath), which identifies the container together with its name. */
   readonly directory: string;
   readonly name: string;
   readonly user: number;
   readonly group: number;
 }
 
-/** Runs programs with streams. Whatever is still open ends when this process does. */
+/** Runs programs with streams. All sessions end with this process. */
 export interface SessionRunner {
   /** Resolves when the program runs. When the signal aborts, it is killed with its process group. */
   open(command: SessionCommand, signal: AbortSignal): Promise<Session>;

@@ -6,9 +6,9 @@ import type { Session, SessionRunner } from './session.ts';
 
 /** A command whose input or output may have any size. It has no deadline of its own. */
 export interface StreamedCommand extends Pick<Command, 'args' | 'program'> {
-  /** For people: "packing /srv/pool/web". */
+  /** A description for messages, such as "packing /srv/pool/web". */
   readonly doing: string;
-  /** Exit codes besides 0 that are no failure. */
+  /** Nonzero exit codes that count as success. */
   readonly tolerated?: readonly number[];
 }
 

@@ -9,9 +9,9 @@ import { isPublicAddress } from '../image/remote/is-public-address.ts';
 import { isBelow } from '../image/remote/open-url.ts';
 
 export interface GitServer {
-  /** Written so that git cannot read it otherwise than we have. */
+  /** Normalized, so that git parses it as we did. */
   readonly url: URL;
-  /** All that git may know of the host's name; none where the url has an address. */
+  /** The only addresses that git may use for the host name. Empty if the URL has an IP address. */
   readonly addresses: readonly string[];
   /** Present if it is reached through a proxy. */
   readonly proxied?: { readonly isNamed: boolean };

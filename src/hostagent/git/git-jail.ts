@@ -14,19 +14,19 @@ import type { GitServer } from './find-server.ts';
 import { hostAuthorities, listHidden, renderEtc } from './render-etc.ts';
 
 export interface JailedStep {
-  /** For people: "fetching". */
+  /** A description for messages, such as "fetching". */
   readonly doing: string;
-  /** What it means if it fails. */
+  /** The condition reason for a failure of this step. */
   readonly reason: GitErrorReason;
   readonly words: readonly string[];
   readonly input?: string;
-  /** Only what speaks to the server has one. */
+  /** Only steps that contact the server get a network. */
   readonly hasNetwork?: true;
-  /** A file of the host, which is `/program` inside. */
+  /** A host file that is mounted as `/program`. */
   readonly program?: string;
 }
 
-/** Where one fetch takes place, as a user of its own. Nothing in it is ever read from outside: all comes by standard output. */
+/** The jail of one fetch, with its own user. Results leave it only through standard output. */
 export interface GitJail extends AsyncDisposable {
   run(step: JailedStep): Promise<string>;
 }

@@ -2,7 +2,7 @@ import { formatTarHeader, tarEnd, tarPadding } from '../../base/tar.ts';
 import type { ImageTemplate } from './image-metadata.ts';
 
 export interface PublishedMetadata {
-  /** By the kernel's name, such as x86_64. */
+  /** The kernel's name, such as x86_64. */
   readonly architecture: string;
   readonly createdAtMs: number;
   readonly properties: Readonly<Record<string, string>>;

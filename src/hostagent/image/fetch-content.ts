@@ -9,16 +9,16 @@ import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connectio
 import { refusalFrom, unreachable } from '../../runtime/to-api-error.ts';
 
 export interface Content {
-  /** Ends with an error when the sender stops before the end. */
+  /** Fails if the sender stops early. */
   readonly stream: Readable;
-  /** Where it begins: as was asked, or at 0 with a member of an earlier release. */
+  /** The start offset: the requested one, or 0 from a member of an earlier release. */
   readonly fromBytes: number;
-  /** Drops the connection. Call it when the stream has been read or is not wanted any more. */
+  /** Closes the connection. Call it after reading or abandoning the stream. */
   close(): Promise<void>;
 }
 
 export interface ContentRequest {
-  /** A member that has the content; what it sends is checked by its digest. */
+  /** A member that has the content. The digest verifies what it sends. */
   readonly endpoint: ApiEndpoint;
   readonly resource: Resource<KubernetesObject>;
   readonly name: ObjectName;

@@ -7,7 +7,7 @@ import { limitMemory } from '../exec/limit-memory.ts';
 
 export interface ImageMetadata {
   readonly architecture: string;
-  /** RFC 3339; absent when the image does not say. */
+  /** RFC 3339. Absent if the image has no date. */
   readonly createdAt?: string;
   readonly properties: Readonly<Record<string, string>>;
   /** Absent when it has none. */
@@ -18,11 +18,11 @@ export interface ImageMetadata {
 export interface ImageTemplate {
   /** Absolute, inside the instance. */
   readonly path: string;
-  /** Its name in the folder `templates` of the image. */
+  /** The file's name in the image's `templates` directory. */
   readonly file: string;
   /** `create`, `copy`, `rename` or `start`. */
   readonly when: readonly string[];
-  /** A file that is there already stays as it is. */
+  /** An existing file is left unchanged. */
   readonly isCreateOnly: boolean;
   readonly properties: Readonly<Record<string, string>>;
   readonly text: string;

@@ -17,50 +17,47 @@ import { detectCompression, magicBytes } from './compression.ts';
 import { readImageMetadata, type ImageMetadata } from './image-metadata.ts';
 import { checkDisk } from '../storage/content/unpack-disk.ts';
 
-/** What is known of an image that is whole and checked. */
+/** A complete, verified image. */
 export interface StoredImage extends ImageMetadata {
   /** `sha256:` and 64 hex digits. */
   readonly digest: string;
   readonly sizeBytes: number;
-  /** Of an image that is two files, the size of the first one, which has the metadata. */
+  /** For a split image, the size of the metadata file. */
   readonly metadataBytes?: number;
-  /** What a unified tarball is for, by the name of its root. */
+  /** The instance type of a unified tarball, derived from the name of its root. */
   readonly type?: Image['spec']['type'];
   readonly file: VolumeImage;
 }
 
 export interface ImageContent {
   readonly stream: Readable;
-  /** Of all of it. */
+  /** The total size. */
   readonly sizeBytes: number;
 }
 
-/** Images of this member, by digest. What is under a digest's name has been checked and never changes. */
+/** This member's images, by digest. Stored content is verified and immutable. */
 export interface ImageStore {
   find(digest: string): Promise<StoredImage | undefined>;
-  /** The content for another member, from that byte on; undefined when it is not here. */
+  /** Opens the content at that offset, for another member. Returns undefined if it is missing. */
   open(digest: string, fromBytes?: number): Promise<ImageContent | undefined>;
   list(): Promise<readonly string[]>;
   /**
-   * Reads the stream to its end, checks it, and keeps it. `wantedDigest` absent takes any. What is here already never
-   * stands in for the source: only who brings the content may have it, and a digest is no secret.
+   * Reads the whole stream, verifies it and stores it. Without `wantedDigest`, any digest is accepted. Existing
+   * content never replaces reading the source, because a digest is not a proof of possession.
    */
   add(content: ContentSource, wantedDigest: string | undefined, signal: AbortSignal): Promise<StoredImage>;
-  /**
-   * Like `add`, of content that the API says has this digest. Two calls for the same digest at the same time are one:
-   * the second never reads its stream.
-   */
+  /** Like `add`, for a digest that the API vouches for. Concurrent calls for one digest share the first one's stream. */
   fetch(content: ContentSource, digest: string, signal: AbortSignal): Promise<StoredImage>;
   remove(digest: string): Promise<void>;
-  /** Removes what a cut-off `add` left. Call it before the first `add`. */
+  /** Removes the files of interrupted `add` calls. Call it before the first `add`. */
   removeLeftovers(): Promise<void>;
 }
 
 export interface ContentSource {
   readonly open: (signal: AbortSignal) => Promise<Readable>;
-  /** For people: a file name or a member. */
+  /** A file or member name, for messages. */
   readonly description: string;
-  /** See `StoredImage`: the content is that of both files, one after the other. */
+  /** See `StoredImage`. The content is the two files concatenated. */
   readonly metadataBytes?: number | undefined;
   /** Called with the size so far; throws to end the download. */
   readonly checkSize?: (sizeBytes: number) => void;

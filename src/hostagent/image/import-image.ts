@@ -34,9 +34,9 @@ export type OpenSource = (
 export interface ImageSource extends ContentSource, IdentifiedSource {
   /** What the source says about the image. It overrides the properties in the image's own metadata. */
   readonly properties?: Readonly<Record<string, string>> | undefined;
-  /** What the content has to be, where the source itself says so. */
+  /** The expected digest, if the source provides one. */
   readonly digest?: string | undefined;
-  /** Told how it went, where somebody waits for that. */
+  /** Receives the result, if a client is waiting for it. */
   readonly settle?: (error?: unknown) => void;
 }
 
@@ -50,7 +50,7 @@ export interface ImportDeps extends AgentTools {
   readonly jobs: Jobs;
   readonly wake: (key: string) => void;
   readonly arrivals: Arrivals;
-  /** Of what comes over the network, by key: its server is not to be asked all the time. */
+  /** Failures by key, so that retries back off. */
   readonly failures: Map<string, Failure>;
   readonly rejections: Rejections;
 }

@@ -20,15 +20,15 @@ import {
 
 export interface SourceDeps {
   readonly web: Web;
-  /** Where people put files to import, in a folder for each namespace. */
+  /** Holds the files to import, in one directory per namespace. */
   readonly importDirectory: string;
-  /** What somebody sends at this moment for the image with this key. */
+  /** Takes the upload that a client is offering for the image with this key. */
   readonly takeUpload: (key: string) => ImageSource | undefined;
-  /** An image of a snapshot that is on this host. */
+  /** Creates an image from a snapshot on this host. */
   readonly publish: (namespace: string, snapshot: string) => Promise<ImageSource>;
   /** Absent where instances are simulated. */
   readonly registries?: Registries | undefined;
-  /** Of this host. */
+  /** This host's architecture. */
   readonly architecture: string;
 }
 

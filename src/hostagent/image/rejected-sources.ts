@@ -12,7 +12,7 @@ export class PermanentFailure extends Error {
 }
 
 export interface IdentifiedSource {
-  /** Of a download: returns a text that changes when its content does, without downloading it. */
+  /** For a download: returns a string that changes with the content, without downloading it. */
   readonly identify?: (signal: AbortSignal) => Promise<string>;
 }
 

@@ -17,7 +17,7 @@ import { isUpdateDue } from './plan.ts';
 import { describeContent } from './report-image.ts';
 
 export interface UpdateDeps extends ImportDeps {
-  /** 0: only when somebody asks. */
+  /** 0 disables automatic updates. */
   readonly updateIntervalMs: () => number;
 }
 

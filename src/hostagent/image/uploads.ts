@@ -2,14 +2,14 @@ import type { Clock } from '../../base/clock.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { ImageSource } from './import-image.ts';
 
-/** What people send for an image that a member is to have as a file: it goes straight to who imports it. */
+/** Passes clients' image uploads directly to the importer. */
 export interface Uploads {
-  /** Resolves when it is imported, and rejects with what was wrong. */
+  /** Resolves when the upload is imported, or rejects with the import's error. */
   offer(key: string, source: ImageSource): Promise<void>;
-  /** What is offered for the image; nobody else gets it then. */
+  /** Returns and removes the image's pending upload. */
   readonly take: (key: string) => ImageSource | undefined;
   readonly has: (key: string) => boolean;
-  /** Calls back with the keys of images for which something is offered. */
+  /** Calls back with an image's key when an upload for it is offered. */
   subscribe(offered: (key: string) => void): void;
 }
 

@@ -5,111 +5,108 @@ import type { Attachment, Attachments, DeviceSpec } from '../device/driver.ts';
 import type { Session, TerminalSize } from '../exec/session.ts';
 import type { Tell } from '../jobs.ts';
 
-/** What one instance backend implements. Deciding what to do is `plan.ts`; drivers look and act. */
+/** The interface of an instance backend. Drivers observe and act; `plan.ts` decides. */
 export interface InstanceDriver {
   readonly name: 'lxc';
 
-  /** Everything of ours on this host, also what was made only in part. */
+  /** Lists our instances on this host, including partly created ones. */
   list(signal: AbortSignal): Promise<readonly string[]>;
 
-  /** Cheap enough for every second while nothing changes. Absence is `undefined`. */
+  /** Returns undefined if the instance does not exist. Cheap enough to call every second. */
   observe(name: string, signal: AbortSignal): Promise<InstanceObservation | undefined>;
 
-  /** What a running instance has on its interfaces now, loopback left out. Empty when it does not run. */
+  /** Returns the addresses of a running instance, excluding loopback. Empty if it is not running. */
   readAddresses(name: string, signal: AbortSignal): Promise<readonly InstanceAddress[]>;
 
-  /** Whether anything inside listens at a TCP port. */
+  /** Whether a process in the instance listens on a TCP port. */
   isListening(name: string, port: number): Promise<boolean>;
 
-  /** Undefined when it does not run. Read when somebody asks, and never by the way. */
+  /** Returns undefined if the instance is not running. Called only on request. */
   readUsage(name: string): Promise<InstanceUsage | undefined>;
 
-  /** Does one step. A step that is already done succeeds and changes nothing. */
+  /** Applies one step. Idempotent. */
   apply(step: InstanceStep, signal: AbortSignal): Promise<void>;
 
   /**
-   * Does work during which the instance changes none of its files, if it runs: it is frozen for so long, which nobody else sees.
-   * Whoever stops a container is not kept waiting; a machine starts, thaws or shuts down afterwards.
-   * False when the work took longer than `mostMs` and the instance went on before its end.
+   * Freezes a running instance during the work, without changing its reported state. A container's stop is not
+   * delayed, but a VM starts, thaws or shuts down only afterwards. Returns false if the work exceeded `mostMs` and the
+   * instance was resumed early.
    */
   whileStill(name: string, mostMs: number, work: () => Promise<void>): Promise<boolean>;
 
-  /** Keeps what all of them take together below the host's own needs; answers what it cannot keep, in sentences. */
+  /** Applies the combined limits of all instances. Returns messages about the limits that it could not apply. */
   limitTogether(): Promise<readonly string[]>;
 
   /**
-   * Runs a program inside a running instance. Nothing of the host reaches it but its streams, and it ends when the
-   * signal aborts or this process does. Rejects as `NotFound` or, when the instance does not run or is frozen, as `Busy`.
+   * Runs a program in a running instance, with no access to the host other than its streams. It ends when the signal
+   * aborts or this process exits. Rejects with `NotFound`, or with `Busy` if the instance is stopped or frozen.
    */
   open(name: string, program: InstanceProgram, signal: AbortSignal): Promise<Session>;
 
-  /**
-   * What a screen and a keyboard at the instance would be, for one at a time: a second one is refused as `InUse`. It
-   * never ends by itself while the instance runs. Rejects otherwise as `open` does.
-   */
+  /** Attaches to the console, which stays open while the instance runs. A second client gets `InUse`. Otherwise rejects like `open`. */
   console(name: string, signal: AbortSignal): Promise<Session>;
 
-  /** Of virtual machines. */
+  /** Present in drivers that run VMs. */
   readonly memory?: MachineMemory;
 
-  /** A connection to the VNC server of a virtual machine. Rejects as `open` does, and for a container as `NotSupported`. */
+  /** Connects to a VM's VNC server. Rejects like `open`, and with `NotSupported` for a container. */
   readonly screen?: (name: string, signal: AbortSignal) => Promise<Session>;
 
-  /**
-   * A connection to a TCP port at the loopback of a running instance; undefined where nothing listens. It ends when either
-   * side does, or the signal aborts. Rejects as `open` does.
-   */
+  /** Connects to a TCP port on a running instance's loopback. Returns undefined if nothing listens. Rejects like `open`. */
   connect(name: string, port: number, signal: AbortSignal): Promise<Session | undefined>;
 
-  /** What its console has shown so far, also of an instance that has stopped; and what it shows from now on, if wished. */
+  /** Returns the console log, even of a stopped instance, and optionally follows it. */
   log(name: string, options: LogOptions, signal: AbortSignal): Promise<Session>;
 
   /**
-   * Works with the files of an instance, whether it runs or not, with no more rights than its root has. The exit code is
-   * an error number, 0 for none. Absent where instances have no files.
+   * Runs a file operation in a running or stopped instance, with its root's privileges. The exit code is an errno, or
+   * 0. Absent if instances have no files.
    */
   readonly files?: (name: string, work: FileWork, signal: AbortSignal) => Promise<Session>;
 
   /**
-   * Calls back with the name of each instance whose first process ended, or one that serves a device of it, within about a second.
-   * A driver may call more often, when a look would find something else that is new, such as an address.
+   * Calls back with an instance's name within about a second after its init or one of its device processes exits. May
+   * also call back for other changes, such as a new address.
    */
   watchExits(onExit: (name: string) => void, signal: AbortSignal): void;
 }
 
-/** What can be done with the memory of a running machine. Each rejects as `NotFound` for a container. */
+/** Operations on a running VM's memory. Each rejects with `NotFound` for a container. */
 export interface MachineMemory {
-  /** Does work during which it is paused, and its memory lies in its volume. */
+  /** Runs the work while the VM is paused and its memory is saved in its volume. */
   withSaved(name: string, work: () => Promise<void>, signal: AbortSignal): Promise<void>;
-  /** Sends disk and memory while it runs, and leaves it frozen. Only a thaw lets it go on here. */
+  /** Sends the running VM's disk and memory, and leaves it frozen until it is thawed. */
   send(name: string, target: LiveTarget, signal: AbortSignal): AsyncIterable<Buffer>;
-  /** Whether `send` has left it frozen for longer than its limits allow. */
+  /** Whether `send` has left the VM frozen for longer than its limits allow. */
   isOverdue(name: string): boolean;
-  /** Whether a `send` has begun in this process, and the machine has neither been thawed since nor is overdue. */
+  /** Whether this process has started a `send`, and the VM is neither thawed nor overdue. */
   isLeaving(name: string): boolean;
-  /** Kills it if the `send` with this `run` was whole, it has not run since and is not overdue. Answers whether that is how it has ended. */
+  /**
+   * Kills the VM if the `send` of this `run` completed, and the VM has not run since and is not overdue. Returns
+   * whether it ended that way.
+   */
   endSent(name: string, run: string, signal: AbortSignal): Promise<boolean>;
-  /** Makes a machine that is defined what the source sends, whatever its volume held. It is then frozen, and lacks its network cards. */
+  /** Replaces a defined VM's disk and memory with what the source sends. The VM is then frozen, with its NICs disconnected. */
   receive(name: string, source: LiveSource, signal: AbortSignal): Promise<void>;
 }
 
 export interface LiveTarget {
   readonly answers: Readable;
   readonly limits: LiveLimits;
-  /** Of the Transfer, where it goes to another cluster. */
+  /** The Transfer's run, for a move to another cluster. */
   readonly run?: string;
 }
 
 export interface LiveSource {
-  /** The `send` of another host. */
+  /** Opens the `send` of another host. */
   readonly open: (answers: Readable, signal: AbortSignal) => AsyncIterable<Buffer>;
   readonly tell: Tell;
-  /** Where it comes from another cluster: for the id of each device here, that which it has there. */
+  /** For a VM from another cluster: maps each local device ID to its ID there. */
   readonly foreignIds?: ReadonlyMap<string, string>;
 }
 
 export interface LogOptions {
-  /** At most so many of the last lines. */
+  /** Returns at most this many of the last lines. */
   readonly lineCount?: number;
   readonly isFollowed: boolean;
 }
@@ -175,20 +172,20 @@ export type CloudSeed = Readonly<Record<string, Buffer | string>>;
 export interface InstanceProgram {
   /** The program and its arguments. Without any, the login shell of the user. */
   readonly words: readonly string[];
-  /** With this size it gets a terminal of the instance, else pipes. */
+  /** Allocates a terminal of this size in the instance. Otherwise the program gets pipes. */
   readonly terminal?: TerminalSize;
-  /** Beside what the instance has for all its programs, and before it. */
+  /** Added to the instance's environment, and takes precedence over it. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Else the user's home. */
+  /** The default is the user's home directory. */
   readonly directory?: string;
-  /** As numbers: what names stand for is for the instance to say. */
+  /** Numeric IDs, because only the instance can resolve names. */
   readonly user: number;
   readonly group: number;
 }
 
 /**
- * What an instance is on this host. `spec-changes.ts` says of each field when a change of it takes effect. A field that is added
- * is optional, and left out for what instances were before: so an upgrade changes none of them.
+ * An instance's definition on this host. `spec-changes.ts` says when a change of each field takes effect. New fields
+ * must be optional and absent by default, so that an upgrade changes no instance.
  */
 export interface InstanceSpec {
   /** Unique on this host: see `instanceHostName`. */
@@ -202,57 +199,57 @@ export interface InstanceSpec {
   readonly environment: Readonly<Record<string, string>>;
   readonly limits: InstanceLimits;
   readonly devices: readonly DeviceSpec[];
-  /** Present for a virtual machine, whose disk is a file in `rootfs`. */
+  /** Present for a VM, whose disk is a file in `rootfs`. */
   readonly machine?: MachineSpec;
-  /** A machine that is asked to stop saves its memory instead, and goes on with it at its next start. */
+  /** On a stop, the VM saves its memory, and resumes from it at its next start. */
   readonly keepsMemory?: boolean;
-  /** The processor that a machine sees, where that is not the host's. */
+  /** The VM's CPU model, if it is not the host's. */
   readonly cpuModel?: string | undefined;
   /** Whether containers can run inside. */
   readonly isNesting?: boolean;
   /** Whether root inside is root of the host. */
   readonly isPrivileged?: boolean;
-  /** How many ids an unprivileged container has; by default all that its disk has. */
+  /** The number of IDs of an unprivileged container. The default is all IDs of its disk. */
   readonly idCount?: number;
-  /** What a container runs otherwise than its disk says. */
+  /** Overrides of the application settings on the container's disk. */
   readonly application?: InstanceApplication;
-  /** What cloud-init inside finds, by the names of its files. */
+  /** The cloud-init seed, by file name. */
   readonly cloudInit?: Readonly<Record<string, string>>;
 }
 
 export interface MachineSpec {
   readonly hasSecureBoot: boolean;
   readonly hasHugePages?: true;
-  /** `root` and the ids of drives. Those that are left out follow, by their slots. */
+  /** `root` and the IDs of drives. Unlisted drives follow in slot order. */
   readonly bootOrder?: readonly string[];
-  /** No image has brought a disk. */
+  /** The disk starts empty, without an image. */
   readonly beginsEmpty?: true;
 }
 
 export interface InstanceLimits {
-  /** In processors; may be a fraction. */
+  /** The number of CPUs, which may be fractional. */
   readonly cpuCount?: number;
-  /** So much time in so much, in milliseconds. */
+  /** A quota and its period, in milliseconds. */
   readonly cpuTime?: { readonly runMs: number; readonly periodMs: number };
-  /** Of what others get, where there is not enough for all. */
+  /** The relative weight under contention, as a percentage. */
   readonly cpuPercent?: number;
-  /** 0 to 10, between those with the same percentage. */
+  /** 0 to 10. Breaks ties between equal percentages. */
   readonly cpuPriority?: number;
   /** Such as `0-3,7`. */
   readonly cpuSet?: string;
   readonly memoryBytes?: number;
   readonly softMemoryBytes?: number;
   readonly swapBytes?: number;
-  /** Threads count as well. */
+  /** Includes threads. */
   readonly processCount?: number;
-  /** From the disk that the root file system lies on. */
+  /** Applies to the disk that holds the root file system. */
   readonly diskRead?: DiskRate;
   readonly diskWrite?: DiskRate;
-  /** The size of the disk of a virtual machine. That of a container is for its pool to keep. */
+  /** The size of a VM's disk. A container's pool enforces its size. */
   readonly diskBytes?: number;
 }
 
-/** In a second. */
+/** Rates per second. */
 export interface DiskRate {
   readonly unit: 'bytes' | 'operations';
   readonly count: number;
@@ -262,34 +259,34 @@ export interface InstanceObservation {
   readonly name: string;
   readonly uid: string;
   readonly epoch: number;
-  /** Absent, with an empty uid, when its making was cut off before it was written down. */
+  /** Absent, with an empty uid, if the creation was interrupted before it was recorded. */
   readonly spec?: InstanceSpec;
-  /** `Changing` is a moment: between the first process and the end of its supervisor, or in a reboot. */
+  /** `Changing` is transient: between the exits of init and its supervisor, or during a reboot. */
   readonly state: 'Changing' | 'Running' | 'Stopped';
   readonly pid?: number;
-  /** Of the last start, also when it has ended since. Absent when never started since this host booted. */
+  /** The time of the last start, even if the instance has exited. Absent if it has not started since the host booted. */
   readonly startedAtMs?: number;
-  /** What it runs with: the definition of that start, and what was changed since. */
+  /** The effective definition: that of the start, plus later live changes. */
   readonly runsWith?: InstanceSpec;
   /** A container was started with a cloud-init seed, whether or not its spec has `cloudInit`. */
   readonly hasCloudSeed?: true;
   /** Set by `requestStop`, cleared by `start`. */
   readonly stopRequestedAtMs?: number;
   readonly isFrozen: boolean;
-  /** Its process is there, and neither a thaw nor a shutdown can make it go on. */
+  /** The process exists, but can be neither thawed nor shut down. */
   readonly hasCrashed?: true;
 }
 
-/** Counted since it was started, but for memory and processes. */
+/** Counters since the start, except for memory and processes. */
 export interface InstanceUsage {
   readonly cpuSeconds: number;
-  /** Without what the kernel would give up at once. */
+  /** Excludes reclaimable memory. */
   readonly memoryBytes: number;
-  /** Absent where nothing but the host sets one. */
+  /** Absent if the instance has no limit of its own. */
   readonly memoryLimitBytes?: number;
   readonly processCount: number;
   readonly disk: { readonly readBytes: number; readonly writtenBytes: number };
-  /** By their names inside, without the loopback. */
+  /** By their names in the instance, excluding loopback. */
   readonly interfaces: Readonly<Record<string, InterfaceUsage>>;
 }
 

@@ -28,26 +28,26 @@ import type { RestartPolicy } from './start/restart-policy.ts';
 import type { StrayList } from './strays/stray-list.ts';
 
 export interface InstanceInformers {
-  /** Those that are placed on this member. */
+  /** The instances placed on this member. */
   readonly instances: Informer<Instance>;
-  /** Those that move to this member, and those that move away from it. */
+  /** The instances that are moving to or from this member. */
   readonly arriving: Informer<Instance>;
   readonly leaving: Informer<Instance>;
   readonly images: Informer<Image>;
   readonly profiles: Informer<Profile>;
   readonly pools: Informer<StoragePool>;
-  /** Those on this member. */
+  /** The snapshots on this member. */
   readonly snapshots: Informer<Snapshot>;
-  /** Those on this member. */
+  /** The volumes on this member. */
   readonly volumes: Informer<StorageVolume>;
-  /** Those that every member can use. */
+  /** The volumes that every member can use. */
   readonly clusterVolumes: Informer<StorageVolume>;
   readonly networks: Informer<Network>;
-  /** Of the whole cluster. */
+  /** The ports of the whole cluster. */
   readonly ports: Informer<NetworkPort>;
   readonly clusters: Informer<Cluster>;
   readonly namespaces: Informer<Namespace>;
-  /** This member alone. */
+  /** Contains only this member. */
   readonly members: Informer<Member>;
 }
 
@@ -70,6 +70,6 @@ export interface InstanceAgentDeps extends AgentTools {
   readonly devices: DeviceDrivers;
   readonly bootOrder: BootOrder;
   readonly readyProbes: ReadyProbes;
-  /** Looks at an instance again, by its name on this host. */
+  /** Requeues an instance, by its name on this host. */
   readonly wake: (hostName: string) => void;
 }

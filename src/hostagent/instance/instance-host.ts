@@ -4,15 +4,15 @@ import { isThere } from '../../base/is-there.ts';
 import { type IdMap, parseIdMap } from '../id-map.ts';
 import { type InstancesShare, readShare } from '../cgroup/host-share.ts';
 
-/** What the generated configuration needs to know about the host and the member's own places. */
+/** The host facts and paths that the generated configuration needs. */
 export interface InstanceHost {
   readonly idMap: IdMap;
   readonly cgroups: CgroupControllers;
-  /** Those that are there, such as `0-7`. */
+  /** The present CPUs, such as `0-7`. */
   readonly cpus: string;
-  /** Those that cgroups may be pinned to, which are fewer inside a container. */
+  /** The CPUs that cgroups may be pinned to, which are fewer inside a container. */
   readonly allowedCpus?: string;
-  /** Those that the kernel option `isolcpus` reserves. */
+  /** The CPUs that the kernel option `isolcpus` reserves. */
   readonly isolatedCpus?: string;
   readonly share: InstancesShare;
   /** Absent where the kernel has no AppArmor, or `apparmor_parser` is not installed. */
@@ -23,7 +23,7 @@ export interface InstanceHost {
 export interface AppArmorSupport {
   /** Whether a profile can be stacked on a policy namespace. */
   readonly canStack: boolean;
-  /** Of the parser. Version 4 has rules for user namespaces. */
+  /** Whether the parser is version 4 or later, which has rules for user namespaces. */
   readonly hasVersion4: boolean;
 }
 
@@ -33,7 +33,7 @@ export const appArmorDirectory = '/sys/kernel/security/apparmor';
 export interface CgroupControllers {
   readonly cpu?: 'v1' | 'v2';
   readonly cpuset?: 'v1' | 'v2';
-  /** `blkio` in the first version. */
+  /** `blkio` in cgroup v1. */
   readonly io?: 'v1' | 'v2';
   readonly memory?: 'v1' | 'v2';
   readonly pids?: 'v1' | 'v2';

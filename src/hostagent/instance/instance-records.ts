@@ -7,17 +7,17 @@ import { readOnce } from '../../base/read-once.ts';
 import { createRecordStore } from '../record-store.ts';
 import { ownerOfVolume, volumeName } from './names.ts';
 
-/** What this host remembers of an instance: what was made for it, and what it takes to bring its object back. */
+/** This host's record of an instance: what was created for it, and what is needed to restore its object. */
 export interface InstanceRecord {
   readonly uid: string;
-  /** As the API had it last. */
+  /** The last version seen in the API. */
   readonly object: Instance;
   readonly disk?: DiskRecord;
-  /** The API or a person has said so. What is left of it here may go, also when the object has gone before. */
+  /** The API or a user has confirmed the deletion, so its remains may be removed even after the object is gone. */
   readonly isDeleted?: true;
-  /** It has ended for the whole cluster, and not just here. Without this, its disk in a shared pool is only detached. */
+  /** The instance is deleted for the whole cluster. Otherwise its disk in a shared pool is only detached. */
   readonly isDeletedForAll?: boolean;
-  /** What is here is one of two copies of an instance that moves. It does not run until the API has said that it is the right one. */
+  /** This is one of two copies of a moving instance. It runs only after the API confirms that it belongs here. */
   readonly move?: 'arriving' | 'leaving' | undefined;
 }
 
@@ -26,13 +26,13 @@ export interface DiskRecord {
   /** During a move between pools: the other pool, whose copy is incomplete or outdated. */
   readonly sparePool?: string | undefined;
   readonly imageDigest?: string | undefined;
-  /** False from before the first step until it is whole. Once true, a disk that is not there is missing, not new. */
+  /** False until the disk is complete. Once true, an absent disk is reported as missing and never recreated. */
   readonly isMade: boolean;
-  /** How much it may hold; absent where that is not limited. */
+  /** The size limit. Absent if there is none. */
   readonly sizeBytes?: number | undefined;
-  /** What its `spec.restore` said when that was last carried out, or when nothing was known of it. */
+  /** The value of `spec.restore` that was last applied, or that was present when the record was created. */
   readonly restored?: InstanceRestore | undefined;
-  /** The same of `spec.rebuild`. */
+  /** Like `restored`, for `spec.rebuild`. */
   readonly rebuilt?: string | undefined;
   /** Set from its creation until `assignCloudInitId` has run. A renamed disk counts as a copy. */
   readonly newFrom?: 'copy' | 'image' | undefined;
@@ -41,15 +41,15 @@ export interface DiskRecord {
 /** A record that is there and cannot be understood. It still says that something was made. */
 export type FoundRecord = InstanceRecord | 'unreadable';
 
-/** By the id of an instance on this host, which is the name of its volume: it holds the uid, so that two of one name differ. */
+/** Records by instance ID, which is also the volume's name. The ID contains the uid, so instances with the same name differ. */
 export interface InstanceRecords {
   get(id: string): Promise<FoundRecord | undefined>;
-  /** Ids of all instances of this name that are or were here. */
+  /** Returns the IDs of all current and former instances with this name. */
   listOf(hostName: string): Promise<readonly string[]>;
   listHostNames(): Promise<readonly string[]>;
-  /** Of the images that the disks here were made from. It reads every record. */
+  /** Returns the digests of the images that the local disks were created from. Reads every record. */
   listImageDigests(): Promise<ReadonlySet<string>>;
-  /** Writes nothing when it says nothing new. */
+  /** Skips the write if the record is unchanged. */
   put(record: InstanceRecord, hostName: string): Promise<void>;
   remove(id: string): Promise<void>;
 }

@@ -4,7 +4,7 @@ import type { DiskRecord } from './instance-records.ts';
 import type { InstancePlan } from './plan.ts';
 import type { Resolution } from './spec/resolve-instance.ts';
 
-/** One look at an instance: the object as last written in it, and what we know by now. */
+/** One reconcile of an instance: the object as last written, and the facts gathered so far. */
 export interface Pass {
   stored: Instance;
   readonly hostName: string;
@@ -14,7 +14,7 @@ export interface Pass {
   /** See `findHold`. */
   readonly hold?: string | undefined;
   disk?: DiskRecord;
-  /** How far its disk is, which is being made. */
+  /** The progress of its disk's creation. */
   progress?: string;
   isDiskJustBegun?: boolean;
 }

@@ -6,17 +6,17 @@ import { findChanges } from './spec/spec-changes.ts';
 export interface InstanceWish {
   readonly spec: InstanceSpec;
   readonly isRunning: boolean;
-  /** Of what runs. */
+  /** Applies only to a running instance. */
   readonly isFrozen: boolean;
   /** How long it may take to shut down before it is killed. */
   readonly stopGraceMs: number;
-  /** Not before this time may it be started again; see `restart-policy.ts`. */
+  /** The earliest time of the next start; see `restart-policy.ts`. */
   readonly startNotBeforeMs: number;
 }
 
 export interface InstancePlan<Step extends PlannedStep = PlannedStep> {
   readonly steps: readonly Step[];
-  /** What is being waited for after the steps; look again then. */
+  /** What to wait for after the steps, before reconciling again. */
   readonly wait?: { readonly reason: InstanceWait; readonly ms: number };
 }
 

@@ -1,20 +1,17 @@
-/**
- * Stops the instances whose run leases have ended, and keeps them from booting, whatever becomes of musterd. Instances go by
- * their names on this host.
- */
+/** Kills instances whose run leases have expired, and keeps them from booting, even without musterd. Takes their names on this host. */
 export interface Guard {
-  /** The clock of leases: it never goes back, and is the same for the next musterd. */
+  /** The lease clock, which is monotonic across restarts of musterd. */
   nowMs(): number;
-  /** Until when each may run; also what an earlier musterd has entered. */
+  /** Returns each lease's expiry, including those that an earlier musterd wrote. */
   list(): ReadonlyMap<string, number>;
   put(name: string, untilMs: number): void;
   remove(name: string): void;
-  /** Resolves when all that was put is being watched; starts the guard if need be. There has to be a lease. */
+  /** Starts the guard if necessary, and resolves when it watches all leases. At least one lease must exist. */
   confirm(watchdog: string | undefined, signal: AbortSignal): Promise<GuardReport>;
 }
 
 export interface GuardReport {
   readonly isArmed: boolean;
-  /** Why the watchdog that was asked for is not armed. */
+  /** Why the requested watchdog is not armed. */
   readonly problem?: string;
 }

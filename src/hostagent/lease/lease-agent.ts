@@ -21,7 +21,7 @@ export interface LeaseAgentDeps extends AgentTools, RunLeasesDeps {
   readonly informers: { readonly instances: Informer<Instance>; readonly members: Informer<Member> };
   readonly driver: Pick<InstanceDriver, 'list'>;
   readonly records: Pick<InstanceRecords, 'get'>;
-  /** Looks at an instance again, by its name on this host. */
+  /** Requeues an instance, by its name on this host. */
   readonly wake: (hostName: string) => void;
 }
 

@@ -14,7 +14,7 @@ import { leaseFolderOf } from './lease-folder.ts';
 export interface ProcessGuardDeps {
   readonly commands: CommandRunner;
   readonly clock: Clock;
-  /** Of the member's instances. */
+  /** The directory of the member's instances. */
   readonly directory: string;
 }
 

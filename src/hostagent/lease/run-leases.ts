@@ -13,9 +13,9 @@ export interface RunLeasesDeps extends Pick<AgentTools, 'clusterApi' | 'memberNa
 
 export interface Renewal {
   readonly watchdog: string | undefined;
-  /** Whether this host still has something of that name that could be started. */
+  /** Whether this host has a startable instance with that name. */
   readonly isDefined: (hostName: string) => Promise<boolean>;
-  /** Told of each that may start now and could not before. */
+  /** Called for each instance that has just become allowed to start. */
   readonly wake: (hostName: string) => void;
 }
 

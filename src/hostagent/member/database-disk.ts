@@ -1,9 +1,9 @@
 import type { Saying } from '../../api/conditions.ts';
 
-/** How much room this member's part of the database has: the store knows, and the agent tells. */
+/** The free space of this member's database, which the store measures and the agent reports. */
 export interface DatabaseDisk {
   readonly level: () => 'full' | 'low' | 'ok';
-  /** Calls back when the level changed. The answer unsubscribes. */
+  /** Calls back when the level changes. Returns a function that unsubscribes. */
   readonly subscribe: (changed: () => void) => () => void;
 }
 

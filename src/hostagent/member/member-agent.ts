@@ -16,11 +16,11 @@ import type { HostFacts } from './host-facts.ts';
 
 export interface MemberAgentDeps extends AgentTools {
   readonly members: Informer<Member>;
-  /** Of musterd. */
+  /** The version of musterd. */
   readonly version: string;
   readonly featureLevels: FeatureLevels;
   readonly databaseDisk?: DatabaseDisk;
-  /** Answers what instances could still take from the host. */
+  /** Applies the instances' combined limits, and returns those that it could not apply. */
   readonly limitInstances: () => Promise<readonly string[]>;
   readonly strays: Pick<StrayList, 'isComplete' | 'list'>;
   readonly strayVolumes: Pick<StrayVolumes, 'list'>;

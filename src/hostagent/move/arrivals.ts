@@ -4,14 +4,14 @@ import { isHostError } from '../exec/host-error.ts';
 import { createJobs, createTurns, type Jobs, type Tell, type Work } from '../jobs.ts';
 
 export interface CopyPass {
-  /** Another one is other work. */
+  /** A different ID means different work. */
   readonly id: string;
-  /** The instance stands still until it is done. */
+  /** The instance is stopped during this pass. */
   readonly isLast: boolean;
-  /** Unless it moves live. */
+  /** The instance moves live, so it keeps running. */
   readonly isLive?: boolean;
   readonly work: Work;
-  /** Called when it has ended. */
+  /** Called when the pass has ended. */
   readonly wake: () => void;
   /** Tells the source that no further pass follows. */
   readonly end: () => Promise<void>;

@@ -1,20 +1,20 @@
 import type { LiveReport, LiveWish } from '../../api/link/live-transfer.ts';
 
-/** A machine that is offered to another cluster, and has not been ended for it. */
+/** A VM that is offered to another cluster, and has not been killed for it yet. */
 export interface Offer {
   readonly step: LiveWish['step'];
-  /** What this host has said so far. */
+  /** The state that this host has reported so far. */
   readonly state: LiveReport['state'] | undefined;
-  /** It runs here, and nothing but the move wants it stopped. */
+  /** The VM runs here, and only the move requires it to stop. */
   readonly staysUp: boolean;
-  /** Frozen, and by no send that may still succeed. */
+  /** The VM is frozen, and no send in progress can still succeed. */
   readonly isLeftFrozen: boolean;
 }
 
 export interface OfferVerdict {
-  /** `stop`: as any held instance. */
+  /** `stop` stops it like any held instance. */
   readonly action: 'goOn' | 'offer' | 'stop' | 'wait';
-  /** To be said, once. */
+  /** A failure to report once. */
   readonly failure?: string;
 }
 

@@ -2,33 +2,33 @@ import type { Network } from '../../api/generated/network.ts';
 import type { NetworkState } from '../../api/network/network-state.ts';
 import type { CardOwner, PlanPolicies } from './policies.ts';
 
-/** What one kind of network implements. Deciding what to do is `plan.ts`; drivers look and act. */
+/** The interface of a network type. Drivers observe and act; `plan.ts` decides. */
 export interface NetworkDriver {
   readonly type: Network['spec']['type'];
 
-  /** What it waits for that is not one of its pieces, if anything. Throws where waiting does not help. */
+  /** Returns the external prerequisite that the network waits for, if any. Throws if waiting cannot help. */
   findWait?(spec: NetworkSpec): string | undefined;
 
-  /** What the network consists of on this host, in the order in which it can work. Pure. */
+  /** Returns the network's pieces on this host, in dependency order. Pure. */
   render(spec: NetworkSpec): readonly Piece[];
 
-  /** Reads the host. No side effects; what is absent is absent from the result, not an error. */
+  /** Reads the host, without side effects. Missing pieces are omitted. */
   observe(network: NetworkRef, signal: AbortSignal): Promise<NetworkObservation>;
 
-  /** Does one step. A step that is already done succeeds and changes nothing. */
+  /** Applies one step. Idempotent. */
   apply(network: NetworkRef, step: NetworkStep, signal: AbortSignal): Promise<void>;
 
   /**
-   * A card that is about to be plugged into `keeper`, of whatever type, is forgotten by all other networks. It keeps the name of
-   * its interface, so they would wait for ever for that to go.
+   * Removes a NIC from all networks other than the one that it is about to join. Its interface keeps its name, so they
+   * would otherwise wait forever for it to disappear.
    */
   releaseCard?(id: string, keeper: string, signal: AbortSignal): Promise<void>;
   readState?(network: Pick<NetworkRef, 'interface' | 'name'>, signal: AbortSignal): Promise<NetworkState>;
 
-  /** Of a network that spans the members, where each member tells names and routes by itself. */
+  /** Sets the names and routes of a network that spans members. */
   putDirectory?(network: NetworkRef, directory: Directory, signal: AbortSignal): Promise<void>;
 
-  /** Where each member carries out ACLs and forwards by itself. They are in force when it returns. */
+  /** Applies ACLs and forwards locally. They are in force when this returns. */
   putPolicies?(network: NetworkSpec, plan: PlanPolicies, signal: AbortSignal): Promise<void>;
 }
 
@@ -37,7 +37,7 @@ export interface Directory {
   readonly routes: readonly FarRoute[];
 }
 
-/** A subnet behind a card on another member. */
+/** A subnet behind a NIC on another member. */
 export interface FarRoute {
   readonly subnet: string;
   readonly hwaddr: string;
@@ -49,7 +49,7 @@ export interface NetworkRef {
   readonly uid: string;
   /** Name of the interface on this host, at most 15 characters. */
   readonly interface: string;
-  /** Interfaces of the host that were made ports of it, and may still be. */
+  /** Host interfaces that were added as ports, and may still be ports. */
   readonly takenInterfaces: readonly string[];
 }
 
@@ -59,23 +59,23 @@ export interface NetworkSpec extends NetworkRef {
   readonly ipv4?: Ipv4Spec;
   readonly ipv6?: Ipv6Spec;
   readonly dns: DnsSpec;
-  /** The interface of the host that cards are put on. */
+  /** The host interface that NICs attach to. */
   readonly parent?: string;
   /** Interfaces of the host that become ports. */
   readonly externalInterfaces: readonly string[];
-  /** With the bridges of the other members: by its tunnel, or else by its external interfaces. */
+  /** The bridge is connected to the other members' bridges, by a tunnel or by its external interfaces. */
   readonly isJoined?: boolean;
   readonly tunnel?: TunnelSpec;
-  /** Nothing is routed between it and other networks of ours, but for its peers. */
+  /** No traffic is routed to our other networks, except its peers. */
   readonly isPrivate?: boolean;
-  /** Their interfaces. */
+  /** The interfaces of its peers. */
   readonly peers?: readonly string[];
 }
 
 export interface TunnelSpec {
   readonly protocol: 'gre' | 'vxlan';
   readonly id: number;
-  /** Of VXLAN. */
+  /** The VXLAN port. */
   readonly port: number;
   readonly local: string;
   readonly remotes: readonly string[];
@@ -83,11 +83,11 @@ export interface TunnelSpec {
 
 export interface RenderedText {
   readonly text: string;
-  /** What the host is asked for, instead of comparing texts. */
+  /** Compared with the host's state instead of the text. */
   readonly digest: string;
 }
 
-/** One thing of which a network consists on a host: an interface, rules, a service. Other kinds have other pieces. */
+/** One component of a network on a host, such as an interface, a ruleset or a service. */
 export interface Piece extends RenderedText {
   readonly id: string;
 }
@@ -98,10 +98,10 @@ export const hostPiece = 'host/';
 export interface SubnetSpec {
   /** The gateway's address with the subnet's size, `10.5.0.1/24`. */
   readonly address: string;
-  /** Of this member alone, where the gateway's is that of all. */
+  /** This member's own address, if all members share the gateway's. */
   readonly nodeAddress?: string | undefined;
   readonly hasNat: boolean;
-  /** In place of the member's own. */
+  /** The SNAT address, instead of the member's own. */
   readonly natAddress?: string | undefined;
   readonly isUnrouted?: boolean;
   readonly hasDhcp: boolean;
@@ -110,13 +110,13 @@ export interface SubnetSpec {
 export interface Ipv4Spec extends SubnetSpec {
   /** `FIRST-LAST` each; empty for the whole subnet. */
   readonly dhcpRanges: readonly string[];
-  /** Kept for the routers of OVN networks, in the same form. */
+  /** Ranges reserved for OVN routers, in the same form. */
   readonly ovnRanges?: readonly string[] | undefined;
   readonly dhcpExpirySeconds: number;
 }
 
 export interface Ipv6Spec extends SubnetSpec {
-  /** DHCPv6 hands out the addresses, which cards otherwise make for themselves. */
+  /** DHCPv6 assigns the addresses, instead of SLAAC. */
   readonly isStateful?: boolean;
 }
 
@@ -126,53 +126,53 @@ export interface DnsSpec {
   readonly search?: readonly string[];
 }
 
-/** One interface of an instance, for DHCP, DNS and what it may send. */
+/** One NIC of an instance, for DHCP, DNS and filtering. */
 export interface NetworkHost {
-  /** Unique in the network: the host's end of the interface. */
+  /** The name of the host-side interface, unique in the network. */
   readonly id: string;
   readonly hwaddr: string;
-  /** Found as `name.namespace.domain`, in its own namespace as `name`; absent where the network gives no names. */
+  /** Resolves as `name.namespace.domain`, and as `name` in its own namespace. Absent if the network has no DNS. */
   readonly name?: { readonly name: string; readonly namespace: string };
-  /** Reserved for it; otherwise the driver chooses. */
+  /** A reserved address. Otherwise the driver allocates one. */
   readonly ipv4Address?: string;
   readonly ipv6Address?: string;
-  /** Bytes a second that it may receive, and send. */
+  /** The ingress and egress limits, in bytes per second. */
   readonly ingressRate?: number;
   readonly egressRate?: number;
-  /** Of its packets, in the queues of the host. */
+  /** The priority of its packets in the host's queues. */
   readonly priority?: number;
-  /** Subnets that the host sends to it, and that it may send from. */
+  /** Subnets that are routed to it, and that it may send from. */
   readonly routes?: readonly string[];
-  /** Whether it may use addresses that are not its own, and answer as a gateway does. */
+  /** Whether it may use other addresses and act as a gateway. */
   readonly isUnfiltered: boolean;
-  /** The network is not for its namespace any more: it may send nothing. */
+  /** Its namespace may no longer use the network, so all its traffic is dropped. */
   readonly isBarred?: true;
   /** Its instance was refused an address, and does not hold this MAC address: it keeps that only until the owner comes to this member. */
   readonly isRefused?: true;
   readonly owner?: CardOwner;
-  /** On a network with a parent. */
+  /** Set on a network with a parent. */
   readonly card?: ParentCard;
 }
 
-/** What it takes to put a card on a parent, beside what every network knows of it. */
+/** The additional settings of a NIC on a parent interface. */
 export interface ParentCard {
-  /** Inside. */
+  /** The name in the instance. */
   readonly name: string;
-  /** The container gets the interface itself, and nothing on the host sees what it sends. */
+  /** The container gets the interface itself, so the host cannot filter its traffic. */
   readonly isDirect: boolean;
   readonly mtu?: number | undefined;
   readonly vlan?: number | undefined;
   readonly taggedVlans?: readonly number[] | undefined;
   readonly isIsolated?: boolean | undefined;
   readonly queueLength?: number | undefined;
-  /** Why it is not attached, and what would be right. */
+  /** Why the NIC is not attached, and how to fix that. */
   readonly refusal?: string | undefined;
 }
 
 export interface NetworkObservation {
-  /** The uid of the network that its interface was made for; absent where there is none of ours. */
+  /** The uid of the network that owns the interface. Absent if we have no such interface. */
   readonly ownerUid?: string;
-  /** Of each piece that is there the digest; another one than any that is rendered where it is not as it was put. */
+  /** The digest of each existing piece. A modified piece has a digest that matches no rendered one. */
   readonly pieces: ReadonlyMap<string, string>;
   /** Ids of the hosts that DHCP and DNS know. */
   readonly hostIds: readonly string[];

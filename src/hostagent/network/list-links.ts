@@ -1,6 +1,6 @@
 import type { CommandRunner } from '../exec/command.ts';
 
-/** As `ip -json -details addr show` has it. */
+/** A link in the output of `ip -json -details addr show`. */
 export interface Link {
   readonly ifindex: number;
   readonly ifname: string;

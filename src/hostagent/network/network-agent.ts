@@ -32,7 +32,7 @@ export interface NetworkRecord {
   readonly uid: string;
   readonly type: NetworkDriver['type'];
   readonly interface: string;
-  /** Interfaces of the host that were made ports, and may still be. */
+  /** Host interfaces that were added as ports, and may still be ports. */
   readonly externalInterfaces?: readonly string[];
 }
 
@@ -44,7 +44,7 @@ export interface NetworkAgentDeps extends AgentTools {
   readonly listHosts: (network: Network) => readonly NetworkHost[];
   readonly portsSynced: Promise<void>;
   readonly keepPolicies: KeepPolicies;
-  /** What a part that is made tells besides. */
+  /** Returns an additional message for a created network. */
   readonly remarkOn?: (
     stored: Network,
     spec: NetworkSpec,

@@ -11,7 +11,7 @@ import type { NetworkPolicies } from './policies.ts';
 
 export interface PolicyWorld extends Omit<PolicySources, 'cards' | 'networkAcls'> {
   readonly memberName: string;
-  /** Of all networks, as the ports. */
+  /** The forwards of all networks, like the ports. */
   readonly forwards: readonly NetworkForward[];
   readonly ports: readonly NetworkPort[];
 }

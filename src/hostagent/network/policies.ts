@@ -9,14 +9,14 @@ export interface LocalCard extends PolicyCard {
   readonly routes: readonly string[];
 }
 
-/** What one member has to carry out for one network. */
+/** The policies that one member enforces for one network. */
 export interface NetworkPolicies {
-  /** For the cards on this member, and for the targets of the forwards wherever they are. */
+  /** For local NICs, and for the targets of forwards on any member. */
   readonly acls: CompiledPolicy;
   readonly forwards: readonly CompiledForward[];
-  /** Those whose ports are of other members, also if they still have their place here after a move. */
+  /** NICs whose ports belong to other members, even if they still have an address here after a move. */
   readonly farCards: ReadonlySet<string>;
-  /** The addresses that the members have in a network that spans them. */
+  /** The members' own addresses in a network that spans them. */
   readonly memberAddresses: readonly string[];
 }
 

@@ -9,20 +9,20 @@ import type { NetworkRef, RenderedText } from './driver.ts';
 import { isAnothers, markOf } from './network-mark.ts';
 import { parsePortDigests, removePortRules } from './port-rules.ts';
 
-/** Keeps what each instance may send. The rules are in files, for the moment at which an interface appears. */
+/** Restricts what each instance may send. The rules are kept in files, to be loaded when an interface appears. */
 export interface PortGuard {
   put(network: NetworkRef, id: string, rules: RenderedText, signal: AbortSignal): Promise<void>;
   /**
-   * Interfaces that are there get rules that they lack: after an upgrade, or when somebody flushed them. With
-   * `bridge`, only its ports: a card that is still on its former network must not get the rules of the next.
+   * Loads missing rules of existing interfaces, as after an upgrade or a flush. `bridge` limits this to its ports, so
+   * that a NIC that is still on its old network does not get the new one's rules.
    */
   enforce(ids: readonly string[], signal: AbortSignal, bridge?: string): Promise<void>;
   /**
-   * False, and nothing happens, while the interface is on that network: without its rules it could do anything. Those
-   * that the card's next network has written stay.
+   * Returns false and does nothing while the interface is on that network, because it would be unfiltered. Keeps rules
+   * that the NIC's next network has written.
    */
   remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<boolean>;
-  /** Throws `NotSupported` where the kernel cannot hold rules for one interface. */
+  /** Throws `NotSupported` if the kernel cannot attach rules to one interface. */
   checkKernel(signal: AbortSignal): Promise<void>;
 }
 

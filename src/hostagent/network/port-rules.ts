@@ -5,7 +5,7 @@ import { digestChainPrefix, dropTable, toHex } from './nft-table.ts';
 export interface PortAddresses {
   readonly hwaddr: string;
   readonly linkLocal: string;
-  /** `any` where the network has no subnet of ours, and so nobody here knows whose addresses are whose. */
+  /** `any` if the network has no managed subnet, so that address ownership is unknown. */
   readonly ipv4: readonly string[] | 'any';
   readonly ipv6: readonly string[] | 'any';
   /** It may send from these subnets, but not claim their addresses on the link. */

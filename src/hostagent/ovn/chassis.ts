@@ -7,7 +7,7 @@ import { findHostDaemon, formatMarks, integrationBridge, type Switch } from './o
 
 export interface ChassisWish {
   readonly memberName: string;
-  /** Of the databases that Muster runs; absent where somebody else does. */
+  /** The ID of the databases that Muster runs. Absent for external ones. */
   readonly id?: string | undefined;
   readonly southbound: readonly string[];
   readonly tunnelAddress: string;

@@ -6,9 +6,9 @@ import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 
 /** Credentials as files. */
 export interface TlsFiles {
-  /** Key, certificate and authority. */
+  /** The paths of the key, the certificate and the CA. */
   readonly paths: readonly [string, string, string];
-  /** For any program of OVN. */
+  /** The corresponding arguments for any OVN program. */
   readonly args: readonly string[];
   readonly digest: string;
 }

@@ -10,18 +10,18 @@ import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 export interface OvnTools {
   readonly commands: CommandRunner;
   readonly clock: Clock;
-  /** Of OVN alone: databases, keys, sockets and logs. */
+  /** OVN's own directory: databases, keys, sockets and logs. */
   readonly directory: string;
 }
 
 export interface Daemon {
-  /** Of its files in the directory. */
+  /** The base name of its files in the directory. */
   readonly name: string;
   readonly program: string;
   readonly args: readonly string[];
-  /** It is started anew when this, its arguments or its program are not those that it runs with. */
+  /** The daemon is restarted when this, its arguments or its program change. */
   readonly revision?: string;
-  /** Where it finds the switch, if not in the directory. */
+  /** The switch's run directory, if it is not OVN's. */
   readonly switchDirectory?: string;
 }
 

@@ -14,7 +14,7 @@ import { parseRaftStatus, type RaftStatus } from './raft-status.ts';
 export interface DatabaseWish {
   readonly id: string;
   readonly own: ClusterStatusOvnDatabase;
-  /** Addresses of all that are to run them. */
+  /** The addresses of all members that should run the databases. */
   readonly addresses: readonly string[];
   readonly retired: readonly string[];
   readonly tls: TlsFiles;

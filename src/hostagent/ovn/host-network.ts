@@ -19,9 +19,9 @@ export async function runLines(
   await commands.run({ program: 'sh', args: ['-ec', lines.join('\n')] }, signal);
 }
 
-/** A table of nftables that is replaced as a whole, and says by a chain's name which rules it has. */
+/** An nftables table that is replaced as a whole. A chain's name identifies its current rules. */
 export interface Table {
-  /** With its family. */
+  /** Includes the family. */
   readonly name: string;
   readonly digest: string;
   readonly text: string;

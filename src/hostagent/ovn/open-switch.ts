@@ -4,18 +4,18 @@ import { isThere } from '../../base/is-there.ts';
 import { readText } from '../exec/read-text.ts';
 import { findDaemon, keepDaemon, type OvnTools } from './daemons.ts';
 
-/** An Open vSwitch that runs. */
+/** A running Open vSwitch. */
 export interface Switch {
-  /** Of its sockets. */
+  /** The directory of its sockets. */
   readonly runDirectory: string;
-  /** The host runs it, not we. */
+  /** The host runs it, not Muster. */
   readonly isHosts: boolean;
   readonly datapathType: 'netdev' | 'system';
-  /** Of ovs-vswitchd, which forgets some things when it ends. */
+  /** The PID of ovs-vswitchd, which loses some state when it restarts. */
   readonly pid: number;
-  /** One transaction of these commands of ovs-vsctl. */
+  /** Runs these ovs-vsctl commands in one transaction. */
   change(commands: readonly (readonly string[])[], signal: AbortSignal): Promise<string>;
-  /** Of each row of the table its name and its external_ids. */
+  /** Returns the name and external_ids of each row in the table. */
   list(table: 'Bridge' | 'Open_vSwitch' | 'Port', signal: AbortSignal): Promise<readonly MarkedRow[]>;
 }
 

@@ -23,9 +23,9 @@ export interface OvnAgentDeps extends AgentTools {
   readonly clusters: Informer<Cluster>;
   readonly members: Informer<Member>;
   readonly networks: Informer<Network>;
-  /** Whether this host has a part of such a network, also of one that the API does not know. */
+  /** Whether this host has an OVN network, including one that the API does not know. */
   readonly hasParts: () => Promise<boolean>;
-  /** The networks of type ovn have to be looked at again. */
+  /** Called when the OVN networks need to be reconciled. */
   readonly onChange: () => void;
 }
 

@@ -1,5 +1,5 @@
 export interface RaftStatus {
-  /** It is a member, and knows who leads. */
+  /** The server has joined its cluster and knows the leader. */
   readonly isConnected: boolean;
   readonly isLeader: boolean;
   readonly hasLeft: boolean;

@@ -36,7 +36,7 @@ export function buildTunnelGuard(tunnelAddresses: readonly string[]): Table {
 
 export interface Detour {
   readonly address: string;
-  /** The interface that has it. */
+  /** The interface that has the address. */
   readonly underlay: Link;
 }
 

@@ -8,9 +8,9 @@ import { buildChain, buildTable, runLines, silenceLines } from './host-network.t
 import { formatMarks, type MarkedRow, type Switch } from './open-switch.ts';
 
 export interface Uplink {
-  /** Of its Network. */
+  /** The name of its Network. */
   readonly name: string;
-  /** A bridge of the kernel or of the switch, or an interface without an address. */
+  /** A Linux or Open vSwitch bridge, or an interface without an address. */
   readonly parent: string;
 }
 

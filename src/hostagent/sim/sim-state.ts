@@ -3,7 +3,7 @@ import { rename, writeFile } from 'node:fs/promises';
 import type { InstanceSpec } from '../instance/driver.ts';
 import type { NetworkHost } from '../network/driver.ts';
 
-/** A host that exists on paper only; the file of it outlives the process, as a real host does. */
+/** A simulated host. Its state file outlives the process, as a real host does. */
 export interface SimHost {
   readonly pools: Map<string, SimPool>;
   readonly networks: Map<string, SimNetwork>;
@@ -16,13 +16,13 @@ export interface SimPool {
   readonly name: string;
   readonly uid: string;
   readonly volumes: Record<string, string>;
-  /** Each a volume and a snapshot, with an @ between them. */
+  /** Each is `VOLUME@SNAPSHOT`. */
   readonly snapshots: string[];
 }
 
 export interface SimNetwork {
   readonly uid: string;
-  /** Of each piece its digest. */
+  /** The digest of each piece. */
   readonly pieces: Readonly<Record<string, string>>;
   /** In CIDR form; absent without a subnet. */
   readonly gateway?: string | undefined;
@@ -31,7 +31,7 @@ export interface SimNetwork {
 
 export interface SimInstance {
   spec: InstanceSpec;
-  /** What it runs with: the definition of its start, and what was changed since. */
+  /** The effective definition: that of the start, plus later live changes. */
   running?: InstanceSpec;
   isFrozen?: boolean;
   pid?: number;
@@ -41,7 +41,7 @@ export interface SimInstance {
 
 export interface SimStore {
   readonly host: SimHost;
-  /** Writes down what `change` did, before anybody is told that it is done. */
+  /** Runs `change`, and persists the result before resolving. */
   change<T>(change: (host: SimHost) => T): Promise<T>;
 }
 

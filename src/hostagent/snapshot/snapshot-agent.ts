@@ -33,7 +33,7 @@ import { locateSnapshot } from './locate-snapshot.ts';
 import { isHostError } from '../exec/host-error.ts';
 
 export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDeps {
-  /** Those that are on this member. */
+  /** The snapshots on this member. */
   readonly snapshots: Informer<Snapshot>;
   readonly images: Pick<Informer<Image>, 'get'>;
   readonly profiles: Pick<Informer<Profile>, 'get'>;
@@ -45,7 +45,7 @@ export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDe
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
   readonly instances: Pick<InstanceDriver, 'list' | 'memory' | 'observe' | 'whileStill'>;
-  /** Looks at a snapshot again. */
+  /** Requeues a snapshot. */
   readonly wake: (key: string) => void;
 }
 

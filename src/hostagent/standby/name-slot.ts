@@ -2,9 +2,9 @@ import { volumeName } from '../instance/names.ts';
 
 /** One disk in the standby copy of an instance. */
 export interface StandbyDisk {
-  /** Of the instance. A volume that has changed its user may for a while be in the copies of both. */
+  /** The instance's name on the host. A volume that has changed users may temporarily be in the copies of both. */
   readonly hostName: string;
-  /** What the original is called in its pool. */
+  /** The original's name in its pool. */
   readonly volume: string;
   readonly pool: string;
 }

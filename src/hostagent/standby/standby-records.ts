@@ -5,7 +5,7 @@ import type { StandbyDisk } from './name-slot.ts';
 
 /** Written before the first byte of a disk. */
 export interface StandbyRecord extends CopiedDisk, StandbyDisk {
-  /** The `at` of the last copy that is whole. The cluster may have heard of it, so it is not fetched again. */
+  /** The `at` of the last complete copy. It may have been reported, so it is not fetched again. */
   readonly doneAt?: string;
 }
 

@@ -5,37 +5,37 @@ import type { ForeignOrigin, Reception, TransferCall } from '../transfer/volume-
 import type { DiskRoom } from './room-for-disk.ts';
 
 /**
- * What one storage backend implements. Deciding what to do is `plan.ts`; drivers look and act. Whatever touches a
- * pool's disk is a command with a deadline: a disk that hangs may cost such a process, and never a thread of musterd.
+ * The interface of a storage backend. Drivers observe and act; `plan.ts` decides. Every access to a pool's disk is a
+ * command with a timeout, so a hung disk never blocks a thread of musterd.
  */
 export interface StorageDriver {
   readonly name: 'btrfs' | 'ceph' | 'cephfs' | 'dir' | 'lvm' | 'zfs';
 
-  /** Where a pool of this name goes when nobody names a place; `directory` is the member's own for pools. */
+  /** Returns the default location of a pool. `directory` is the member's directory for pools. */
   defaultSource(directory: string, pool: string): string;
 
-  /** Reads the host. No side effects; what is absent is absent from the result, not an error. */
+  /** Reads the host, without side effects. Missing pieces are omitted. */
   observe(pool: PoolRef, signal: AbortSignal): Promise<PoolObservation>;
 
-  /** Of what the pool lies on. */
+  /** Measures the pool's underlying storage. */
   measure(pool: PoolRef, signal: AbortSignal): Promise<PoolUsage>;
 
-  /** Does one step. A step that is already done succeeds and changes nothing. What takes long says how far it is. */
+  /** Applies one step, and reports the progress of a long one. Idempotent. */
   apply(pool: PoolRef, step: StorageStep, signal: AbortSignal, tell?: Tell): Promise<void>;
 
-  /** Answers one call of another member's `receive`, which may be that of another driver. */
+  /** Serves one call of another member's `receive`, which may use another driver. */
   send(pool: PoolRef, sending: Sending, signal: AbortSignal): AsyncIterable<Buffer>;
 
-  /** Fetches a volume with its snapshots. What has its name here afterwards is whole and on the disk. */
+  /** Fetches a volume with its snapshots. The volume gets its name only once it is complete and flushed. */
   receive(pool: PoolRef, reception: Reception, signal: AbortSignal, tell: Tell): Promise<void>;
 
   /** The root file system of a snapshot as a gzipped tarball. Absent where there are no files. */
   readonly pack?: (pool: PoolRef, snapshot: SnapshotRef, signal: AbortSignal) => Promise<Readable>;
 
-  /** Enlarges the file that a pool lies in, and the pool with it, also in use. Any other pool stays as it is. */
+  /** Grows a file-backed pool, even while it is in use. Does nothing for other pools. */
   readonly grow?: (pool: PoolRef, sizeBytes: number, signal: AbortSignal) => Promise<void>;
 
-  /** Lets a volume hold the disk of a machine. Asked again, it costs nothing. Absent where volumes take what they need. */
+  /** Ensures that a volume can hold a VM's disk. Repeated calls are cheap. Absent if volumes grow on demand. */
   readonly makeRoom?: (pool: PoolRef, volume: string, room: DiskRoom, signal: AbortSignal) => Promise<void>;
 }
 
@@ -48,10 +48,10 @@ export interface Sending {
 export interface PoolRef {
   readonly name: string;
   readonly uid: string;
-  /** What the member's own part lies on: a folder, and with some drivers a disk or a file. */
+  /** The member's backing storage: a directory or, with some drivers, a disk or file. */
   readonly source: string;
   readonly settings?: PoolSettings | undefined;
-  /** The name of this member, which tells its work in a shared pool from that of others. */
+  /** This member's name, which distinguishes its work in a shared pool. */
   readonly member?: string | undefined;
 }
 
@@ -108,19 +108,19 @@ export type StorageStep =
 export interface SnapshotRef {
   /** The name of the volume. */
   readonly volume: string;
-  /** Small letters, digits, dots, dashes and underscores. */
+  /** Lower-case letters, digits, dots, dashes and underscores. */
   readonly snapshot: string;
 }
 
 export interface VolumeSpec {
-  /** As the instance it belongs to: see `instanceHostName`. */
+  /** Derived from its instance's name: see `instanceHostName`. */
   readonly name: string;
   readonly from: VolumeOrigin;
-  /** For several containers, or for root of the host: its files are stored with the ids that they have inside. */
+  /** For several containers or a privileged one: files are stored with their IDs inside the container. */
   readonly isShared?: true;
   /** How many ids its container needs, if more than 65,536. A copy never gets fewer than its original has. */
   readonly idCount?: number | undefined;
-  /** What it will have to hold, for drivers that make a volume with a size. Only `limitVolume` sets a limit. */
+  /** The initial size, for drivers that need one. Only `limitVolume` sets a limit. */
   readonly sizeBytes?: number | undefined;
 }
 
@@ -134,15 +134,15 @@ export type VolumeOrigin =
 export interface VolumeImage {
   /** A tarball with the root file system under `rootfs/`. */
   readonly path: string;
-  /** A squashfs is no tarball, and always bare; `disk` is that of a virtual machine, as qcow2 or raw. */
+  /** A squashfs is always bare. `disk` is a VM disk, as qcow2 or raw. */
   readonly compression: ImageCompression | 'disk' | 'squashfs';
-  /** It is the root file system, and has no folder `rootfs/` around it. */
+  /** The archive is the root file system itself, without a `rootfs/` directory. */
   readonly isBare?: boolean;
-  /** It holds data and no system: nothing is left out, and it is not kept unpacked. */
+  /** The archive holds data, not a system: nothing is excluded, and it is not cached unpacked. */
   readonly isData?: boolean;
-  /** From a backup: its host name stays, and no other volume will be made of it. */
+  /** The archive is from a backup: its host name is kept, and it is used only once. */
   readonly isOfOneHost?: boolean;
-  /** Its owner may run privileged containers, so in a shared volume root of the host unpacks what nobody else can. */
+  /** Its owner may run privileged containers, so the host's root may unpack special files into a shared volume. */
   readonly isTrusted?: boolean;
   /** The most that it may unpack to. */
   readonly mostBytes?: number;
@@ -151,16 +151,16 @@ export interface VolumeImage {
 export type ImageCompression = 'bzip2' | 'gzip' | 'none' | 'xz' | 'zstd';
 
 export interface PoolObservation {
-  /** Whether this very pool is in its place, by the uid that was written there when it was made. */
+  /** Whether this pool is at its location, according to the uid in its marker. */
   readonly exists: boolean;
-  /** The uid of another pool that is there instead. */
+  /** The uid of another pool at that location. */
   readonly occupant?: string;
   readonly volumes: readonly VolumeObservation[];
-  /** Also those whose volume is not there any more. */
+  /** Includes snapshots whose volume is gone. */
   readonly snapshots: readonly SnapshotRef[];
-  /** Volumes of which a transfer has left something, whether they are there or not; absent when there are none. */
+  /** The volumes with data left by a transfer, whether or not they exist. Absent if there are none. */
   readonly inTransfer?: readonly string[];
-  /** Digests of those that are kept unpacked. */
+  /** The digests of the images that are cached unpacked. */
   readonly images: readonly string[];
   readonly hasLeftovers: boolean;
 }
@@ -171,15 +171,15 @@ export interface PoolUsage {
   readonly health?: PoolHealth;
 }
 
-/** As far as the driver's tools tell it. */
+/** The health facts that the driver's tools provide. */
 export interface PoolHealth {
   /** How much of a thin pool's metadata is taken, from 0 to 100. */
   readonly metadataPercent?: number;
-  /** What is wrong, each in a sentence that stays the same while it lasts. */
+  /** Fault messages, each of which stays the same while the fault lasts. */
   readonly faults?: readonly string[];
   /** The last check of all its data. */
   readonly scrub?: string;
-  /** The disks that it lies on, such as `/dev/sdb`. */
+  /** The underlying disks, such as `/dev/sdb`. */
   readonly devices?: readonly string[];
 }
 
@@ -187,8 +187,8 @@ export interface VolumeObservation {
   readonly name: string;
   /** Absolute path of the root file system. */
   readonly rootfs: string;
-  /** Nothing is at that path before `attachVolume`. Any step that makes, replaces or renames a volume may leave it so. */
+  /** The path is empty until `attachVolume`. Any step that creates, replaces or renames a volume may detach it. */
   readonly isDetached?: true;
-  /** Detached because the process that served it has ended. `attachVolume` is `Busy` until its former users have ended too. */
+  /** The volume's client process has exited. `attachVolume` throws `Busy` until its former users have exited too. */
   readonly isSevered?: true;
 }

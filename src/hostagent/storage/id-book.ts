@@ -9,15 +9,15 @@ export interface IdRecord {
 }
 
 /**
- * Gives each volume ids that no other on this host has. What a volume has is told by the owner of its folder; this
- * remembers only what is taken, without a look at every pool, one of which may hang.
+ * Allocates a unique ID range to each volume. A volume's directory owner records its range; this tracks only which
+ * ranges are taken, so that it need not read pools that may hang.
  */
 export interface IdBook {
   take(volume: string, count?: number): Promise<IdMap>;
   release(volume: string): Promise<void>;
   /** Makes `release` do nothing meanwhile, for the removal of one of two copies of a volume. */
   hold(volume: string): Disposable;
-  /** Notes that another name has the same ids, for a volume that is about to get that name. */
+  /** Records the same IDs under another name, for a volume that is about to be renamed. */
   share(volume: string, other: string): Promise<void>;
 }
 

@@ -16,12 +16,12 @@ import { explainMissing, listTraces, planPool } from './plan.ts';
 import { findOrphans } from './shared/find-orphans.ts';
 import { judgeDuty, waitsForGuests } from './shared/pool-duty.ts';
 
-/** What this host made of a pool. Its source stays, whatever the object says later. */
+/** This host's record of a pool. Its source does not change with the object. */
 export interface PoolRecord extends Omit<PoolRef, 'name'> {
   readonly driver: StorageDriver['name'];
-  /** Until it is made. Without it, a pool that is not there is missing: it must not be made anew over its own data. */
+  /** Set until the pool is created. Without it, an absent pool is reported as missing and never recreated. */
   readonly isBeingMade?: true;
-  /** The last `spec.size` that was carried out. */
+  /** The last `spec.size` that was applied. */
   readonly sizeBytes?: number | undefined;
 }
 
@@ -31,17 +31,17 @@ export interface PoolAgentDeps extends AgentTools, HealthDeps {
   readonly drivers: StorageDrivers;
   readonly records: RecordStore<PoolRecord>;
   readonly pools: Informer<StoragePool>;
-  /** Where pools live that name no place. */
+  /** The location of pools without a source. */
   readonly defaultDirectory: string;
-  /** The one that the members run. */
+  /** The managed Ceph cluster. */
   readonly ceph: { readonly configFile: string; readonly isReady: () => boolean };
-  /** Told at each look: what belongs to nobody any more may have come back with its disk. Of a shared pool only the orphans. */
+  /** Receives the volumes at each reconcile, because orphans may return with their disk. For a shared pool, receives only orphans. */
   readonly onVolumes: (pool: string, names: readonly string[]) => void;
-  /** Told at each look, so that its owner attaches it again. */
+  /** Receives the severed volumes at each reconcile, so that their owners reattach them. */
   readonly onSevered?: (volume: string) => void;
-  /** Whether this host still has it: otherwise no volume will be made from it any more. */
+  /** Whether this host still has the image. If not, its unpacked copy is no longer needed. */
   readonly hasImage: (digest: string) => Promise<boolean>;
-  /** The same of the whole cluster, for shared pools. */
+  /** Like `hasImage`, for the whole cluster and shared pools. */
   readonly isImageKnown: (digest: string) => boolean;
 }
 

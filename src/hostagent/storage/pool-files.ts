@@ -5,22 +5,22 @@ import { loadModule, type KernelModule, type ModuleState } from '../exec/load-mo
 import { diskProgram } from './disk-program.ts';
 import type { PoolRef } from './driver.ts';
 
-/** What stands in a pool's place, as far as it is ours. */
+/** Our files at a pool's location. */
 export interface PoolPlace {
-  /** The uid of the pool that was made there. */
+  /** The uid of the pool that was created there. */
   readonly mark?: string;
-  /** Folders of volumes, and of what is being made and removed. */
+  /** The directories of volumes, drafts and pending removals. */
   readonly entries: readonly string[];
 }
 
-/** The files of pools, touched by programs of their own. */
+/** Accesses pools' files through child processes. */
 export interface PoolFiles {
   look(pool: PoolRef, signal: AbortSignal): Promise<PoolPlace>;
-  /** Answers what the program wrote. */
+  /** Returns the program's output. */
   run(program: string, args: readonly string[], signal: AbortSignal, timeoutMs?: number): Promise<string>;
-  /** The names in a directory; none when it is not there. */
+  /** Returns the names in a directory, or none if it does not exist. */
   list(directory: string, signal: AbortSignal): Promise<readonly string[]>;
-  /** Each gets the other's name, in one step. */
+  /** Swaps two paths atomically. */
   exchange(path: string, other: string, signal: AbortSignal): Promise<void>;
   loadModule(name: KernelModule, signal: AbortSignal): Promise<ModuleState>;
 }

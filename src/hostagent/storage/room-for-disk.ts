@@ -1,7 +1,7 @@
-/** What a volume has to hold that is the disk of a virtual machine. */
+/** The space that a VM's volume must provide. */
 export interface DiskRoom {
   readonly diskBytes: number;
-  /** Beside it, as for the machine's memory. */
+  /** Space in addition to the disk, such as for saved memory. */
   readonly spareBytes?: number;
 }
 

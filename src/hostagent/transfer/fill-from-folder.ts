@@ -24,9 +24,9 @@ export interface FillDeps extends OwnerTools {
 }
 
 export interface Filling extends FillOrder {
-  /** Of a volume that nothing uses. */
+  /** The root file system of an unused volume. */
   readonly rootfs: string;
-  /** Only the disk of a machine is taken, which LXD keeps under the same name as we do. */
+  /** Copy only a VM's disk file, which has the same name in LXD. */
   readonly isDisk: boolean;
 }
 

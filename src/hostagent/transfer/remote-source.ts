@@ -29,7 +29,7 @@ export type OpenLinkedSource = (
 
 export interface RemoteSource extends Disposable {
   readonly source: VolumeSource;
-  /** The virtual machine that runs on it. */
+  /** Opens the stream of the VM that runs on the volume. */
   readonly machine: (limits: LiveLimits) => LiveSource['open'];
 }
 

@@ -121,7 +121,7 @@ export interface FilesPass {
   /** The draft is empty. */
   readonly isFirst: boolean;
   readonly isChanging: boolean;
-  /** The draft began as a copy of something else than the source, so times and inodes tell nothing. */
+  /** The draft is a copy of another tree than the source, so times and inodes cannot be compared. */
   readonly isUnrelated?: boolean;
 }
 

@@ -1,23 +1,23 @@
 import type { StreamedCommand } from '../exec/stream-command.ts';
 import type { TreeDriverDeps } from '../storage/content/trees.ts';
 
-/** A backend's own way to send a tree, or the difference between two. */
+/** A backend's native stream format for a tree, or for the difference between two. */
 export interface TreeStreams {
   readonly format: string;
-  /** Whether streams would hold everything of the volume in this folder and of its snapshots. */
+  /** Whether streams would carry all content of this volume and its snapshots. */
   canSend(folder: string, signal: AbortSignal): Promise<boolean>;
-  /** Copies the folder to `kept` and writes a stream of that. */
+  /** Copies the directory to `kept`, and writes a stream of that copy. */
   describeSending(folder: string, kept: string, parent: string | undefined): StreamedCommand;
-  /** The tag of the last stream that arrived whole in the inbox; whatever came after it is removed. */
+  /** Returns the tag of the last complete stream in the inbox, and removes anything after it. */
   findParent(inbox: string, signal: AbortSignal): Promise<string | undefined>;
   describeReceiving(inbox: string, tag: string): StreamedCommand;
-  /** With all that has arrived in it. */
+  /** Removes the inbox with its content. */
   removeInbox(inbox: string, signal: AbortSignal): Promise<void>;
-  /** Makes a folder that can be written to from what arrived under the tag. */
+  /** Creates a writable directory from the stream with this tag. */
   open(inbox: string, tag: string, folder: string, signal: AbortSignal): Promise<void>;
 }
 
 export interface TreeTransferDeps extends TreeDriverDeps {
-  /** Absent where there are only files. */
+  /** Absent if the backend can send only files. */
   readonly streams?: TreeStreams;
 }

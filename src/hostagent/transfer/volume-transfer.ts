@@ -62,45 +62,45 @@ export interface VolumeOffer {
   /** See `VolumeSpec`. */
   readonly isShared: boolean;
   readonly idCount?: number | undefined;
-  /** Whether the call `state` is worth making. */
+  /** Whether the `state` call has anything to send. */
   readonly hasState: boolean;
-  /** The same of the call `blocks`. */
+  /** Whether the `blocks` call has anything to send. */
   readonly hasDisk?: boolean;
-  /** Of the streams that the sender can make of this volume; absent when there are only its files. */
+  /** The stream format that the sender supports for this volume. Absent if it can send only files. */
   readonly format?: string | undefined;
-  /** Of a volume that is a disk. */
+  /** Set for a volume that is a block device. */
   readonly sizeBytes?: number | undefined;
 }
 
-/** A snapshot of another cluster. Nothing that it says of itself is asked for: all that shapes the disk is known here. */
+/** A snapshot in another cluster. Its own description is not trusted: all settings of the disk are local. */
 export interface ForeignOrigin {
   readonly kind: 'foreign';
   readonly source: VolumeSource;
-  /** The root disk of a machine, or a volume that is a disk. */
+  /** The volume is a VM's root disk or a block volume. */
   readonly isDisk: boolean;
-  /** How much the volume may hold. */
+  /** The volume's size limit. */
   readonly sizeBytes?: number | undefined;
   /** It comes from this cluster, into a namespace that may have privileged containers: a shared volume takes their files. */
   readonly isTrusted?: boolean;
 }
 
-/** One pass of a transfer. After a failure the next one goes on with what has arrived; `deleteVolume` removes that. */
+/** One pass of a transfer. After a failure, the next pass resumes from the received data, which `deleteVolume` removes. */
 export interface Reception {
-  /** Its name here. A volume of this name is replaced, and its snapshots become those of the offer. */
+  /** The local name. An existing volume is replaced, along with its snapshots. */
   readonly volume: string;
   readonly source: VolumeSource;
   readonly offer: VolumeOffer;
-  /** Tells this receiver from others of the same volume: see `tagReceiver`. */
+  /** Distinguishes this receiver from others of the same volume: see `tagReceiver`. */
   readonly tag: string;
   /** See `VolumeSpec`; by default that of the offer. */
   readonly sizeBytes?: number | undefined;
   /** It gets a size limit afterwards. A pool without quotas then refuses the first pass, before the disk has moved. */
   readonly isLimited?: boolean;
-  /** Only the snapshots are fetched: the volume itself comes by another way. */
+  /** Fetch only the snapshots, because the volume itself arrives another way. */
   readonly isLeftOut?: boolean;
-  /** The volume will be replaced in the same way again: a driver may keep what makes that short. */
+  /** The transfer will be repeated, so a driver may keep state for incremental passes. */
   readonly isRepeated?: boolean;
-  /** The source is still being written to: this pass only makes the next one short, and no volume appears. */
+  /** The source is still changing. This pass only shortens the next one, and creates no volume. */
   readonly isChanging: boolean;
 }
 

@@ -4,9 +4,9 @@ import type { CommandRunner } from '../exec/command.ts';
 import { readText } from '../exec/read-text.ts';
 import type { UpdateRun } from './plan-update.ts';
 
-/** The packages and the power of this host. No word of it comes from the API. */
+/** This host's package manager and power control. No command comes from the API. */
 export interface HostSystem {
-  /** Whether this very process is the service that the package has installed. Nothing else is called unless it is. */
+  /** Whether this process is the packaged service. The other methods are called only if it is. */
   isPackagedService(signal: AbortSignal): Promise<boolean>;
   readBootId(): Promise<string>;
   observeUpdate(signal: AbortSignal): Promise<UpdateRun>;

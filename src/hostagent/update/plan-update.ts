@@ -1,8 +1,8 @@
 import type { MemberStatusUpdate } from '../../api/generated/member.ts';
 
-/** On the host's disk: musterd is itself restarted by an update, and a reboot must happen once. */
+/** Stored on the host, because an update restarts musterd and must reboot only once. */
 export interface UpdateRecord extends MemberStatusUpdate {
-  /** Of the boot in which it came to this state. */
+  /** The boot in which this state was reached. */
   readonly bootId: string;
 }
 
@@ -17,7 +17,7 @@ export interface UpdateFacts {
   readonly run: UpdateRun;
   readonly isEvacuated: boolean;
   readonly needsReboot: boolean;
-  /** Why the others cannot do without this host now. */
+  /** Why the cluster cannot currently do without this host. */
   readonly obstacle: string | undefined;
 }
 

@@ -1,9 +1,9 @@
-/** The address as this host may hold it. */
+/** This host's configuration of the virtual address. */
 export interface VirtualAddressSpec {
   readonly address: string;
   readonly interface: string;
   readonly routerId: number;
-  /** Of the member, for the other routers' logs. */
+  /** The member's name, for the other routers' logs. */
   readonly memberName: string;
 }
 
@@ -12,16 +12,16 @@ export interface HostLink {
   readonly addresses: readonly { readonly address: string; readonly prefixLength: number }[];
 }
 
-/** Holds the address together with the other members' hosts, as long as this one is said to be ready. */
+/** Takes part in holding the virtual address while this member is ready. */
 export interface VirtualAddressDriver {
   /** Whether the host has what it needs. */
   isInstalled(): Promise<boolean>;
   listLinks(signal: AbortSignal): Promise<readonly HostLink[]>;
-  /** Makes it run with this definition; what runs with it already is left alone. */
+  /** Runs the service with this configuration. Idempotent. */
   ensure(spec: VirtualAddressSpec, signal: AbortSignal): Promise<void>;
-  /** Good for a few seconds: a member that hangs or is gone says nothing any more. */
+  /** Signals readiness for a few seconds, so that a hung or dead member loses the address. */
   sayReady(): Promise<void>;
   sayNotReady(): Promise<void>;
-  /** Leaves nothing. */
+  /** Stops the service and removes its files. */
   remove(signal: AbortSignal): Promise<void>;
 }

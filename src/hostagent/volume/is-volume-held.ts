@@ -4,7 +4,7 @@ import { isHeldStill, movesAlone } from '../../api/placement/move.ts';
 import { keyBeside } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 
-/** What is on this member. */
+/** The objects on this member. */
 export interface HeldVolumeDeps {
   readonly volumes: Informer<StorageVolume>;
   readonly placed: Pick<Informer<Instance>, 'get'>;

@@ -17,7 +17,7 @@ import type { VolumeRecord } from './volume-record.ts';
 import { listUsersEverywhere, listVolumeUsers } from './volume-users.ts';
 
 export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clusterApi' | 'events'> {
-  /** Those on this member. */
+  /** The snapshots on this member. */
   readonly snapshots: Informer<Snapshot>;
   readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'gate'>;
   readonly instances: Pick<InstanceDriver, 'list' | 'observe'>;

@@ -55,7 +55,7 @@ export interface VolumeAgentDeps
   >;
   /** Whether the namespace may have privileged containers, and so their files. */
   readonly allowsPrivileged: (namespace: string) => boolean;
-  /** Looks at a volume again. */
+  /** Requeues a volume. */
   readonly wake: (key: string) => void;
 }
 

@@ -1,18 +1,18 @@
 import type { StorageVolumeRestore } from '../../api/generated/storage-volume.ts';
 
-/** What this host has made. */
+/** This host's record of a volume. */
 export interface VolumeRecord {
   readonly pool: string;
-  /** Once true, a volume that is not there is missing, not new. */
+  /** Once true, an absent volume is reported as missing and never recreated. */
   readonly isMade: boolean;
-  /** The `status.epoch` at which these files are the volume. */
+  /** The `status.epoch` for which these files are current. */
   readonly epoch?: number | undefined;
-  /** The instance whose move brings it here, until the volume is this member's. Empty if it moves alone. */
+  /** The instance whose move brings the volume here, until the handover. Empty if it moves alone. */
   readonly arrivesWith?: string | undefined;
-  /** A copy that a move has left, and whose removal has begun. */
+  /** A copy left by a move, whose removal has started. */
   readonly isDiscarded?: true;
-  /** As it was limited last; absent also after it went back to a snapshot, which may have had another limit. */
+  /** The last limit applied. Cleared by a restore, because the snapshot may have had another. */
   readonly sizeBytes?: number | undefined;
-  /** What its `spec.restore` said when that was last carried out, or when it was made. */
+  /** The value of `spec.restore` that was last applied, or that was present at creation. */
   readonly restored?: StorageVolumeRestore | undefined;
 }

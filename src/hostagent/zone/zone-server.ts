@@ -14,7 +14,7 @@ export interface ServedZone {
   readonly name: string;
   readonly port: number;
   readonly peersConfig: string;
-  /** Absent: it stays as it is. */
+  /** Absent leaves the file unchanged. */
   readonly zoneFile: string | undefined;
 }
 

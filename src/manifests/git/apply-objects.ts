@@ -11,16 +11,16 @@ import type { FindKeeper } from './find-keeper.ts';
 import type { PlannedObject } from './plan-commit.ts';
 import { isAsBefore, type ObjectWatches } from './watch-objects.ts';
 
-/** What was found of an object. While neither it nor its file changes, the API need not be asked again. */
+/** The cached result for an object. It stays valid until the object or its file changes. */
 export interface Finding {
   readonly sent: KubernetesObject;
   readonly live: KubernetesObject | undefined;
-  /** Only where it was left so. */
+  /** Set only if the drift was not corrected. */
   readonly drift?: Drift;
 }
 
 export interface ApplyDeps {
-  /** With the rights of the repository's account. */
+  /** Authenticates as the repository's ServiceAccount. */
   readonly accountApi: ClusterApi;
   readonly findKeeper: FindKeeper;
   readonly watches: Pick<ObjectWatches, 'get'>;
@@ -28,7 +28,7 @@ export interface ApplyDeps {
   readonly findings: Map<string, Finding>;
 }
 
-/** Before and after an apply, or a dry run of it. */
+/** An object before and after an apply or dry run. */
 export interface Applied {
   readonly live: KubernetesObject | undefined;
   readonly result: KubernetesObject;

@@ -9,14 +9,14 @@ import type { Drift } from './find-drift.ts';
 import type { Fetched, RepositoryState } from './repository-state.ts';
 
 export interface Pass {
-  /** For this generation of the spec; absent while that is underway. */
+  /** The fetch result for this generation. Absent while the fetch is in progress. */
   readonly fetched: Fetched | undefined;
-  /** Of the commit that is kept. */
+  /** The problems of the stored commit. */
   readonly problems: readonly FileProblem[];
 }
 
 export interface Report {
-  /** Absent: as it was. */
+  /** Absent leaves the condition unchanged. */
   readonly ready: Saying | undefined;
   readonly drifted?: Saying;
   readonly fields?: Omit<GitRepositoryStatus, 'conditions'>;

@@ -13,15 +13,15 @@ import { planDirectory, type DesiredObject, type FileProblem } from '../plan-dir
 import type { ParsedCommit } from './parse-commit.ts';
 
 export interface PlannedObject extends Omit<FileProblem, 'problem'> {
-  /** By `formatRef`. */
+  /** The result of `formatRef`. */
   readonly key: string;
   readonly resource: Resource<KubernetesObject>;
-  /** As it is sent. */
+  /** The object to send. */
   readonly object: KubernetesObject;
 }
 
 export interface CommitPlan {
-  /** In the order in which they are to be applied. */
+  /** In apply order. */
   readonly objects: readonly PlannedObject[];
   readonly inventory: Inventory;
   readonly problems: readonly FileProblem[];

@@ -7,45 +7,45 @@ import type { Finding } from './apply-objects.ts';
 import type { CommitPlan } from './plan-commit.ts';
 import type { StoredCommit } from './stored-commit.ts';
 
-/** How the last fetch has ended. */
+/** The result of the last fetch. */
 export interface Fetched extends Omit<StoredCommit, 'content'> {
   readonly generation: number | undefined;
   readonly syncRequest: string | undefined;
-  /** The newest that is known; absent where that is the one which is kept. */
+  /** The newest known commit. Absent if that is the stored one. */
   readonly content: GitContent | undefined;
   readonly error?: GitError;
 }
 
-/** The commit that the cluster is held to. */
+/** The commit that the cluster enforces. */
 export interface Kept {
   readonly stored: StoredCommit;
   readonly plan: CommitPlan;
   readonly kinds: Kinds;
-  /** Once all of it was, whatever differs is drift. */
+  /** Set once the commit has been fully applied. Later differences are drift. */
   isApplied: boolean;
-  /** Until then, for its Event: the objects by what was done to them. */
+  /** Until then, the objects by action, for the commit's Event. */
   readonly done: Record<'changed' | 'created', string[]>;
-  /** The last one, and after which fetch it took place. */
+  /** The last pruning, and the fetch that it followed. */
   pruning?: Pruning & { readonly after: Fetched | undefined };
 }
 
 export interface Refusal {
-  /** What of `Fetched` it is about. */
+  /** The `Fetched` result that was rejected. */
   readonly about: string;
   readonly problems: readonly FileProblem[];
   readonly tries: number;
   readonly retryAtMs: number;
 }
 
-/** What a leader remembers of a repository. The next one starts from the stored commit. */
+/** The leader's in-memory state of a repository. A new leader starts from the stored commit. */
 export interface RepositoryState {
-  /** As the last pass has read it. */
+  /** The object as the last reconcile read it. */
   repository: GitRepository;
   kept: Kept | undefined;
   readonly findings: Map<string, Finding>;
   fetched?: Fetched;
   refusal?: Refusal | undefined;
   healedAtMs?: number;
-  /** In a row. */
+  /** The number of consecutive failures. */
   readonly failures: { fetches: number; passes: number };
 }

@@ -9,9 +9,9 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { inventoryName } from '../inventory.ts';
 import { gitFieldManager } from './find-drift.ts';
 
-/** The last commit that has passed its trial. It lies beside the inventory, where no tenant can put another in its place. */
+/** The last commit that passed its dry run. Stored beside the inventory, where tenants cannot replace it. */
 export interface StoredCommit {
-  /** What of the spec it was fetched for. */
+  /** The spec fields that it was fetched for. */
   readonly asked: string;
   readonly path: string | undefined;
   readonly content: GitContent;

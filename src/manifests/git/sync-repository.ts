@@ -22,7 +22,7 @@ import { takeCommit } from './take-commit.ts';
 import type { ObjectWatches } from './watch-objects.ts';
 
 export interface SyncRepositoryDeps {
-  /** Speaks for the cluster. Nothing of a repository is applied with it. */
+  /** Authenticates as a controller. Never used to apply a repository's objects. */
   readonly clusterApi: ClusterApi;
   readonly connectAs: (user: string) => ClusterApiConnection;
   readonly watches: ObjectWatches;

@@ -7,9 +7,9 @@ import type { Informer } from '../../runtime/informer.ts';
 import { formatKind } from '../kinds.ts';
 import type { PlannedObject } from './plan-commit.ts';
 
-/** One watch for each kind that repositories have, shared by all. It only tells when to look: what is told to people is read with their rights. */
+/** One shared watch per kind in any repository. It only triggers reconciles; reported data is read with the repository's permissions. */
 export interface ObjectWatches {
-  /** From now on the repository is woken for these, and for no others. */
+  /** Replaces the set of objects that trigger this repository. */
   follow(repository: string, objects: readonly PlannedObject[]): void;
   /** May lag. */
   get(planned: PlannedObject): KubernetesObject | undefined;

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 
-/** Answers HTTP-01 on one port of every address of this host, and nothing else. */
+/** Serves only HTTP-01 challenges, on one port of every host address. */
 export interface ChallengeDoor {
-  /** Undefined closes it. Rejects when the port cannot be had. */
+  /** Undefined closes the listener. Rejects if the port is unavailable. */
   listenAt(port: number | undefined): Promise<void>;
 }
 

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { acmeHooksFolder } from '../../api/cluster/acme.ts';
 
 export interface TxtRecord {
-  /** With the closing dot. */
+  /** With the trailing dot. */
   readonly name: string;
   readonly value: string;
 }

@@ -26,7 +26,7 @@ import { LimitedError } from './open-acme-client.ts';
 import { orderCertificate, type OrderDeps } from './order-certificate.ts';
 
 export interface KeepAcmeDeps extends OrderDeps {
-  /** Speaks for the cluster. */
+  /** Authenticates as a controller. */
   readonly clusterApi: ClusterApi;
   readonly clusters: Pick<Informer<Cluster>, 'get' | 'subscribe'>;
   readonly memberName: string;

@@ -22,7 +22,7 @@ import { createChallengeDoor } from './challenge-door.ts';
 export interface ServeAcmeDeps {
   readonly context: Pick<OwnMember, 'clock' | 'config' | 'logger' | 'random'>;
   readonly apiServer: Pick<ApiServer, 'showIssued'>;
-  /** Speaks for the cluster. */
+  /** Authenticates as a controller. */
   readonly clusterApi: ClusterApi;
 }
 

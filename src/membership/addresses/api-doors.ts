@@ -7,9 +7,9 @@ import { systemCodeOf } from '../../base/system-code-of.ts';
 import { ignoreAcceptErrors } from '../../consensus/link/front-door.ts';
 import { formatDoor, type Door } from './plan-doors.ts';
 
-/** The addresses for clients only: what comes in there goes to the API server and nowhere else. */
+/** The listeners for clients, which serve only the API. */
 export interface ApiDoors {
-  /** Opens what is missing and closes what is not wanted; answers what could not be opened, and why. */
+  /** Opens and closes listeners to match. Returns those that could not be opened, with the reason. */
   set(doors: readonly Door[]): Promise<readonly string[]>;
   list(): readonly string[];
   close(): void;

@@ -14,7 +14,7 @@ import type { KubeconfigEditor } from '../files/kubeconfig-file.ts';
 
 export interface KeepKubeconfigDeps {
   readonly kubeconfig: KubeconfigEditor;
-  /** The member of this host comes first. */
+  /** This host's member is listed first. */
   readonly memberName: string;
   readonly members: Informer<Member>;
   readonly clusters: Informer<Cluster>;

@@ -5,7 +5,7 @@ import { isWildcard, parseAddress, requireAddress, type HostPort } from '../clie
 export interface Door {
   readonly host: string;
   readonly port: number;
-  /** Nobody is told when this host cannot open it. */
+  /** A failure to listen here is not reported. */
   readonly isOptional?: true;
 }
 
@@ -19,15 +19,15 @@ export interface DoorWishes {
 export interface HostView {
   /** Every IP address that the host has now. */
   readonly localAddresses: readonly string[];
-  /** What the member's own port listens on already. */
+  /** The address of the member's own listener. */
   readonly mainDoor: HostPort;
-  /** IP addresses of a name; none when it cannot be resolved. */
+  /** The IP addresses of a name. Empty if it does not resolve. */
   readonly resolved: ReadonlyMap<string, readonly string[]>;
 }
 
 export interface DoorPlan {
   readonly doors: readonly Door[];
-  /** One sentence for each address that is asked for and cannot be had. */
+  /** One message for each requested address that is unavailable. */
   readonly problems: readonly string[];
 }
 

@@ -13,19 +13,19 @@ import type { KeyedCertificate } from '../pki/certificates.ts';
 /** Where a member asks another whether it would reach it at an address, before it moves there. */
 export const reachPath = '/muster/v1/reach';
 
-/** Asked with the member's certificate, so that the handshake proves its key. */
+/** Sent with the member's certificate, so that the handshake proves its key. */
 export interface ReachRequest {
   readonly clusterId: string;
-  /** `host:port` that the asking member wants to have, or has. */
+  /** The requesting member's new or current `host:port`. */
   readonly address: string;
 }
 
 export interface ReachAnswer {
-  /** Name of the member that answers. */
+  /** The name of the responding member. */
   readonly member: string;
-  /** `host:port` at which it knows the asking one now. */
+  /** The `host:port` that it currently has for the requesting member. */
   readonly known: string;
-  /** Why the address is no good from there; absent when the asking member answers at it. */
+  /** Why the address is unreachable from there. Absent if it is reachable. */
   readonly problem?: string;
 }
 

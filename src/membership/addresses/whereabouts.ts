@@ -14,22 +14,22 @@ export interface AddressesDeps {
   readonly context: OwnMember;
   readonly consensus: Pick<Consensus, 'listen' | 'membership' | 'port'>;
   readonly apiServer: Pick<ApiServer, 'handleConnection' | 'replaceCertificate'>;
-  /** Speaks for the cluster. */
+  /** Authenticates as a controller. */
   readonly clusterApi: Pick<ClusterApi, 'mergePatch'>;
   readonly members: Informer<Member>;
   readonly clusters: Informer<Cluster>;
 }
 
-/** Where this member is, and what is known of that, while it runs. */
+/** This member's addresses and listeners, while it runs. */
 export interface Whereabouts {
-  /** As it is on disk. */
+  /** The configuration on disk. */
   config: MemberConfig;
-  /** On what its own port listens; the host may have chosen the port. */
+  /** The address of its own listener. The kernel may have chosen the port. */
   listen: HostPort;
   certPem: string;
-  /** The hosts for which the certificate was looked at last. */
+  /** The hosts for which the certificate was last checked. */
   certifiedFor: string;
-  /** Those for clients only. */
+  /** The listeners for clients. */
   readonly doors: ApiDoors;
   readonly resolveNames: NameResolver;
 }

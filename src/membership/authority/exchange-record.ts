@@ -2,17 +2,17 @@ import type { ExchangeStep, ExchangeView } from '../../api/cluster/authority.ts'
 import type { KeyedCertificate } from '../pki/certificates.ts';
 import { fingerprintOf } from '../pki/keys.ts';
 
-/** The exchange of one authority for another, as the store and the data directory of each member have it. */
+/** A CA rotation, as recorded in the store and in each member's data directory. */
 export interface AuthorityExchange {
   readonly step: ExchangeStep;
-  /** RFC 3339, as the others. */
+  /** RFC 3339, like the other times. */
   readonly startedAt: string;
   readonly endsAt: string;
   readonly finishedAt?: string;
   /** PEM. */
   readonly formerCert: string;
   readonly newCert: string;
-  /** Until every member has carried out the last step. */
+  /** Present until every member has applied the last step. */
   readonly keys?: { readonly former: string; readonly new: string };
 }
 

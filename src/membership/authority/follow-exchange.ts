@@ -15,7 +15,7 @@ import type { StoredExchange } from './stored-exchange.ts';
 
 export interface FollowExchangeDeps extends CarryOutDeps {
   readonly record: StoredExchange;
-  /** Speaks for the cluster. */
+  /** Authenticates as a controller. */
   readonly clusterApi: Pick<ClusterApi, 'get' | 'mergePatch'>;
 }
 

@@ -2,25 +2,25 @@ import { deriveTokenKey } from '../../apiserver/authn/service-account-tokens.ts'
 import type { KeyedCertificate } from '../pki/certificates.ts';
 import { formerOf, newOf, type OpenExchange } from './exchange-record.ts';
 
-/** Which authorities count on a member, and what each is for. */
+/** The CAs that a member trusts, and the role of each. */
 export interface AuthorityState {
-  /** Signs everything from now on. */
+  /** The CA that signs new certificates. */
   readonly signing: KeyedCertificate;
-  /** Vouches for what clients are shown: they may know no other. */
+  /** The CA of the certificate served to clients, who may trust no other. */
   readonly shown: KeyedCertificate;
-  /** Counts as well, while one is exchanged for the other. */
+  /** A second trusted CA, during a rotation. */
   readonly other?: KeyedCertificate;
   readonly exchange?: OpenExchange;
 }
 
-/** The authority with which this member signs now. Whoever needs it asks each time: it changes while the member runs. */
+/** This member's current signing CA. Read it on each use, because it changes during a rotation. */
 export interface HeldAuthority extends KeyedCertificate {
   readonly shown: KeyedCertificate;
-  /** PEM of all that count, the signing one first. The same array until that changes. */
+  /** PEM of all trusted CAs, with the signing one first. The array's identity changes only when they do. */
   readonly trusted: readonly [string, ...string[]];
-  /** For tokens of ServiceAccounts: the first one signs. The same array until that changes. */
+  /** The keys of ServiceAccount tokens, with the signing one first. The array's identity changes only when they do. */
   readonly tokenKeys: readonly [Uint8Array, ...Uint8Array[]];
-  /** What is being carried out, for hosts that join meanwhile. */
+  /** The rotation in progress, for hosts that join during it. */
   readonly exchange: OpenExchange | undefined;
   take(state: AuthorityState): void;
 }

@@ -17,7 +17,7 @@ import type { Leak, StoredExchange } from './stored-exchange.ts';
 export interface ReplaceKeysDeps {
   readonly store: StoreReader;
   readonly record: StoredExchange;
-  /** Speaks for the cluster, in this term. */
+  /** Authenticates as a controller, in this term. */
   readonly clusterApi: Pick<ClusterApi, 'delete'>;
   readonly authority: KeyedCertificate;
   readonly term: number;

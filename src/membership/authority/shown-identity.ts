@@ -7,9 +7,9 @@ import { publicKeyPemOf } from '../pki/keys.ts';
 import type { MemberIdentity } from '../files/member-identity.ts';
 
 export interface ShownIdentity {
-  /** To members, and to hosts that join. */
+  /** Served to members and joining hosts. */
   readonly tls: CertificateAndKey;
-  /** To clients, which may know only an authority that does not sign any more. */
+  /** Served to clients, which may trust only the old CA. */
   readonly outward?: CertificateAndKey;
 }
 

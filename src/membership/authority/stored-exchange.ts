@@ -10,29 +10,29 @@ import { parseExchange, type AuthorityExchange } from './exchange-record.ts';
  */
 const key = '/muster/authority-exchange';
 
-/** The tombstone of a member that was removed as compromised: somebody else may have the keys that it had. */
+/** The tombstone of a member that was removed as compromised, whose keys may have leaked. */
 export interface Leak {
   readonly entry: StoredEntry;
   readonly tombstone: Tombstone;
 }
 
 export interface ExchangeWrite {
-  /** At which the caller has read the record: nothing is written when somebody else has written since. */
+  /** The revision at which the caller read the record. The write is conditional on it. */
   readonly revision: number;
   readonly term?: number;
-  /** Because of these the keys are exchanged: the same write marks them as done. */
+  /** The leaks that caused this rotation. The same write marks them as handled. */
   readonly leaks?: readonly Leak[];
 }
 
-/** The record of the exchange: the one thing that membership writes past the API (ADR 50). */
+/** The rotation record, which is the only membership data that bypasses the API (ADR 50). */
 export interface StoredExchange {
-  /** As this member knows it. */
+  /** Reads from this member's cache. */
   read(): { readonly revision: number; readonly exchange: AuthorityExchange | undefined };
-  /** Resolves when this member knows everything that was written before. */
+  /** Resolves when the cache has all earlier writes. */
   refresh(signal: AbortSignal): Promise<void>;
-  /** Answers whether it was written. */
+  /** Returns whether the write was committed. */
   write(next: AuthorityExchange, write: ExchangeWrite, signal: AbortSignal): Promise<boolean>;
-  /** Calls back now and after each change. The answer unsubscribes. */
+  /** Calls back now and after each change. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
 }
 

@@ -28,7 +28,7 @@ import { withRenewedUsers, type UsersFile } from './renew-users.ts';
 export interface CertificatesDeps {
   readonly context: OwnMember;
   readonly apiServer: Pick<ApiServer, 'replaceCertificate' | 'showCustom'>;
-  /** Speaks for the cluster. */
+  /** Authenticates as a controller. */
   readonly clusterApi: ClusterApi;
   readonly kubeconfig: KubeconfigEditor;
 }

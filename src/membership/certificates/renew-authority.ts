@@ -7,7 +7,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createAuthority, type KeyedCertificate } from '../pki/certificates.ts';
 
 export interface RenewAuthorityDeps {
-  /** Speaks for the cluster. */
+  /** Authenticates as a controller. */
   readonly clusterApi: Pick<ClusterApi, 'create' | 'get' | 'mergePatch'>;
   readonly clock: Pick<Clock, 'now'>;
 }

@@ -4,7 +4,7 @@ import { signClientCertificate, type KeyedCertificate } from '../pki/certificate
 import { isIssuedBy } from '../pki/is-member-of.ts';
 import { publicKeyPemOf } from '../pki/keys.ts';
 
-/** A kubeconfig file, as far as it says who logs in; other fields are kept. */
+/** The users of a kubeconfig file. Other fields are preserved. */
 export interface UsersFile {
   readonly users?: readonly NamedUser[];
 }
@@ -19,7 +19,7 @@ interface NamedUser {
 }
 
 export interface SigningAuthority extends KeyedCertificate {
-  /** PEM of all that vouch for certificates which are ours to sign anew. */
+  /** PEM of all CAs whose certificates we may reissue. */
   readonly trusted: readonly string[];
 }
 

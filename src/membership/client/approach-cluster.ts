@@ -18,7 +18,7 @@ import {
 } from './join-protocol.ts';
 import { postToMember, type MemberCredentials } from './post-to-member.ts';
 
-/** A host that has a token, and no more. */
+/** A host that has only a join token. */
 export interface JoiningHost {
   readonly token: JoinToken;
   /** `host:port` at which the others will reach it. */
@@ -30,7 +30,7 @@ export interface JoiningHost {
   readonly clock: Clock;
 }
 
-/** A member that the token vouches for, and what to send it. */
+/** A member that matches the token's fingerprint, and the request to send it. */
 export interface Approach {
   readonly memberAddress: string;
   readonly credentials: MemberCredentials;
@@ -52,7 +52,7 @@ export async function approachCluster(host: JoiningHost, signal: AbortSignal): P
 }
 
 export interface AskingHost extends Pick<JoiningHost, 'address' | 'token'> {
-  /** Of a join that was cut short: the cluster takes that token from no other key any more. */
+  /** The key of an interrupted join, which is the only one that may still use the token. */
   readonly keyPem: string | undefined;
 }
 

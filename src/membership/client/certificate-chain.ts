@@ -1,19 +1,19 @@
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 
-/** A certificate for the API that people have brought along, found to be good. */
+/** A validated custom certificate chain for the API. */
 export interface CertificateChain {
-  /** The server's own first, each signed by the next. */
+  /** The server's certificate first, each signed by the next. */
   readonly certificates: readonly [X509Certificate, ...X509Certificate[]];
-  /** PEM of the last one: what clients have to trust. */
+  /** PEM of the last certificate, which clients must trust. */
   readonly anchorPem: string;
   readonly expiresMs: number;
-  /** SHA-256 of the first, lower-case hex. */
+  /** SHA-256 of the first certificate, in lower-case hex. */
   readonly fingerprint: string;
 }
 
 export interface ChainProblem {
   readonly problem: string;
-  /** There is nothing else wrong with it. */
+  /** Expiry is the chain's only problem. */
   readonly isExpired?: true;
 }
 

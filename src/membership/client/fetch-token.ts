@@ -10,7 +10,7 @@ import { tryMember } from './post-to-member.ts';
 
 export const trustPath = '/muster/v1/trust';
 
-/** What a host sends that knows the password; it has made sure before that this is the cluster. */
+/** The request of a host that has the trust password and has verified the cluster's fingerprint. */
 export interface TrustRequest {
   readonly name: string;
   readonly password: string;
@@ -24,7 +24,7 @@ export interface TrustAnswer {
 export interface FetchTokenOptions extends TrustRequest {
   /** `host:port` of any member. */
   readonly addressOfMember: string;
-  /** SHA-256 of the certificate of the cluster's authority. */
+  /** SHA-256 of the cluster CA's certificate. */
   readonly fingerprint: string;
 }
 

@@ -23,7 +23,7 @@ import {
 
 export interface IssueJoinTokenDeps {
   readonly clusterApi: Pick<ClusterApi, 'create' | 'delete' | 'get' | 'list'>;
-  /** The cluster's authority; of several the one that signs comes first. */
+  /** PEM of the cluster's CAs, with the signing one first. */
   readonly caPem: string;
   readonly clock: Clock;
 }

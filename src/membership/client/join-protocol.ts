@@ -5,8 +5,8 @@ export const joinPath = '/muster/v1/join';
 export const joinQuestionsPath = `${joinPath}/questions`;
 
 /**
- * What a joining host sends. It calls with a certificate that it signed itself with the same key, so that the
- * TLS handshake proves that it holds the private half.
+ * A joining host's request. It connects with a self-signed certificate for the same key, so that the handshake proves
+ * possession of the key.
  */
 export interface JoinRequest {
   readonly name: string;
@@ -16,16 +16,16 @@ export interface JoinRequest {
   /** PEM, SubjectPublicKeyInfo, ECDSA P-256. */
   readonly publicKey: string;
   readonly version: string;
-  /** What the joining release can do; one that does not say is of level 1. */
+  /** The joining release's feature levels. Absent means level 1. */
   readonly featureLevels: FeatureLevels;
-  /** The new member's own part of pools and networks. */
+  /** The new member's own settings of pools and networks. */
   readonly memberConfig?: readonly MemberConfigEntry[];
 }
 
-/** One setting of a pool or network that each member has for itself, in LXD's words (`member_config`). */
+/** One member-specific setting of a pool or network, in LXD's format (`member_config`). */
 export interface MemberConfigEntry {
   readonly entity: 'network' | 'storage-pool';
-  /** Of the pool or network. */
+  /** The name of the pool or network. */
   readonly name: string;
   readonly key: string;
   readonly value: string;

@@ -5,18 +5,18 @@ import type { ObjectName } from '../../api/resource.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { fingerprintOf } from '../pki/keys.ts';
 
-/** What the cluster keeps of a join token: enough to recognise it, not enough to use it. */
+/** What the cluster stores of a join token: enough to verify it, but not to use it. */
 export interface StoredJoinToken {
   readonly memberName: string;
   /** SHA-256 over the secret's text, lower-case hex. */
   readonly secretSha256: string;
-  /** RFC 3339; empty: it never expires. */
+  /** RFC 3339, or empty if the token never expires. */
   readonly expiresAt: string;
-  /** SHA-256 of the authority's certificate that the token names; those of earlier releases do not say. */
+  /** SHA-256 of the CA certificate in the token. Absent in tokens of earlier releases. */
   readonly authoritySha256?: string;
-  /** Public key of the host that has presented the token: nobody else may use it any more. */
+  /** The public key of the host that presented the token. No other host may use it. */
   readonly claimedBy?: string;
-  /** The token itself, where a Member was applied and somebody has to find it; gone once it is used. */
+  /** The token itself, for a Member that was applied before its host joined. Removed after use. */
   readonly token?: string;
 }
 

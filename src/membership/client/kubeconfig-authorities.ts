@@ -5,7 +5,7 @@ interface NamedCluster {
   readonly cluster: { readonly 'certificate-authority-data'?: string };
 }
 
-/** A kubeconfig file, as far as it says whom to trust; other fields are kept. */
+/** The trusted CAs of a kubeconfig file. Other fields are preserved. */
 export interface TrustingKubeconfig {
   readonly clusters?: readonly NamedCluster[];
   readonly contexts?: readonly { readonly name: string; readonly context: { readonly cluster: string } }[];
@@ -13,11 +13,11 @@ export interface TrustingKubeconfig {
 }
 
 export interface Authorities {
-  /** Of the cluster, the one that signs first; absent: those that the file names. */
+  /** The cluster's CAs, with the signing one first. Absent keeps those in the file. */
   readonly clusterPems?: readonly string[];
-  /** Of a certificate that people have brought; absent: none any more. */
+  /** The trust anchor of a custom certificate. Absent removes it. */
   readonly anchorPem?: string;
-  /** Who else is trusted stays trusted. */
+  /** Keeps the other trusted certificates. */
   readonly keepsOthers?: boolean;
 }
 

@@ -2,15 +2,15 @@ import { parseLinkServerName } from '../../api/link/link.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { parseAddress } from './address.ts';
 
-/** What one cluster needs to link itself to another, in one line that a person can paste. */
+/** What a cluster needs to link to another, encoded as one line. */
 export interface LinkToken {
-  /** For which the issuer shows the link's key. */
+  /** The TLS server name for which the issuer presents the link's key. */
   readonly serverName: string;
   /** SHA-256 of that key, lower-case hex. */
   readonly fingerprint: string;
   readonly addresses: readonly string[];
   readonly secret: string;
-  /** RFC 3339. For people: the issuer goes by what it has kept. */
+  /** RFC 3339. Informational, because the issuer uses its own record. */
   readonly expiresAt: string;
 }
 

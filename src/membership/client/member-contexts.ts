@@ -1,4 +1,4 @@
-/** A kubeconfig file, as far as we write it; other fields are kept. */
+/** The fields of a kubeconfig file that we write. Other fields are preserved. */
 export interface KubeconfigFile {
   readonly clusters?: readonly NamedCluster[];
   readonly contexts?: readonly NamedContext[];
@@ -19,13 +19,13 @@ export interface ReachableMember {
   readonly name: string;
   /** `https://host:port`, for clients. */
   readonly server: string;
-  /** Where the other members reach it, which may be good enough for a client that is one of them. */
+  /** The address that the other members use, which a client on a member's host can use too. */
   readonly memberServer: string;
 }
 
 export interface ReachableCluster {
   readonly members: readonly ReachableMember[];
-  /** `https://host:port` of the address that moves with a healthy member. */
+  /** `https://host:port` of the virtual address. */
   readonly virtualServer: string | undefined;
 }
 

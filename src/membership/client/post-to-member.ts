@@ -5,11 +5,11 @@ import { memberServerName } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isMemberOf } from '../pki/is-member-of.ts';
 
-/** How a host shows itself to a member, and whom it believes. */
+/** A host's credentials for a member, and the CAs and keys that it trusts. */
 export interface MemberCredentials {
-  /** PEM of the authorities that may vouch for it. */
+  /** PEM of the trusted CAs. */
   readonly authorities: readonly string[];
-  /** SHA-256 of public keys that need nobody to vouch for them. */
+  /** SHA-256 of public keys that are trusted without a CA. */
   readonly knownKeys?: readonly string[];
   readonly certPem: string;
   readonly keyPem: string;
@@ -30,13 +30,13 @@ export interface MemberRequest {
 export interface MemberReply {
   readonly code: number;
   readonly body: Readonly<Record<string, unknown>>;
-  /** Why it refuses, if it does. */
+  /** The reason for a rejection. */
   readonly message: string;
-  /** Of a member that does not lead, where only the one that leads can answer: that one's `host:port`. */
+  /** The leader's `host:port`, if the request needs the leader and reached another member. */
   readonly leaderAddress?: string;
 }
 
-/** The body with which a member that does not lead answers, with code 307. */
+/** The body of a follower's 307 response. */
 export interface Elsewhere {
   readonly leaderAddress: string;
 }

@@ -13,15 +13,12 @@ export interface KubeconfigPlugin extends ExecPlugin {
   readonly cluster: object;
 }
 
-/** What kubeconfig files say together about the current context. */
+/** The current context of the merged kubeconfig files. */
 export interface KubeconfigAccess {
-  /**
-   * The ways into its cluster, its own first: every context of the same user at a server that the same authority
-   * vouches for.
-   */
+  /** The context's own endpoint, followed by those of other contexts with the same user and CA. */
   readonly endpoints: readonly [ApiEndpoint, ...ApiEndpoint[]];
   readonly namespace: string;
-  /** Where the credentials have to come from, if the endpoints have none. Reading a kubeconfig never runs it. */
+  /** The credential plugin, if the endpoints have no credentials. Reading a kubeconfig never runs it. */
   readonly plugin?: KubeconfigPlugin;
 }
 

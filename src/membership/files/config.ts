@@ -5,7 +5,7 @@ import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { writeFileAtomically } from './write-file.ts';
 
-/** What a member has to know about itself before it reaches anybody. Never changes by itself. */
+/** A member's local configuration, needed before it can contact any peer. */
 export interface MemberConfig {
   readonly clusterId: string;
   /** The Raft node id. */
@@ -13,31 +13,31 @@ export interface MemberConfig {
   readonly name: string;
   /** `host:port` at which the others reach this member. */
   readonly address: string;
-  /** Where to listen, when that differs from the address. */
+  /** The listen address, if it differs from `address`. */
   readonly listen?: string;
-  /** Where clients are served besides, as init or join was told; taken away once the Member object says so. */
+  /** Additional client addresses from init or join. Removed once the Member has them. */
   readonly clientAddresses?: readonly string[];
-  /** The folder of the pool "local" here, as init was told; taken away once the cluster has that pool. */
+  /** The directory of the pool "local", from init. Removed once the cluster has that pool. */
   readonly poolSource?: string;
-  /** The same for all else that is said of that pool. */
+  /** The other settings of that pool, with the same lifetime. */
   readonly poolSpec?: StoragePoolSpec;
-  /** The address was edited while nothing ran; the Member object follows at the next start. */
+  /** The address was edited offline. The Member is updated at the next start. */
   readonly isMoved?: true;
-  /** How often the cluster was founded anew before this member joined it; 1 when it is not there. */
+  /** The cluster's epoch when this member joined. The default is 1. */
   readonly epoch?: number;
-  /** Set by init, and taken away once the first start has founded the database. */
+  /** Set by init, and removed once the first start has created the database. */
   readonly isNewCluster?: true;
-  /** Written by hand where the defaults do not fit; the same on every member of a cluster. */
+  /** Manual overrides of the defaults. Must be the same on all members. */
   readonly timing?: TimingConfig;
 }
 
 export interface TimingConfig {
   /**
-   * What the network between members takes one way at the worst. A member that hears nothing from the leader
-   * for 15 to 30 times as long stands for election: at 20, the default, writes pause for about 0.6 s.
+   * The worst-case one-way latency between members. An election starts after 15 to 30 times this without a leader. At
+   * the default of 20, writes pause for about 0.6 s.
    */
   readonly networkLatencyMs?: number;
-  /** How long reads rely on the last Raft round (ADR 7). 0 on virtual machines that are paused or migrated. */
+  /** How long reads rely on the last Raft round (ADR 7). Use 0 on VMs that are paused or migrated. */
   readonly readLeaseMs?: number;
 }
 

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { makeFolder } from '../../base/make-folder.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 
-/** Every file of a member that the daemon itself knows of. */
+/** The paths in a member's data directory. */
 export interface DataDir {
   readonly root: string;
   /** Holds the version of the directory's layout. */
@@ -14,7 +14,7 @@ export interface DataDir {
   readonly memberCert: string;
   readonly memberKey: string;
   readonly controllerCert: string;
-  /** There while the cluster's authority is exchanged for another one. */
+  /** Exists during a CA rotation. */
   readonly exchange: string;
   readonly adminKubeconfig: string;
   readonly peers: string;

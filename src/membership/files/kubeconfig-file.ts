@@ -3,12 +3,12 @@ import { dump, load } from 'js-yaml';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import { writeFileAtomically } from './write-file.ts';
 
-/** The administrator's kubeconfig of this host. Several parts keep some of it up to date: one change at a time. */
+/** Serializes the edits of this host's admin kubeconfig. */
 export interface KubeconfigEditor {
   readonly path: string;
   /**
-   * Reads the file, and writes what `change` makes of it; undefined leaves it as it is. Answers whether it was
-   * changed. A file that is not there stays away: somebody wants it to be elsewhere, and only there.
+   * Rewrites the file with the result of `change`, unless that is undefined. Returns whether it changed. A missing
+   * file is not recreated, because the user may have moved it on purpose.
    */
   edit<T extends object>(change: (file: T) => Promise<T | undefined> | T | undefined): Promise<boolean>;
 }

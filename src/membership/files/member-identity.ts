@@ -12,17 +12,17 @@ import { OperatorError } from '../../base/operator-error.ts';
 import type { KeyedCertificate } from '../pki/certificates.ts';
 import { pinOfKey } from '../pki/keys.ts';
 
-/** The keys of the data directory, checked to belong together. */
+/** The keys and certificates of the data directory, verified to match. */
 export interface MemberIdentity {
   readonly authority: HeldAuthority;
   readonly member: KeyedCertificate;
-  /** With what it speaks for the whole cluster while it leads; over the same key. */
+  /** The controller certificate, for the same key. */
   readonly controller: KeyedCertificate;
-  /** SHA-256 of the member's public key, by which the others know it. */
+  /** SHA-256 of the member's public key, which its peers pin. */
   readonly publicKeySha256: string;
 }
 
-/** A member that runs, as it knows itself. */
+/** A running member's view of itself. */
 export interface OwnMember {
   readonly dataDir: DataDir;
   readonly config: MemberConfig;

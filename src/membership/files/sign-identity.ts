@@ -11,7 +11,7 @@ import { publicKeyPemOf } from '../pki/keys.ts';
 
 export interface SignedAs {
   readonly name: string;
-  /** Under which it is reached, besides its name. */
+  /** The hosts that the certificate covers, besides the member's name. */
   readonly hosts: readonly string[];
 }
 

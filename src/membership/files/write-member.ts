@@ -19,7 +19,7 @@ export interface NewMember {
   readonly config: MemberConfig;
   readonly authority: KeyedCertificate;
   readonly member: KeyedCertificate;
-  /** In which it joins: then another authority counts besides. */
+  /** The CA rotation in progress when the member joins. */
   readonly exchange?: OpenExchange;
 }
 

@@ -13,9 +13,9 @@ export interface EssentialsDeps {
   readonly store: Pick<StoreReader, 'revision'>;
   readonly clusterApi: Pick<ClusterApi, 'create' | 'delete' | 'get' | 'list'>;
   readonly peers: Pick<PeerDirectory, 'list'>;
-  /** Makes the kinds those of this release. */
+  /** Updates the CRDs to those of this release. */
   readonly syncDefinitions: (signal: AbortSignal) => Promise<void>;
-  /** Whether the leader has heard this member. */
+  /** Whether the leader has heard from this member. */
   readonly hasArrived: (memberName: string) => boolean;
   readonly authority: { readonly certPem: string };
   readonly clock: Clock;

@@ -11,17 +11,17 @@ export interface JoinAnswer {
   readonly clusterId: string;
   /** The Raft node id. */
   readonly id: string;
-  /** The cluster's authority; every member holds its key. */
+  /** The cluster's CA. Every member holds its key. */
   readonly authority: { readonly certPem: string; readonly keyPem: string };
-  /** While it is exchanged for another one: both of them. */
+  /** During a rotation, both CAs. */
   readonly exchange?: OpenExchange;
   readonly certPem: string;
-  /** Everybody who belongs to the cluster, the new member included. */
+  /** All members, including the new one. */
   readonly peers: readonly Peer[];
 }
 
 export interface JoinOptions extends JoiningHost {
-  /** Tells a person what happens. */
+  /** Reports progress to the user. */
   readonly tell: (progress: string) => void;
 }
 

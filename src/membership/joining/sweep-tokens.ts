@@ -15,7 +15,7 @@ type TokensApi = Pick<ClusterApi, 'delete' | 'list'>;
 
 export interface SweepTokensDeps {
   readonly clusterApi: TokensApi;
-  /** Whether the leader has heard this member: then it has got the answer to its request to join. */
+  /** Whether the leader has heard from this member, which shows that it received the join response. */
   readonly hasArrived: (memberName: string) => boolean;
   readonly authority: { readonly certPem: string };
   readonly clock: Clock;

@@ -12,7 +12,7 @@ import { dialMember, StrangerError, type LinkTrust } from './dial-link.ts';
 export interface Question {
   readonly address: string;
   readonly path: string;
-  /** Is posted, if there is one. */
+  /** The body to POST, if any. */
   readonly content?: object;
 }
 

@@ -12,7 +12,7 @@ import { isMemberOf } from '../pki/is-member-of.ts';
 import { pinOfKey } from '../pki/keys.ts';
 import { lookUpName } from './look-up-name.ts';
 
-/** How the other cluster is recognised, and what is shown to it. */
+/** The pinned identity of the other cluster, and our credentials for it. */
 export interface LinkTrust {
   readonly serverName: string;
   readonly isPeer: (certificate: X509Certificate) => boolean;

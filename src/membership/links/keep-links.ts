@@ -24,7 +24,7 @@ import { probePeer } from './probe-peer.ts';
 import { probeSite } from './probe-site.ts';
 
 export interface KeepLinksDeps {
-  /** Speaks for the cluster. */
+  /** Authenticates as a controller. */
   readonly clusterApi: ClusterApi;
   readonly members: Pick<Informer<Member>, 'list' | 'synced'>;
   readonly memberName: string;

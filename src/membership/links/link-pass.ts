@@ -15,20 +15,20 @@ import { signOwnCertificate } from '../pki/certificates.ts';
 import { createPrivateKeyPem } from '../pki/keys.ts';
 
 export interface PassDeps {
-  /** Speaks for the cluster. */
+  /** Authenticates as a controller. */
   readonly clusterApi: ClusterApi;
-  /** Where other clusters reach this one. */
+  /** The addresses at which other clusters reach this one. */
   readonly ownAddresses: readonly string[];
   readonly clock: Clock;
   readonly signal: AbortSignal;
 }
 
-/** One look at one link. */
+/** One reconcile of one link. */
 export interface LinkPass extends PassDeps {
   readonly link: ClusterLink;
-  /** As last read or saved. */
+  /** Returns the record as last read or saved. */
   readonly record: () => LinkRecord;
-  /** Writes what differs. A `Conflict` means that the token was used meanwhile: look again. */
+  /** Writes the changes. A `Conflict` means that the token was used concurrently; reconcile again. */
   readonly save: (change: Partial<LinkRecord>) => Promise<void>;
 }
 

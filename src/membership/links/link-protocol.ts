@@ -9,7 +9,7 @@ import { mostLinkAddresses } from '../client/link-token.ts';
 /** GET asks a member how it is, POST uses a token. Either counts only on a connection for a link. */
 export const linkPath = '/muster/v1/link';
 
-/** What the side that takes a token posts. Its key is the one of the connection. */
+/** The request that redeems a link token. The caller's key is that of the connection. */
 export interface Activation {
   readonly secret: string;
   readonly type: LinkType;
@@ -17,7 +17,7 @@ export interface Activation {
   readonly addresses: readonly string[];
 }
 
-/** What a member tells the other cluster. */
+/** What a member reports to the other cluster. */
 export interface Greeting {
   readonly member: string;
   readonly addresses: readonly string[];

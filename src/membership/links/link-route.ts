@@ -24,7 +24,7 @@ import { tellEstate, tellStarts } from './tell-estate.ts';
 
 export interface LinkRouteDeps {
   readonly links: Pick<Links, 'answering'>;
-  /** Speaks for the cluster. */
+  /** Authenticates as a controller. */
   readonly clusterApi: Pick<ClusterApi, 'get' | 'list' | 'update'>;
   readonly leadership: Pick<LeadershipView, 'leader'>;
   readonly memberName: string;

@@ -18,7 +18,7 @@ const mostKeptBytes = 64 * 2 ** 20;
 export interface Target {
   readonly name: string;
   readonly agent: Agent;
-  /** Names the pool: when another member is preferred, connections to the former one are not used again. */
+  /** Identifies the connection pool, so that connections to a previously preferred member are not reused. */
   readonly preferred: string;
 }
 

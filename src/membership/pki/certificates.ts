@@ -11,7 +11,7 @@ export interface KeyedCertificate {
 
 export interface MemberCertificateRequest {
   readonly name: string;
-  /** Names and IP addresses under which it is reached, besides its own name and this host. */
+  /** The names and IP addresses to cover, besides the member's name and this host. */
   readonly hosts: readonly string[];
   readonly publicKeyPem: string;
 }
@@ -21,7 +21,7 @@ export interface ClientCertificateRequest {
   readonly user: string;
   readonly groups: readonly string[];
   readonly publicKeyPem: string;
-  /** Of the Identity without which the certificate is void. */
+  /** The uid of the Identity. The certificate is valid only while that exists. */
   readonly uid?: string;
   readonly expiresAtMs?: number;
 }

@@ -3,9 +3,9 @@ import { membersGroup } from '../../api/names.ts';
 import { pinOfKey } from './keys.ts';
 
 export interface Vouching {
-  /** PEM of the authorities that count now. */
+  /** Returns the PEM of the trusted CAs. */
   readonly authorities: () => readonly string[];
-  /** Whether the key is that of a member: then it needs no authority, which may have been exchanged meanwhile. */
+  /** Whether the key belongs to a member. Such a key needs no CA, which may have been rotated. */
   readonly isKnownKey?: (publicKeySha256: string) => boolean;
 }
 

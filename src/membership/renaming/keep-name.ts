@@ -19,9 +19,9 @@ export interface KeepNameDeps extends RenamingDeps {
   readonly store: Pick<Store, 'readBarrier'>;
   readonly peers: PeerDirectory;
   readonly members: Informer<Member>;
-  /** Speaks for the cluster: it changes more of the Member than its status. */
+  /** Authenticates as a controller, because it changes more than the Member's status. */
   readonly clusterApi: ClusterApi;
-  /** Ends everything that acts under the old name, above all what tends this host. */
+  /** Stops everything that acts under the old name, especially the host agent. */
   readonly stopWork: () => Promise<void>;
   /** The Raft id and the name with which this member was started. */
   readonly self: { readonly id: string; readonly name: string };

@@ -61,7 +61,7 @@ const places: readonly (readonly [Resource<KubernetesObject>, ...string[]])[] = 
 ];
 
 export interface RenamingDeps {
-  /** Speaks for the cluster. */
+  /** Authenticates as a controller. */
   readonly clusterApi: Pick<ClusterApi, 'apply' | 'delete' | 'list' | 'mergePatch'>;
   readonly peers: Pick<PeerDirectory, 'findById'>;
   readonly logger: Logger;

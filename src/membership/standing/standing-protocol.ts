@@ -5,7 +5,7 @@ export const standingPath = '/muster/v1/standing';
 /** Where a member whose database is lost asks to begin with an empty one. */
 export const rejoinPath = '/muster/v1/rejoin';
 
-/** Both are asked with the member's certificate, so that the handshake proves its key. */
+/** Sent with the member's certificate, so that the handshake proves its key. */
 export interface StandingRequest {
   readonly clusterId: string;
   /** The Raft node id under which the member wants to run. */
@@ -26,9 +26,9 @@ export interface StandingAnswer {
   readonly clusterId: string;
   readonly epoch: number;
   readonly standing: Standing;
-  /** A removed member left in order: nothing on its host is of use to anybody. */
+  /** The member was removed cleanly, so its host holds no data that is still needed. */
   readonly isReleased?: true;
-  /** Name of the member that answers. */
+  /** The name of the responding member. */
   readonly member: string;
 }
 

@@ -1,8 +1,8 @@
 import type { Clock } from '../../base/clock.ts';
 
-/** Slows down who guesses: each address by itself, and all of them together. */
+/** Rate-limits password attempts, per address and in total. */
 export interface AttemptLimit {
-  /** Milliseconds until this address may try; 0: now. */
+  /** Returns the milliseconds until this address may try again, or 0. */
   waitMs(address: string): number;
   failed(address: string): void;
   succeeded(address: string): void;

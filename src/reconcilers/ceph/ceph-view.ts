@@ -2,12 +2,12 @@ import type { CephCluster, CephClusterStatusReport } from '../../api/generated/c
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { Member } from '../../api/generated/member.ts';
 
-/** What the steps of the CephCluster and its disks decide from. */
+/** The inputs of the CephCluster and CephDisk steps. */
 export interface CephDeps {
   readonly getCluster: () => CephCluster | undefined;
   readonly listDisks: () => readonly CephDisk[];
   readonly listMembers: () => readonly Member[];
-  /** Names of the StoragePools that are in it. */
+  /** Returns the names of the StoragePools on the managed Ceph cluster. */
   readonly listPools: () => readonly string[];
   readonly now: () => number;
 }

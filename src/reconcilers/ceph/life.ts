@@ -7,7 +7,7 @@ import { settled, type Step } from '../step.ts';
 import type { CephDeps } from './ceph-view.ts';
 
 export interface KeysDeps {
-  /** Leaves those that are there. */
+  /** Creates the missing keys. */
   readonly makeKeys: (signal: AbortSignal) => Promise<void>;
   readonly deleteKeys: (signal: AbortSignal) => Promise<void>;
 }

@@ -5,7 +5,7 @@ import type { Cluster } from '../../api/generated/cluster.ts';
 
 export type AcmeStatus = NonNullable<NonNullable<Cluster['status']>['acme']>;
 
-/** The certificate that is stored. */
+/** The stored certificate. */
 export interface HeldCertificate {
   readonly domains: readonly string[];
   readonly directoryURL: string;
@@ -15,14 +15,14 @@ export interface HeldCertificate {
 
 export interface AcmeWorld {
   readonly settings: AcmeSettings;
-  /** Differs when any setting does. */
+  /** A digest of the settings. */
   readonly digest: string;
   readonly held: HeldCertificate | undefined;
   readonly status: AcmeStatus | undefined;
   readonly nowMs: number;
 }
 
-/** What the Cluster shall say. Without a saying, the condition stays as it is. */
+/** The Cluster's ACME status. Without a condition, the existing one stays. */
 export interface AcmeReport {
   readonly status: AcmeStatus;
   readonly saying?: Saying;
@@ -103,7 +103,7 @@ export function renewalMs({
 
 export interface AcmeFailure {
   readonly problem: string;
-  /** Where the authority has asked for a pause. */
+  /** Set if the CA has requested a delay. */
   readonly retryAfterMs?: number | undefined;
 }
 

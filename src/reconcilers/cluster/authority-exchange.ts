@@ -15,29 +15,29 @@ export type ExchangeMove = 'finish' | Extract<ExchangeStep, 'Canceled' | 'Ended'
 
 export interface ExchangeVerdict {
   readonly next?: ExchangeMove;
-  /** Online, and not there yet: the next step waits for them. */
+  /** Online members that have not applied the step. The next step waits for them. */
   readonly missing: readonly string[];
-  /** Not online, and not there yet: only the end waits for them. */
+  /** Offline members that have not applied the step. Only the end waits for them. */
   readonly away: readonly string[];
 }
 
 export interface AuthorityExchangeDeps {
   readonly listMembers: () => readonly Member[];
-  /** Who belongs to the cluster: a Member may be declared for a host that has not come yet, or come a moment later. */
+  /** Returns the actual members. A Member object may exist before its host joins, or appear after it. */
   readonly memberNames: () => readonly string[];
-  /** Undefined where the authority has never been exchanged. */
+  /** Returns undefined if the CA has never been rotated. */
   readonly exchange: () => ExchangeView | undefined;
-  /** Does nothing when the exchange is not as in `from` any more. */
+  /** Does nothing if the rotation has changed since `from`. */
   readonly advanceExchange: (from: ExchangeView, move: ExchangeMove, signal: AbortSignal) => Promise<void>;
   readonly nowMs: () => number;
 }
 
-/** The exchange of the cluster's authority, as the controllers see and advance it; the daemon wires it. */
+/** The controllers' interface to the CA rotation, provided by the daemon. */
 export interface AuthorityControl extends Pick<
   AuthorityExchangeDeps,
   'advanceExchange' | 'exchange' | 'memberNames'
 > {
-  /** Calls back after each change. The answer unsubscribes. */
+  /** Calls back after each change. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
 }
 

@@ -5,7 +5,7 @@ import { settled, type Step } from '../step.ts';
 export interface MembershipDeps {
   readonly clusterId: string;
   readonly memberCount: () => number;
-  /** Undefined while nobody could say. */
+  /** Returns undefined if the Raft configuration is unknown. */
   readonly nodes: () => readonly NodeView[] | undefined;
 }
 

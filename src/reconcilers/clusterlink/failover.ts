@@ -14,20 +14,20 @@ export interface FailoverFacts {
   readonly instancesIn: (namespace: string) => readonly Instance[];
   readonly volumesOf: (instance: Instance) => readonly StorageVolume[];
   readonly devices: readonly FenceDevice[];
-  /** For how long this leader has seen `findSilence` say the same. */
+  /** How long this leader has seen the same result from `findSilence`. */
   readonly silentMs: number;
   readonly nowMs: number;
 }
 
 export interface Takeover {
   readonly namespaces: readonly KubernetesObject[];
-  /** For each member of the other cluster, in the order in which they are tried. */
+  /** The fence devices of each remote member, in the order to try them. */
   readonly devices: ReadonlyMap<string, readonly FenceDevice[]>;
 }
 
 export interface FailoverVerdict {
   readonly saying: Saying;
-  /** When it is due. */
+  /** Set when a takeover is due. */
   readonly takeover?: Takeover;
 }
 

@@ -2,7 +2,7 @@ import type { Estate } from '../../api/link/failover.ts';
 import type { RemoteMember } from './link-status.ts';
 
 export interface Probed extends RemoteMember {
-  /** Where it says that the members of its cluster are. */
+  /** The member addresses that the remote member reported. */
   readonly told?: readonly string[];
   readonly estate?: Estate;
 }

@@ -6,7 +6,7 @@ import { linkTypeOf } from '../../api/link/link.ts';
 type Status = NonNullable<ClusterLink['status']>;
 export type RemoteMember = NonNullable<Status['members']>[number];
 
-/** The two sides do not know each other yet. */
+/** The link has not been established yet. */
 export interface Pending {
   readonly kind: 'pending';
   readonly reason: keyof typeof pendingRecheckMs;
@@ -19,7 +19,7 @@ export interface Asked {
   readonly kind: 'asked';
   readonly fingerprint: string;
   readonly members: readonly RemoteMember[];
-  /** As each that has answered tells it. */
+  /** The failover scope that each responding member reported. */
   readonly estates?: readonly Estate[];
 }
 
@@ -28,7 +28,7 @@ export type Finding = Asked | Pending | { readonly kind: 'accepted'; readonly fi
 
 export interface LinkReport {
   readonly status: Status;
-  /** For an Event. */
+  /** The message for an Event. */
   readonly news?: { readonly type: 'Normal' | 'Warning'; readonly reason: string; readonly message: string };
   readonly recheckMs: number;
 }

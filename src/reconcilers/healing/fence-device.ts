@@ -10,9 +10,9 @@ export interface ConfirmedDeps {
   readonly getMember: (name: string) => Member | undefined;
   readonly getLink: (name: string) => ClusterLink | undefined;
   readonly listDevices: () => readonly FenceDevice[];
-  /** Whether the leader has heard of it in the last few seconds. */
+  /** Whether the leader has heard from the member in the last few seconds. */
   readonly isAlive: (member: string) => boolean;
-  /** Resolves when each link says how its members were after this call. */
+  /** Resolves when every link has probed its members after this call. */
   readonly awaitProbes: (signal: AbortSignal) => Promise<void>;
   readonly readPower: (device: FenceDevice, signal: AbortSignal) => Promise<'off' | 'on'>;
 }

@@ -14,7 +14,7 @@ export interface FailureDeps {
   readonly listMembers: () => readonly Member[];
   readonly instancesOn: (member: string) => readonly Instance[];
   readonly findPlace: FindPlace;
-  /** The cluster wants proof that a host is off, and this one has no FenceDevice. */
+  /** Whether the cluster requires fencing and this member has no FenceDevice. */
   readonly lacksFencing: (member: string) => boolean;
 }
 

@@ -6,19 +6,19 @@ import { isHandedOver } from '../../api/placement/move.ts';
 
 export interface HealableFacts {
   readonly isHealingOn: boolean;
-  /** With those of its profiles. */
+  /** Includes the devices of its profiles. */
   readonly devices: ReadonlyMap<string, InstanceDevice>;
-  /** Its own, or that of a profile. */
+  /** The evacuation mode, with profiles applied. */
   readonly evacuation: EvacuationMode;
   readonly hasImage: boolean;
   readonly hasSnapshots: boolean;
-  /** Of the pool that its root disk names. */
+  /** Whether the pool of its root disk is shared. */
   readonly isPoolShared: boolean;
-  /** Names of the volumes that can go with it: shared ones, and those in its standby copy. */
+  /** The volumes that can follow it: shared ones, and those in its standby copy. */
   readonly freeVolumes: readonly string[];
-  /** Its standby copy is from before a restore or a rebuild. */
+  /** Its standby copy predates a restore or rebuild. */
   readonly isCopySuperseded?: boolean;
-  /** When its member went offline; now, while that is online. */
+  /** When its member went offline, or the current time if it is online. */
   readonly lastHeardMs: number;
 }
 

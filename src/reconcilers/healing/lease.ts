@@ -22,11 +22,11 @@ export function takeoverWaitMs({ heldBy }: Pick<RunLease, 'heldBy'>): number {
 }
 
 export interface TakeoverFacts {
-  /** Since this leader first saw the revocation that the lease has now. */
+  /** The time since this leader first saw the lease's current revocation. */
   readonly revokedMs: number;
-  /** A fence device or a person has said that the host is off. */
+  /** A fence device or an operator has confirmed that the host is off. */
   readonly isOff: boolean;
-  /** The least that has to hold a lease for its end to count; `Nothing` counts where the host has to be off. */
+  /** The weakest holder whose lease expiry counts as proof. With `Nothing`, the host must be off. */
   readonly trusts: 'Guard' | 'Nothing' | 'Watchdog';
 }
 

@@ -10,11 +10,11 @@ export interface MemberFacts {
   readonly settings: HealingSettings;
   readonly silentMs: number;
   readonly hasHealables: boolean;
-  /** Whether each lease on it is revoked, and that long enough ago. */
+  /** Whether all leases on the member were revoked long enough ago. */
   readonly areLeasesOver: boolean;
-  /** For how long this leader has seen another member in the state `Fencing`. */
+  /** Returns how long this leader has seen another member in the state `Fencing`. */
   readonly fencingMsOf: (member: string) => number;
-  /** Asked only about a member that has failed. */
+  /** Called only for a failed member. */
   readonly listOthers: () => readonly Member[];
 }
 

@@ -19,11 +19,11 @@ import { unavailability } from '../member/availability.ts';
 import type { FindPlace } from '../placement/place.ts';
 
 export interface StandbyFacts {
-  /** The one that its root disk names, unless that is shared. */
+  /** The pool of its root disk, unless that is shared. */
   readonly localPool: string | undefined;
-  /** The local ones that it alone uses. */
+  /** The local volumes that only this instance uses. */
   readonly volumes: readonly StorageVolume[];
-  /** Those of its namespace's Restriction. */
+  /** The groups that its namespace's Restriction allows. */
   readonly allowedGroups?: readonly string[] | undefined;
   readonly getMember: (name: string) => Member | undefined;
   readonly listMembers: () => readonly Member[];
@@ -33,7 +33,7 @@ export interface StandbyFacts {
 
 export interface StandbyPlan {
   readonly standby: Standby | undefined;
-  /** Why no copy is begun. */
+  /** Why no copy is started. */
   readonly problem?: string;
 }
 

@@ -7,7 +7,7 @@ export interface ExpiryDeps {
   readonly nowMs: () => number;
   /** 0 means never. */
   readonly cacheExpiryDays: () => number;
-  /** Only as it was read: somebody may just have said that it is to stay. */
+  /** Deletes conditionally on the version read, because a user may just have changed the expiry. */
   readonly remove: (image: Image, signal: AbortSignal) => Promise<void>;
 }
 

@@ -7,7 +7,7 @@ import { rankMembers } from './rank-members.ts';
 export interface ImporterDeps {
   /** Names of the members that are online. */
   readonly listOnlineMembers: () => readonly string[];
-  /** Undefined as long as it is not taken. */
+  /** Returns undefined until the snapshot is taken. */
   readonly memberOfSnapshot: (name: string) => string | undefined;
 }
 

@@ -35,10 +35,10 @@ export function networksOf(devices: Devices): readonly string[] {
   return unique([...devices.values()].map(({ type, nic }) => (type === 'nic' ? nic?.network : undefined)));
 }
 
-/** An address that an instance wants for itself on a network. */
+/** An address that an instance reserves on a network. */
 export interface Reservation {
   readonly network: string;
-  /** MAC, IPv4 or IPv6, in one spelling. */
+  /** A MAC, IPv4 or IPv6 address, normalized. */
   readonly address: string;
 }
 

@@ -6,7 +6,7 @@ import { settled, type Step } from '../step.ts';
 
 export interface FinalizerDeps {
   readonly hasMember: (name: string) => boolean;
-  /** Whether everything that it refers to is there. */
+  /** Whether all objects that it refers to exist. */
   readonly isResolvable: (instance: Instance) => boolean;
 }
 

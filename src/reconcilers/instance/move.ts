@@ -25,9 +25,9 @@ export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
   readonly movesLive: (instance: Instance) => boolean;
   /** Whether one of its networks is Pending on that member, as those of OVN are after each start of musterd. */
   readonly awaitsNetwork: (instance: Instance, member: string) => boolean;
-  /** The volumes that would go along now. */
+  /** Returns the volumes that would move with the instance. */
   readonly listCarried: (instance: Instance) => readonly StorageVolume[];
-  /** The names of those that follow it in shared pools. */
+  /** Returns the names of its volumes in shared pools. */
   readonly listShared: (instance: Instance) => readonly string[];
   /** See `findPoolChange`. */
   readonly findNewPool: (instance: Instance) => string | undefined;

@@ -10,13 +10,13 @@ import { blocked, type Outcome, type Step } from '../step.ts';
 
 export interface PlacementDeps {
   readonly findPlace: FindPlace;
-  /** The member that has an instance of this key which the cluster has lost. */
+  /** Returns the member that has a stray with this key. */
   readonly findStray: (key: string) => string | undefined;
   /** The members that have not reported their strays since the database was recovered. */
   readonly listUnreported: () => readonly string[];
-  /** Where a snapshot of the instance's namespace is. */
+  /** Returns the member of a snapshot in the instance's namespace. */
   readonly memberOfSnapshot: (name: string) => string | undefined;
-  /** Takes note of a decision, so that the next one counts it before the cache shows it. */
+  /** Records a decision, so that later ones count it before the cache shows it. */
   readonly assume: (key: string, member: string) => void;
 }
 

@@ -8,7 +8,7 @@ import { isDeleting } from '../finalizers.ts';
 import { blocked, settled, type Step } from '../step.ts';
 
 export interface TakeOverDeps {
-  /** In the namespace of the instance. */
+  /** Looks in the instance's namespace. */
   readonly getInstance: (name: string) => Instance | undefined;
 }
 

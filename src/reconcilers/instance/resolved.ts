@@ -36,7 +36,7 @@ export interface ResolvedDeps extends AddressHolders {
   readonly hostAccess: HostAccess;
 }
 
-/** Informer cache of one kind, in the instance's namespace where the kind has namespaces. */
+/** The informer cache of one kind, limited to the instance's namespace if the kind is namespaced. */
 export interface Lookup<T extends KubernetesObject = KubernetesObject> {
   readonly get: (name: string) => T | undefined;
   readonly listNames: () => readonly string[];

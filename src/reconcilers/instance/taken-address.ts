@@ -3,9 +3,9 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { formatHeldAddress, holdsAddress, isAddressRefused } from '../../api/instance/is-address-refused.ts';
 import type { Reservation } from './devices.ts';
 
-/** Answers about other instances, of any namespace; the cache may lag. */
+/** Queries about other instances, in any namespace. The cache may lag. */
 export interface AddressHolders {
-  /** Those that reserve the same address. */
+  /** Returns the instances that reserve the same address. */
   readonly claimantsOf: (reservation: Reservation) => readonly Instance[];
   /** Whether it is the MAC address of a NIC that sets none. */
   readonly isDefaultOfAnother: (reservation: Reservation) => boolean;

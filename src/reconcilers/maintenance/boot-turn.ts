@@ -4,9 +4,9 @@ import { isHeld, isParked } from '../../api/placement/evacuation.ts';
 import type { Entry, MaintenanceDeps } from './plan.ts';
 
 export interface BootTurn {
-  /** All instances that are on the member, or were evacuated from it. */
+  /** All instances that are on the member or were evacuated from it. */
   readonly concerned: readonly Instance[];
-  /** The entries so far, which include all of a higher priority. */
+  /** The entries so far, which include all with a higher priority. */
   readonly decided: readonly Entry[];
   /** Whether the evacuation stops it instead of moving it. */
   readonly isToStop: (instance: Instance) => boolean;

@@ -13,7 +13,7 @@ export interface MaintenanceDeps {
   readonly getMember: (name: string) => Member | undefined;
   readonly listMembers: () => readonly Member[];
   readonly instancesOn: (member: string) => readonly Instance[];
-  /** Those that were evacuated from it, wherever they are. */
+  /** Returns the instances that were evacuated from the member, wherever they are now. */
   readonly instancesFrom: (member: string) => readonly Instance[];
   readonly instancesIn: (namespace: string) => readonly Instance[];
   readonly budgetsIn: (namespace: string) => readonly DisruptionBudget[];
@@ -24,18 +24,18 @@ export interface MaintenanceDeps {
   readonly nowMs: () => number;
 }
 
-/** What is to happen to one instance. The same entries are carried out, shown as progress, and answered to a review. */
+/** The planned action for one instance, used for execution, progress and reviews. */
 export interface Entry extends Omit<MemberStatusEvacuationInstance, 'name'> {
   readonly instance: Instance;
   readonly stage: 'done' | 'due' | 'underWay' | 'waiting';
-  /** What has to be written into its status now. */
+  /** The change to write to its status now. */
   readonly change?: Pick<InstanceStatus, 'evacuation' | 'move'> | undefined;
 }
 
-/** What has been decided before an instance has its turn. */
+/** The decisions made before an instance's turn. */
 export interface Turn {
   readonly planned: ReadonlyMap<string, string>;
-  /** No further move can begin now, so that to look for a place would be wasted. */
+  /** No more moves can start now, so placement can be skipped. */
   readonly isFull: boolean;
 }
 

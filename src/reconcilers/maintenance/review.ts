@@ -13,7 +13,7 @@ import { describeBalance, planRebalance, type RebalanceDeps } from './rebalance.
 
 export interface ReviewDeps extends FailureDeps, RebalanceDeps {
   readonly removal: RemovalFacts;
-  /** Asks with placement seeing the member as it is given. */
+  /** Runs a query as if the member had the given state. */
   readonly supposing: <T>(member: Member, ask: () => T) => T;
   readonly remove: (signal: AbortSignal) => Promise<void>;
 }

@@ -5,7 +5,7 @@ import { settled, type Step } from '../step.ts';
 import type { DatabaseRole } from './role-view.ts';
 
 export interface DatabaseRoleDeps {
-  /** The member in the Raft configuration; undefined when it is not in it, or nobody could say. */
+  /** Returns the member's Raft node, or undefined if it has none or the configuration is unknown. */
   readonly nodeOf: (member: string) => DatabaseNodeView | undefined;
 }
 

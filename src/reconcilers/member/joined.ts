@@ -3,9 +3,9 @@ import type { Draft } from '../draft.ts';
 import type { Outcome, Step } from '../step.ts';
 
 export interface JoinedDeps {
-  /** Undefined while the database has not answered. */
+  /** Returns undefined until the database has responded. */
   readonly isInDatabase: (member: string) => boolean | undefined;
-  /** Makes sure that there is a good token for the name, and says in which Secret. */
+  /** Ensures that a valid token exists for the name, and returns its Secret. */
   readonly offerToken: (member: string, signal: AbortSignal) => Promise<string>;
 }
 

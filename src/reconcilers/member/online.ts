@@ -11,14 +11,14 @@ export interface OnlineDeps {
   readonly nowMs: () => number;
   readonly offlineThresholdMs: () => number;
   readonly silenceOf: (member: string) => Silence;
-  /** At which the cluster works; undefined before the first member has said what it can do. */
+  /** Returns the cluster's feature level, or undefined before the first member has reported one. */
   readonly clusterLevel: () => number | undefined;
 }
 
 export interface Silence {
-  /** Since the last heartbeat, or since this leader began to listen. */
+  /** The time since the last heartbeat, or since this leader took over. */
   readonly ms: number;
-  /** Whether this leader ever heard the member. */
+  /** Whether this leader has ever heard from the member. */
   readonly isHeard: boolean;
 }
 

@@ -7,7 +7,7 @@ import { blocked, settled, type Outcome, type Step } from '../step.ts';
 import { quorumOf } from './role-view.ts';
 
 export interface MemberFinalizerDeps {
-  /** Undefined while the database has not answered. */
+  /** Returns undefined until the database has responded. */
   readonly isInDatabase: (member: string) => boolean | undefined;
 }
 
@@ -26,25 +26,25 @@ export interface RemovalFacts {
   /** `namespace/name` of the images that no other member has. */
   readonly imagesOnlyOn: (member: string) => readonly string[];
   readonly volumesOnlyOn: (member: string) => readonly string[];
-  /** Its CephDisks, and its monitor until that has a successor. */
+  /** Returns the member's CephDisks, and its monitor until that is replaced. */
   readonly cephPartsOn: (member: string) => readonly string[];
   readonly countMembers: () => number;
-  /** Voters besides the member; `online` counts those that certainly are. */
+  /** Counts the other voters. `online` counts only those that are certainly online. */
   readonly countOtherVoters: (member: string) => { readonly all: number; readonly online: number };
 }
 
 export interface RemovalDeps extends RemovalFacts {
-  /** Tokens with which its host could come in again. */
+  /** Revokes the tokens with which its host could rejoin. */
   readonly voidJoinTokens: (member: string, signal: AbortSignal) => Promise<void>;
   readonly removeFromDatabase: (member: string, manner: RemovalManner, signal: AbortSignal) => Promise<void>;
-  /** `namespace/name`; succeeds for what is gone already. */
+  /** Takes `namespace/name`. Succeeds if the instance is already gone. */
   readonly deleteInstance: (key: string, signal: AbortSignal) => Promise<void>;
 }
 
 export interface RemovalManner {
-  /** What only it has is given up. */
+  /** Data that only this member has is abandoned. */
   readonly isForced: boolean;
-  /** Somebody else has its disk. */
+  /** An attacker may have the member's disk. */
   readonly isCompromised: boolean;
 }
 

@@ -11,9 +11,9 @@ export interface RoleHolder {
   readonly isLeader: boolean;
   readonly isOnline: boolean;
   readonly isEvacuated: boolean;
-  /** Has said that it stops: its vote goes to another one if there is one, and the rest waits whether it comes back. */
+  /** The member has announced a stop. Its vote is transferred if possible, and its other role waits for its return. */
   readonly isLeaving: boolean;
-  /** Was asked in vain a moment ago: keeps what it has, and gets nothing before others were asked. */
+  /** A role change for it just failed, so it keeps its role and other candidates are tried first. */
   readonly isPassedOver: boolean;
   /** Carries the role `control-plane`. */
   readonly isControlPlane: boolean;
@@ -22,10 +22,10 @@ export interface RoleHolder {
 
 export type RoleTargets = Pick<ClusterSettings, 'maxStandby' | 'maxVoters'>;
 
-/** What the rules ask about the cluster; computed once per decision. */
+/** The cluster facts that the rules use, computed once per decision. */
 export interface RoleView {
   readonly voters: readonly RoleHolder[];
-  /** Those that are there to stay. */
+  /** The online voters that are not stopping. */
   readonly onlineVoters: readonly RoleHolder[];
   readonly standbys: readonly RoleHolder[];
   readonly onlineStandbys: readonly RoleHolder[];
@@ -34,7 +34,7 @@ export interface RoleView {
   readonly standbyTarget: number;
   /** With three holders or more, only members with the role `control-plane` may get a database role. */
   readonly isControlPlaneActive: boolean;
-  /** Online, may hold a role, and is no voter yet; the best first. */
+  /** The online non-voters that may hold a role, best first. */
   readonly voterCandidates: readonly RoleHolder[];
   readonly standbyCandidates: readonly RoleHolder[];
   readonly isEligible: (holder: RoleHolder) => boolean;

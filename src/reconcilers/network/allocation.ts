@@ -11,9 +11,9 @@ import { buildClaim, claimsOf, findRival, type SubnetClaim } from './subnet-clai
 
 export interface AllocationDeps {
   readonly listNetworks: () => readonly Network[];
-  /** Subnets that are not ours to take: those in which the members themselves live. */
+  /** Returns the subnets that the members' hosts use, which must not be allocated. */
   readonly listForeignSubnets: () => readonly string[];
-  /** Addresses by which the members reach one another and the world. */
+  /** Returns the members' own addresses. */
   readonly listHostAddresses: () => readonly string[];
 }
 

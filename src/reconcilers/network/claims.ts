@@ -2,7 +2,7 @@ import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { overlaps } from '../../base/net/subnets.ts';
 
-/** What only one may have within a scope: an address or a subnet within a network, an id among all tunnels. */
+/** A value that is unique in its scope: an address or subnet in a network, or a tunnel ID. */
 export interface Claim {
   readonly scope: string;
   readonly value: string;

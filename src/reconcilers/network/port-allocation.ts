@@ -21,7 +21,7 @@ export interface PortAllocationDeps {
   readonly getNetwork: (name: string) => Network | undefined;
   readonly listNetworks: () => readonly Network[];
   readonly claims: Claims;
-  /** What the instance is seen with: it may be running since the network was a bridge on each member. */
+  /** Returns the instance's observed addresses, which may date from before the network spanned members. */
   readonly listSeenAddresses: () => readonly string[];
 }
 

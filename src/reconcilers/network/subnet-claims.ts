@@ -2,12 +2,12 @@ import { networkSettings } from '../../api/defaults.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { overlaps } from '../../base/net/subnets.ts';
 
-/** A subnet that a network has, or asks for. */
+/** A subnet that a network has or requests. */
 export interface SubnetClaim {
   readonly network: string;
   readonly subnet: string;
   readonly isHeld: boolean;
-  /** Smaller comes first. */
+  /** Lower ranks take precedence. */
   readonly rank: string;
 }
 

@@ -8,9 +8,9 @@ export type Seat = ClusterStatusOvnDatabase;
 export interface SeatFacts {
   readonly seats: readonly Seat[];
   readonly members: readonly Member[];
-  /** Whether a seat has been out of the databases for too long. */
+  /** Whether a server has been disconnected from the databases for too long. */
   readonly isLost: (seat: Seat) => boolean;
-  /** Whether the northbound database has answered lately: its servers outlive musterd, and with it their reports. */
+  /** Whether the northbound database has responded recently. Its servers outlive musterd and its reports. */
   readonly isAnswering: boolean;
   readonly now: string;
 }
@@ -18,7 +18,7 @@ export interface SeatFacts {
 export interface SeatPlan {
   readonly seats: readonly Seat[];
   readonly retired: readonly string[];
-  /** The databases are made anew, and all that they held is written again. */
+  /** The databases are recreated, and all rows are written again. */
   readonly isFounding: boolean;
 }
 

@@ -5,7 +5,7 @@ import { canonicalSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import { present } from './rows.ts';
 import type { Way } from './uplinks.ts';
 
-/** A card that has its addresses. */
+/** A NIC with allocated addresses. */
 export interface LogicalPort {
   readonly id: string;
   readonly namespace: string;
@@ -14,7 +14,7 @@ export interface LogicalPort {
   readonly addresses: readonly string[];
   readonly routes: readonly string[];
   readonly isUnfiltered: boolean;
-  /** Where it is; during a live move also where it goes. */
+  /** Its current chassis and, during a live move, its target. */
   readonly chassis: readonly string[];
 }
 
@@ -23,11 +23,11 @@ export interface Segment {
   readonly ports: readonly LogicalPort[];
 }
 
-/** All that the rows of one network follow from. */
+/** The inputs from which one network's rows are rendered. */
 export interface LogicalNetwork extends Segment {
   readonly way?: Way | undefined;
   readonly peers: readonly Segment[];
-  /** Begins the names of the address sets that hold the networks which it must not reach. */
+  /** The name prefix of the address sets of networks that it must not reach. */
   readonly barredSet: string;
   readonly policy: CompiledPolicy;
   readonly forwards: readonly CompiledForward[];

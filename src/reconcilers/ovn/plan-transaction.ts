@@ -1,6 +1,6 @@
 import type { Atom, Row, Table, Value } from './rows.ts';
 
-/** A row that carries our mark, with its columns as RFC 7047 writes them. */
+/** A row with our marker, with its columns in RFC 7047 format. */
 export interface FoundRow {
   readonly table: Table;
   readonly uuid: string;

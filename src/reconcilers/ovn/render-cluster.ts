@@ -13,13 +13,13 @@ import { planWays, routerHwaddr, type WayVerdict } from './uplinks.ts';
 
 export interface OvnWorld {
   readonly clusterId: string;
-  /** Of all types. */
+  /** Networks of all types. */
   readonly networks: readonly Network[];
   readonly members: readonly Member[];
   readonly ports: readonly NetworkPort[];
-  /** That forwards have, and so no router gets. */
+  /** The listen addresses of forwards, which routers must not get. */
   readonly listenAddresses: ReadonlySet<string>;
-  /** The member to which the port's machine moves while it runs. */
+  /** Returns the member to which the port's VM is moving live. */
   readonly findLiveTarget: (port: NetworkPort) => string | undefined;
   readonly compileRules: (
     network: Network,
@@ -28,7 +28,7 @@ export interface OvnWorld {
 }
 
 export interface RenderedCluster {
-  /** By their owner: a network, or what all share. */
+  /** By owner: a network, or the shared rows. */
   readonly rows: ReadonlyMap<string, readonly Row[]>;
   readonly ways: ReadonlyMap<string, WayVerdict>;
   /** An entry for each network that has rows. */

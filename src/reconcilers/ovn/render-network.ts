@@ -8,7 +8,7 @@ import { renderNames, renderPorts } from './switch-ports.ts';
 
 export interface RenderedNetwork {
   readonly rows: readonly Row[];
-  /** What is too much for OVN, and so left out or closed. */
+  /** What exceeds OVN's limits, and is omitted or blocked. */
   readonly problems: readonly string[];
 }
 

@@ -25,10 +25,10 @@ export type Atom = Row | boolean | number | string;
 export type Pairs = ReadonlyMap<string, string>;
 export type Value = Atom | Pairs | readonly Atom[];
 
-/** A row as it is wanted, with the rows that it refers to. Columns that it does not name are left alone. */
+/** A desired row, with the rows that it refers to. Unlisted columns are left unchanged. */
 export interface Row {
   readonly table: Table;
-  /** Unique among those of its table and owner. */
+  /** Unique within its table and owner. */
   readonly key: string;
   readonly columns: Readonly<Record<string, Value>>;
 }

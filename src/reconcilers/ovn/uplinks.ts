@@ -9,14 +9,14 @@ import { isInRanges, lendableRanges, walkRangesDown } from '../../base/net/ipv4-
 import { hostOfCidr } from '../../base/net/subnets.ts';
 import { hashOf, present } from './rows.ts';
 
-/** How a network reaches the world. */
+/** A network's route to its uplink. */
 export interface Way {
   readonly uplink: string;
   readonly vlan?: number | undefined;
-  /** Of the router, and of the next one, each with the size of the uplink's subnet. */
+  /** The addresses of the router and its next hop, with the uplink's prefix length. */
   readonly legs: readonly { readonly own: string; readonly next: string }[];
   readonly nameservers: readonly string[];
-  /** The first that lives carries all. */
+  /** The first live gateway carries all traffic. */
   readonly gateways: readonly { readonly member: string; readonly chassis: string }[];
 }
 

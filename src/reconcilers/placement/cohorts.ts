@@ -2,16 +2,16 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { selects, type AffinityTerm, type Labels, type LabelSelector } from '../../api/label-selector.ts';
 
-/** All that the rules of other instances can ask about one. */
+/** The properties of an instance that other instances' rules can match. */
 export interface Traits {
   readonly namespace: string;
   readonly labels: Labels;
   readonly group: string | undefined;
-  /** Its required anti-affinity, which also binds whoever comes later. */
+  /** Its required anti-affinity, which also applies to later instances. */
   readonly repels: readonly AffinityTerm[];
 }
 
-/** Instances with the same traits. A thousand alike are matched against a selector once. */
+/** Instances with equal traits, which are matched against a selector only once. */
 export interface Cohort extends Traits {
   /** By member. */
   readonly counts: Map<string, number>;

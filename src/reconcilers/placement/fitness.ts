@@ -6,22 +6,22 @@ import { matchesHardware, type HardwareMarks } from '../../api/instance/matches-
 import { unavailability } from '../member/availability.ts';
 import { isInGroups } from '../../api/access/restriction.ts';
 
-/** What an instance needs of a member, whoever else is there. Plain data: instances with equal needs share the answer. */
+/** What an instance requires of a member, regardless of other instances. Plain data, so equal needs share a result. */
 export interface Need {
-  /** Somebody has named the member, so that its scheduling mode and groups do not count. */
+  /** The member was named explicitly, so its scheduling mode and groups are ignored. */
   readonly isNamed: boolean;
   readonly clusterGroup: string | undefined;
-  /** Those of its namespace's Restriction. They hold also for a member that is named. */
+  /** The groups that its namespace's Restriction allows. These apply to a named member too. */
   readonly allowedGroups?: readonly string[] | undefined;
-  /** That of its image, and the one that it asks for. */
+  /** The architecture of its image, and the one that it requests. */
   readonly architectures: readonly string[];
   readonly isMachine?: boolean;
   readonly pools: readonly string[];
   readonly networks: readonly string[];
-  /** Devices without which it does not start, and which of a member's the cluster allows it. */
+  /** Its required devices, and the member hardware that the cluster grants it. */
   readonly hardware: readonly (HardwareMarks & { readonly name: string; readonly type: string })[];
   readonly grants: Pick<HostAccess, 'gpus' | 'usb'>;
-  /** Those that cannot follow it. Without a member: it is not known yet where it will be. */
+  /** The volumes that cannot follow it. One without a member has not been placed yet. */
   readonly volumes: readonly {
     readonly name: string;
     readonly member: string | undefined;

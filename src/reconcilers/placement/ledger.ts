@@ -11,15 +11,15 @@ import { compareText } from '../../base/compare-text.ts';
 import { Cohorts, type Traits } from './cohorts.ts';
 import { hostnameLabel, labelOf, zoneLabel, type Labels } from '../../api/label-selector.ts';
 
-/** A member, with what rules ask about it worked out beforehand. */
+/** A member, with precomputed facts for the rules. */
 export interface Host extends Readonly<Load> {
   readonly name: string;
   readonly member: Member;
-  /** Its own, and those that Kubernetes gives every node. */
+  /** Its own labels, and Kubernetes' standard node labels. */
   readonly labels: Labels;
-  /** For drawing lots. */
+  /** Used to break ties. */
   readonly hash: number;
-  /** What it has for instances; 0 until it has said so. */
+  /** The CPUs available to instances, or 0 until the member reports them. */
   readonly cpus: number;
   readonly memoryBytes: number;
   readonly reserved: Readonly<Reserved>;

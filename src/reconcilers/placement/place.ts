@@ -27,15 +27,15 @@ import {
 } from './sieve.ts';
 
 export interface PlaceWish {
-  /** For any but `new`: somewhere else than it is, whatever member its spec names. */
+  /** Any reason but `new` requires a different member from the current one, whatever the spec names. */
   readonly reason: PlacementReason;
-  /** There and nowhere else, as if its spec named it: it only has to fit. */
+  /** The only candidate, as if the spec named it. */
   readonly member?: string | undefined;
-  /** Only one of these, by all rules. */
+  /** Limits the candidates. All rules still apply. */
   readonly among?: readonly string[];
   /** With `healing`: the member has, or will get, copies of the volumes that a move would take along. */
   readonly hasCopies?: boolean;
-  /** Moves that count as begun, from the key of an instance to its target. They free nothing: they may wait, or fail. */
+  /** Planned moves, from instance key to target. They free no capacity, because they may wait or fail. */
   readonly planned?: ReadonlyMap<string, string>;
 }
 
@@ -46,20 +46,20 @@ export type Place = (
 /** Where an instance could go. It changes nothing, and the same input gives the same answer. */
 export type FindPlace = (instance: Instance, wish: PlaceWish) => Place;
 
-/** What is known about the cluster, and about one instance in it. */
+/** The facts about the cluster and one instance that placement uses. */
 export interface Situation {
   readonly ledger: Ledger;
   readonly settings: ClusterPlacement;
   readonly program: Program;
   readonly partsOf: PartsOf;
-  /** All members sifted by `unfitness`. */
+  /** Filters all members by `unfitness`. */
   readonly findFit: (need: Need) => Sifted;
   readonly need: Need;
   readonly demand: Demand;
-  /** Whether all members draw on the same room for its root disk. */
+  /** Whether its root disk's pool is shared by all members. */
   readonly isPoolShared: boolean;
   readonly luggage: readonly Luggage[];
-  /** What the planned moves of others take along, on their targets. */
+  /** The volumes that other planned moves bring to their targets. */
   readonly plannedVolumes: readonly Claim[];
   readonly group: PlacementGroup | undefined;
 }

@@ -38,7 +38,7 @@ export function buildRoomFilter(
   };
 }
 
-/** A volume that goes along with the instance, and those that have its name in its pool on other members. */
+/** A volume that moves with the instance, and the volumes with the same name and pool on other members. */
 export interface Luggage {
   readonly volume: StorageVolume;
   readonly namesakes: readonly StorageVolume[];

@@ -3,10 +3,10 @@ import type { Host } from './ledger.ts';
 /** Why the instance must not go there; undefined when it may. Completes "member a …". */
 export type Filter = (host: Host) => string | undefined;
 
-/** A preference: of the members that are left, those with the lowest cost stay. */
+/** A preference, which keeps the remaining members with the lowest cost. */
 export interface Score {
   readonly cost: (host: Host) => number;
-  /** Of the others. Completes "member a …". */
+  /** The reason shown for the other members. Completes "member a …". */
   readonly against: string;
 }
 
@@ -15,12 +15,12 @@ export interface Rules {
   readonly scores: readonly Score[];
 }
 
-/** Members that were passed over for the same reason. */
+/** Members that were rejected for the same reason. */
 export interface Verdict {
   readonly reason: string;
-  /** They could have taken it. */
+  /** They passed all filters. */
   readonly suitable: boolean;
-  /** The first of them. */
+  /** The first few of their names. */
   readonly members: string[];
   count: number;
 }

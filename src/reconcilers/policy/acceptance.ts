@@ -21,9 +21,9 @@ import { blocked, settled, type Outcome, type Step } from '../step.ts';
 
 export interface AcceptanceDeps {
   readonly listNetworks: () => readonly Network[];
-  /** Of all namespaces, the forward itself among them. */
+  /** Searches all namespaces, and includes the forward itself. */
   readonly listWithSameAddress: (forward: NetworkForward) => readonly NetworkForward[];
-  /** Of members and the virtual one, each with the port of the API. */
+  /** Returns the members' addresses and the virtual address, each with the API's port. */
   readonly listClusterAddresses: () => readonly { readonly address: string; readonly port: number }[];
   readonly getZonePort: () => number;
 }

@@ -10,12 +10,12 @@ import { enumerate } from '../in-use.ts';
 import { blocked, settled, type Step } from '../step.ts';
 
 export interface AclDeps {
-  /** In the namespace of the ACL. */
+  /** Looks in the ACL's namespace. */
   readonly getAddressSet: (name: string) => NetworkAddressSet | undefined;
 }
 
 export interface GuardedDeps {
-  /** In the namespace of the cluster itself. */
+  /** Looks in the cluster's own namespace. */
   readonly hasAcl: (name: string) => boolean;
 }
 

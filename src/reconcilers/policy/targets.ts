@@ -10,9 +10,9 @@ import { enumerate } from '../in-use.ts';
 import { blocked, type Step } from '../step.ts';
 
 export interface TargetsDeps {
-  /** Of the forward's namespace. */
+  /** Lists the forward's namespace. */
   readonly listInstances: () => readonly Instance[];
-  /** On the forward's network. Where it is the instance that tells them, members do not rely on these. */
+  /** Returns the addresses on the forward's network. Members do not rely on those that a guest reports. */
   readonly addressesOf: (instance: Instance) => readonly string[];
 }
 

@@ -14,7 +14,7 @@ import { enumerate } from '../in-use.ts';
 import type { Step } from '../step.ts';
 
 export interface ComplianceDeps extends Omit<Judge, 'allowed'> {
-  /** Those of the namespace that go on asking for something. A snapshot that was taken asks for no more. */
+  /** Returns the namespace's objects that still request something. A completed snapshot does not. */
   readonly listObjects: () => readonly KubernetesObject[];
 }
 

@@ -6,7 +6,7 @@ import { addFinalizer, isDeleting, removeFinalizer } from '../finalizers.ts';
 import { settled, type Step } from '../step.ts';
 
 export interface HeldDeps {
-  /** In the namespace of the snapshot. */
+  /** Looks in the snapshot's namespace. */
   readonly getSource: (of: SnapshotOf) => KubernetesObject | undefined;
   readonly hasMember: (name: string) => boolean;
 }

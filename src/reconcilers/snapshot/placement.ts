@@ -4,7 +4,7 @@ import type { Draft } from '../draft.ts';
 import { blocked, settled, type Outcome, type Step } from '../step.ts';
 
 export interface PlacementDeps {
-  /** In the namespace of the snapshot. */
+  /** Looks in the snapshot's namespace. */
   readonly getSource: (of: SnapshotOf) =>
     | {
         readonly metadata: { readonly uid?: string | undefined };

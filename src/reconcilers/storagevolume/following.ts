@@ -6,9 +6,9 @@ import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
 
 export interface FollowingDeps {
-  /** Those that use it. */
+  /** Returns the instances that use the volume. */
   readonly listInstances: () => readonly Instance[];
-  /** In the namespace of the volume. */
+  /** Looks in the volume's namespace. */
   readonly getInstance: (name: string) => Instance | undefined;
   readonly nowMs: () => number;
 }

@@ -11,9 +11,12 @@ export interface VolumeDeps {
   readonly listInstances: () => readonly Instance[];
   /** The object that has the volume's name in its pool on that member. */
   readonly findNamesake: (member: string) => string | undefined;
-  /** One that has its pool, and that its namespace may use; the same for a whole namespace, whose volumes may have users in common. */
+  /**
+   * Returns a member that has the pool and that the namespace may use. It is the same for the whole namespace, because
+   * volumes may share users.
+   */
   readonly findAnyMember: () => string | undefined;
-  /** Where a snapshot of the volume's namespace is. */
+  /** Returns the member of a snapshot in the volume's namespace. */
   readonly memberOfSnapshot: (name: string) => string | undefined;
 }
 

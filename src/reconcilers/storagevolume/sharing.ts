@@ -9,7 +9,7 @@ import { settled, type Step } from '../step.ts';
 import { handVolumeTo, type FollowingDeps } from './following.ts';
 
 export interface SharingDeps extends Pick<FollowingDeps, 'listInstances' | 'nowMs'> {
-  /** That of the volume, if all members share it. */
+  /** The volume's pool, if it is shared. */
   readonly sharedPool: StoragePool | undefined;
   readonly getMember: (name: string) => Member | undefined;
 }

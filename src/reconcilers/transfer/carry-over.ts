@@ -5,7 +5,7 @@ import type { TransferSpec } from '../../api/generated/transfer.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { musterGroup, type ObjectMeta } from '../../api/meta.ts';
 
-/** Where the copy is to be: what the transfer says, or what is there already. */
+/** The location of the copy, from the Transfer or from an existing copy. */
 export interface Destination<T> extends Pick<TransferSpec, 'member' | 'pool'> {
   readonly existing: T | undefined;
 }

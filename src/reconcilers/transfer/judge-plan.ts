@@ -9,7 +9,7 @@ import { volumesOf } from '../instance/devices.ts';
 
 export type Disk = Instance | StorageVolume;
 
-/** The namespace that things come from. */
+/** The source namespace. */
 export interface Origin {
   readonly instances: readonly Instance[];
   readonly getProfile: (name: string) => Profile | undefined;

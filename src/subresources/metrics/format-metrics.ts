@@ -4,7 +4,7 @@ export interface MetricFamily {
   readonly name: string;
   readonly type: 'counter' | 'gauge';
   readonly help: string;
-  /** One without a value is left out. */
+  /** Samples without a value are omitted. */
   readonly samples: readonly (readonly [labels: Labels, value: number | undefined])[];
 }
 

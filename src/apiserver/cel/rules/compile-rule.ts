@@ -28,9 +28,9 @@ export function rulesOfSchema(schema: OpenApiSchema): readonly RuleDefinition[] 
 export interface CompiledRule {
   readonly definition: RuleDefinition;
   readonly program: CelProgram;
-  /** Builds the message, where the author wants more than a fixed one. */
+  /** The compiled `messageExpression`, if there is one. */
   readonly message?: CelProgram;
-  /** The rule compares with the value before: it only runs on updates, unless `oldSelf` may be absent. */
+  /** The rule uses `oldSelf`, so it runs only on updates, unless `oldSelf` is optional. */
   readonly isTransition: boolean;
 }
 

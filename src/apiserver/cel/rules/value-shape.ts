@@ -8,7 +8,7 @@ import { markUnordered } from '../equality.ts';
 import { reserved } from '../parse-expression.ts';
 import { maxSizeOf } from './size-limits.ts';
 
-/** What rules see of the values of one schema: their type, and how JSON becomes such a value. */
+/** The CEL type of a schema's values, and their conversion from JSON. */
 export interface ValueShape {
   readonly type: CelType;
   readonly convert: (value: unknown) => CelValue;

@@ -10,7 +10,7 @@ const lastFlag = 1;
 export interface DataHead {
   readonly kind: 'data';
   readonly streamId: number;
-  /** Nothing more comes on this stream. */
+  /** This is the stream's last frame. */
   readonly isLast: boolean;
   readonly length: number;
 }

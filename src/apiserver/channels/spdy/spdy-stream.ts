@@ -5,7 +5,7 @@ type Done = (error?: Error | null) => void;
 
 export interface StreamOutput {
   write(content: Uint8Array, isLast: boolean, done: Done): void;
-  /** Called once, when neither side has anything more to say. */
+  /** Called once, when both directions have ended. */
   leave(isComplete: boolean): void;
 }
 

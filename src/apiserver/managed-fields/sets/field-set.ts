@@ -1,8 +1,8 @@
 import type { Path, PathElement } from './path-element.ts';
 
 /**
- * A set of paths, as a tree. Owning a node says nothing about what is below it: `isMember` is the node itself, the
- * children are further paths through it. No child is ever empty. Sets are shared, so nobody may change a finished one.
+ * A set of paths, as a tree. `isMember` marks the node itself and implies nothing about its children. No child is
+ * empty. Sets are shared, so a finished one must not be modified.
  */
 export interface FieldSet {
   readonly isMember: boolean;

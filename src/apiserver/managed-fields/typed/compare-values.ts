@@ -6,7 +6,7 @@ import { fieldElement, type PathElement } from '../sets/path-element.ts';
 import { type FieldType, isBlank, type MapType, typeOfStoredKey, typeOfValue } from './field-type.ts';
 import { groupItems, type ListType, typeOfItem } from './list-items.ts';
 
-/** What a write did, path by path; parents that come or go are part of it, those that stay are not. */
+/** The paths that a write changed. Includes parents that were added or removed, but not those that stay. */
 export interface Difference {
   readonly added: FieldSet;
   readonly changed: FieldSet;

@@ -7,29 +7,29 @@ import type { PathElement } from '../sets/path-element.ts';
 /** How a value is owned and merged: the part of a schema that server-side apply looks at. */
 export type FieldType = DeducedType | KeyedListType | LeafType | MapType | SetType;
 
-/** One field, whatever is in it: scalars, atomic lists and atomic objects. */
+/** A field that is owned as a whole: a scalar, an atomic list or an atomic object. */
 export interface LeafType {
   readonly kind: 'leaf';
   readonly shape: 'any' | 'list' | 'map';
 }
 
-/** Each key is owned by itself. */
+/** A map whose keys are owned separately. */
 export interface MapType {
   readonly kind: 'map';
   readonly schema: OpenApiSchema;
-  /** The type of keys that the schema does not name; undefined when there must be none. */
+  /** The type of keys that the schema does not list. Undefined if none are allowed. */
   readonly rest: FieldType | undefined;
 }
 
-/** A list of scalars, each owned by itself. */
+/** A list of scalars that are owned separately. */
 export interface SetType {
   readonly kind: 'set';
 }
 
-/** A list of objects that some of their fields tell apart. */
+/** A list of objects that are identified by key fields. */
 export interface KeyedListType {
   readonly kind: 'keyed-list';
-  /** In the order of their names. */
+  /** Sorted by name. */
   readonly keys: readonly { readonly name: string; readonly default: unknown }[];
   readonly item: FieldType;
 }

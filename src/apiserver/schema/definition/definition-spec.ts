@@ -2,7 +2,7 @@ import type { Condition } from '../../../api/meta.ts';
 import type { OpenApiSchema } from '../open-api-schema.ts';
 import type { PrinterColumn, ScaleSubresource } from '../served-kind.ts';
 
-/** A CustomResourceDefinition, once its schema has checked it. */
+/** A validated CustomResourceDefinition. */
 export interface Definition {
   readonly metadata: { readonly name: string; readonly deletionTimestamp?: string };
   readonly spec: DefinitionSpec;

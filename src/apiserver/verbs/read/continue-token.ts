@@ -1,11 +1,11 @@
 import { apiError } from '../../../api/api-error.ts';
 import { isJsonObject } from '../../../base/json-object.ts';
 
-/** Where a list goes on: after which key, and in the state of which revision. */
+/** The position of a paged list: its last key and its revision. */
 export interface ContinueToken {
-  /** -1 asks for the newest state: the snapshot that the list began with is gone. */
+  /** -1 requests the newest state, because the list's original revision was compacted. */
   readonly revision: number;
-  /** Key of the last object of the page before, without the prefix of the list. */
+  /** The key of the previous page's last object, without the list's prefix. */
   readonly after: string;
 }
 

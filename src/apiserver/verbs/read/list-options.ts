@@ -8,9 +8,9 @@ import { parseResourceVersion } from './read-revision.ts';
 export interface ListOptions {
   readonly limit: number | undefined;
   readonly token: ContinueToken | undefined;
-  /** Undefined asks for the newest state. */
+  /** Undefined requests the newest state. */
   readonly revision: number | undefined;
-  /** The answer has to show exactly `revision`. */
+  /** The response must show exactly `revision`. */
   readonly isExact: boolean;
 }
 

@@ -10,7 +10,7 @@ import type { PlainAnswer, ResourceContext } from '../resource-context.ts';
 export interface Usage {
   readonly atMs: number;
   readonly windowMs: number;
-  /** How many processors were busy with it. */
+  /** The average number of busy CPUs. */
   readonly cpuCount: number;
   readonly memoryBytes: number;
 }

@@ -5,7 +5,7 @@ import type { JsonObject } from '../../../base/json-object.ts';
 import { checkFieldSelector, matchesFields, parseFieldSelector } from '../../selectors/field-selector.ts';
 import { matchesLabels, parseLabelSelector } from '../../selectors/label-selector.ts';
 
-/** Which objects of a collection a request is about. */
+/** The objects of a collection that a request selects. */
 export interface Selection {
   /** True when no selector was given: everything matches. */
   readonly isEverything: boolean;

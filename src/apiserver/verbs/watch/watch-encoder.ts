@@ -16,10 +16,10 @@ export interface Transition {
   readonly isAfter: boolean;
 }
 
-/** Lines of one watch, in the form that its client asked for. Nobody may write into their bytes. */
+/** Encodes the events of one watch in the requested form. The returned bytes must not be modified. */
 export interface WatchEncoder {
   initial(entry: StoredEntry): Buffer;
-  /** An object that starts or stops matching is new or gone for this watcher. */
+  /** An object that starts or stops matching is reported as added or deleted. */
   change(change: Change, transition: Transition): Buffer;
   bookmark(revision: number, isInitialEnd: boolean): Buffer;
 }

@@ -19,7 +19,7 @@ import { WatchStream } from './watch-stream.ts';
 
 export interface WatchDeps extends ReadDeps {
   readonly registry: KindRegistry;
-  /** Aborts at shut-down: watches end, so that clients go on elsewhere. */
+  /** Aborts at shutdown, which ends watches so that clients reconnect to another member. */
   readonly stopping: AbortSignal;
 }
 

@@ -5,7 +5,7 @@ export type FieldValidation = 'Ignore' | 'Strict' | 'Warn';
 
 export interface WriteOptions {
   readonly isDryRun: boolean;
-  /** Who writes, as managedFields will say; empty when the client did not say. */
+  /** The manager to record in managedFields. Empty if the client gave none. */
   readonly fieldManager: string;
   readonly fieldValidation: FieldValidation;
 }

@@ -12,7 +12,7 @@ import { loadHostCas } from './host-cas.ts';
 /** How a server is reached. */
 export interface Route {
   readonly proxy?: HttpProxy | undefined;
-  /** Of a direct connection: addresses that the caller has validated. Default: those that the host's resolver returns. */
+  /** For a direct connection: the addresses that the caller has validated. The default is those from the host's resolver. */
   readonly addresses?: readonly LookupAddress[] | undefined;
 }
 

@@ -170,7 +170,7 @@ export interface Tree extends Pick<SentImage, 'type'> {
   readonly archive: Pick<ArchiveReader, 'read'>;
   readonly entry: string;
   readonly disk: Pick<SentImage, 'digest' | 'metadataBytes'>;
-  /** Who is to have it; any member unless said. */
+  /** The member that stores the tree. The default is any member. */
   readonly member?: string | undefined;
 }
 

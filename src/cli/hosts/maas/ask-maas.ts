@@ -8,7 +8,7 @@ import type { MaasServer } from './maas-server.ts';
 export interface MaasRequest {
   /** Below `api/2.0/`, with its query. */
   readonly path: string;
-  /** Makes it a POST. */
+  /** If set, the request is a POST. */
   readonly form?: readonly (readonly [string, string])[];
 }
 

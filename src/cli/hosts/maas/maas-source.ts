@@ -9,9 +9,9 @@ import type { MaasServer } from './maas-server.ts';
 type Form = readonly (readonly [string, string])[];
 
 export interface MaasWishes {
-  /** Of `allocate`. */
+  /** Parameters of `allocate`. */
   readonly constraints: Form;
-  /** Of `deploy`; MAAS has a default. */
+  /** A parameter of `deploy`. MAAS has a default. */
   readonly series?: string | undefined;
 }
 

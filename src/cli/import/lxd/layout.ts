@@ -1,12 +1,12 @@
 import type { LxdIndex } from './parse-index.ts';
 
-/** Where an export has its disks. Names are bytes, as those of entries are. */
+/** The location of the disks in an export. Names are raw bytes, like those of entries. */
 export interface Layout {
-  /** The folder of each, without `.img` or `.bin`, by its snapshot. Oldest first, and at last the present one as "". */
+  /** Each disk's directory, without `.img` or `.bin`, by snapshot name. Oldest first, and the current disk last, as "". */
   readonly folders: ReadonlyMap<string, string>;
-  /** What counts of each is the file `FOLDER.img`. */
+  /** Each disk is the file `DIRECTORY.img`. */
   readonly isBlock: boolean;
-  /** Else the files are below this within the folder. */
+  /** Otherwise, the path of the files within the directory. */
   readonly root: '' | 'rootfs';
 }
 

@@ -6,9 +6,9 @@ import type { IdRange } from '../tar/owners.ts';
 
 export interface LxdIndex {
   readonly type: 'container' | 'custom' | 'virtual-machine';
-  /** The storage driver whose streams it holds; absent where it holds files. */
+  /** The storage driver whose streams the export contains. Absent if it contains files. */
   readonly optimizedFor?: string | undefined;
-  /** Neither is there where the index is older than LXD 5.0: then `backup.yaml` on the disk has them. */
+  /** Absent before LXD 5.0, whose exports have this in `backup.yaml` on the disk. */
   readonly instance?: LxdInstance | undefined;
   readonly volume?: LxdVolume | undefined;
   readonly snapshots: readonly LxdSnapshot[];

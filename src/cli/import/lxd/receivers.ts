@@ -7,9 +7,9 @@ import { diskFile } from '../backup.ts';
 import { readTool } from '../read-tool.ts';
 import { findScratchFolder, requireRoom } from '../scratch-file.ts';
 
-/** A file system of this program alone. A stream commands the kernel, so no member ever gets one (ADR 183). */
+/** A private file system that receives streams. Streams are parsed by the kernel, so members never get one (ADR 183). */
 export interface Receiver extends AsyncDisposable {
-  /** Answers the tree as a tarball. A stream may build on those before it. */
+  /** Returns the tree as a tarball. A stream may be incremental to earlier ones. */
   receive(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer>;
 }
 

@@ -1,10 +1,10 @@
-/** A stream, taken in portions. */
+/** Reads a stream in portions. */
 export interface ByteReader {
-  /** What comes next, without taking it; less only at the end. */
+  /** Returns the next bytes without consuming them. Returns fewer only at the end. */
   peek(count: number): Promise<Buffer>;
-  /** At least one byte and at most so many; undefined at the end. */
+  /** Returns between one and this many bytes, or undefined at the end. */
   some(most: number): Promise<Buffer | undefined>;
-  /** Fails where there are fewer. */
+  /** Throws if fewer bytes remain. */
   exactly(count: number): Promise<Buffer>;
 }
 

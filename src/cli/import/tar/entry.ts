@@ -9,12 +9,12 @@ export const entryTypes = {
   fifo: '6',
 } as const;
 
-/** Names and values of attributes are bytes, one in each character: they need not be UTF-8. */
+/** A tar entry. Names and attribute values hold one byte per character, so they need not be UTF-8. */
 export interface Entry {
-  /** Without "./" before it or "/" at either end; the top is "". */
+  /** Without a leading "./" or a slash at either end. The root is "". */
   readonly name: string;
   readonly type: keyof typeof entryTypes;
-  /** Of a link, written as a name is; of a symlink, as it is. */
+  /** For a hard link, normalized like `name`. For a symbolic link, unchanged. */
   readonly target: string;
   readonly mode: number;
   readonly uid: number;
@@ -22,11 +22,11 @@ export interface Entry {
   /** Seconds, perhaps with a fraction. */
   readonly mtime: string;
   readonly isWhiteout: boolean;
-  /** What else is said of it, by the keywords of pax: attributes and ACLs. */
+  /** Other pax records: extended attributes and ACLs. */
   readonly records: ReadonlyMap<string, string>;
-  /** With its holes. */
+  /** Includes holes. */
   readonly sizeBytes: number;
-  /** In order. What lies between them is zero. It can be read until the next entry is asked for. */
+  /** The extents, in order, with zeros between them. Readable until the next entry is requested. */
   readonly content: AsyncIterable<Piece> | Iterable<Piece>;
 }
 

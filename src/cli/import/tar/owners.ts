@@ -1,6 +1,6 @@
 import type { Entry } from './entry.ts';
 
-/** Ids of the old host, and what they were inside. */
+/** A range of IDs on the source host, and the IDs that they mapped to in the container. */
 export interface IdRange {
   readonly isUser: boolean;
   readonly isGroup: boolean;

@@ -2,7 +2,7 @@ import { tarBlockBytes } from '../../../base/tar.ts';
 import type { ByteReader } from './byte-reader.ts';
 import { damaged, readCount, readNumber } from './header-fields.ts';
 
-/** A part of a file that is no hole. */
+/** A part of a file that is not a hole. */
 export interface Extent {
   readonly at: number;
   readonly lengthBytes: number;

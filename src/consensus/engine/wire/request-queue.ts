@@ -3,7 +3,7 @@ import type { Message } from './message.ts';
 
 export interface QueuedRequest {
   readonly send: () => void;
-  /** Gets each message of the answer; true says that it was the last. */
+  /** Receives each message of the response. Returns true for the last one. */
   readonly take: (message: Message) => boolean;
   readonly signal: AbortSignal;
 }

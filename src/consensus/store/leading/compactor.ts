@@ -9,16 +9,16 @@ import { Sweep } from './sweep.ts';
 import type { StoreState } from '../state/store-state.ts';
 
 export interface CompactionLimits {
-  /** Time between two looks at what may go. */
+  /** The time between two compaction checks. */
   readonly intervalMs: number;
   /** History younger than this is kept, unless there is too much of it. */
   readonly ageMs: number;
   /** At least this many revisions are kept, unless they hold more than `maxBytes`. */
   readonly minRevisions: number;
-  /** More than this many, or more than `maxBytes` of old values, are not kept at any age. */
+  /** History beyond this many revisions, or beyond `maxBytes` of old values, is compacted at any age. */
   readonly maxRevisions: number;
   readonly maxBytes: number;
-  /** So many superseded rows, or bytes in them, may stay in the database; fewer go after `ageMs`. */
+  /** A sweep starts at this many superseded rows or bytes. Fewer are removed after `ageMs`. */
   readonly sweepRows: number;
   readonly sweepBytes: number;
 }

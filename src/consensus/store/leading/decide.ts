@@ -1,7 +1,7 @@
 import type { CommittedRevision } from '../state/store-state.ts';
 import type { CommitResult, StoredEntry, Transaction } from '../store.ts';
 
-/** What the batch under construction has decided so far, on top of the committed state. */
+/** The pending changes of the batch under construction, on top of the committed state. */
 export interface Draft {
   revision: number;
   /** Revision of the last write of each key that the batch touches; 0 when deleted. */
@@ -10,7 +10,7 @@ export interface Draft {
 
 export interface Decision {
   readonly result: CommitResult;
-  /** What has to be written for it; absent when nothing changes. */
+  /** The rows to write. Absent if nothing changes. */
   readonly write?: CommittedRevision;
   /** The transaction was committed before. */
   readonly isRepeat?: true;

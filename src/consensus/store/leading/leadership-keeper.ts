@@ -24,10 +24,10 @@ export interface LeadershipKeeperOptions {
   readonly compaction: CompactionLimits;
   readonly counters: StoreCounters;
   readonly findRefusal: FindRefusal;
-  /** Starts the node of this member anew. */
+  /** Restarts this member's dqlite node. */
   readonly restartNode: () => void;
   readonly isDiskFull: () => boolean;
-  /** This member is meant to hold no replica, so that its node hears of no leader. */
+  /** Whether this member should hold no replica, in which case its node knows no leader. */
   readonly isSpare: () => boolean;
 }
 

@@ -2,13 +2,13 @@ import type { DiskLevel } from '../../space/disk-level.ts';
 import type { CommittedRevision } from '../state/store-state.ts';
 
 export interface FeedSubscriber {
-  /** Gets what was committed, in order, and the compaction floor. Must not block. */
+  /** Receives the committed revisions in order, and the compaction floor. Must not block. */
   readonly publish: (batch: readonly CommittedRevision[], compactedRevision: number) => void;
-  /** The term is over: nothing more will come. */
+  /** Called when the term has ended. */
   readonly ended: () => void;
-  /** The term is about to end, and this member is asked to lead next. */
+  /** Called when the term is about to end, and this member should lead next. */
   readonly successor?: (member: string) => void;
-  /** What the disks of the cluster have room for: the next leader begins with that. */
+  /** Receives the cluster's disk level, with which the next leader starts. */
   readonly space?: (level: DiskLevel) => void;
 }
 

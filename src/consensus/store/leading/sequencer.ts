@@ -9,9 +9,9 @@ import { assertWellFormed, operationLimit } from '../well-formed.ts';
 /** The durable log of one term. Only one call runs at a time. */
 export interface TermLog {
   readonly term: number;
-  /** Writes all rows as one Raft entry. Any rejection leaves it open whether they were written. */
+  /** Writes all rows as one Raft entry. After a rejection, the outcome is unknown. */
   append(batch: readonly CommittedRevision[]): Promise<void>;
-  /** One Raft round that shows that this term still leads. */
+  /** Runs one Raft round to prove that this term still leads. */
   prove(): Promise<void>;
 }
 
@@ -19,16 +19,16 @@ export interface SequencerOptions {
   readonly clock: Clock;
   readonly log: TermLog;
   readonly state: StoreState;
-  /** Monotonic time at which the Raft round of the take-over was started. */
+  /** The monotonic time at which the takeover's Raft round started. */
   readonly provenAtMs: number;
-  /** How long after the start of a Raft round reads need no other one: every later term waits that out. */
+  /** How long after the start of a Raft round reads need no new one. Each later term waits for this to pass. */
   readonly leaseMs: number;
   readonly counters: StoreCounters;
-  /** Why a transaction is not taken now, as for want of space; undefined when it is. */
+  /** Returns why a transaction is rejected, such as for lack of space, or undefined to accept it. */
   readonly findRefusal: FindRefusal;
-  /** Called in order, after the state holds the batch and before its authors are answered. */
+  /** Called in order, after the state has the batch and before the writers get their responses. */
   readonly onCommitted: (batch: readonly CommittedRevision[]) => void;
-  /** Called once when the term is over or its log failed; `stop` was called by then. */
+  /** Called once when the term ends or its log fails, after `stop`. */
   readonly onLost: (cause: unknown) => void;
 }
 

@@ -1,15 +1,15 @@
 import type { Clock } from '../../../base/clock.ts';
 
 export interface NodeSight {
-  /** The leader that the local node names. */
+  /** The leader that the local node reports. */
   readonly leaderId: string | undefined;
-  /** This member follows a leader by its own connection. */
+  /** This member has a peer connection to a leader. */
   readonly isFollowing: boolean;
-  /** The node says that it leads, and cannot be written to. */
+  /** The node reports that it leads, but writes to it fail. */
   readonly hasFailed: boolean;
-  /** No byte can be relied on: the node may be unable to write. */
+  /** The disk is full, so the node may be unable to write. */
   readonly isDiskFull: boolean;
-  /** Whether this member is meant to hold no replica; asked only when its node hears of no leader. */
+  /** Whether this member should hold no replica. Called only when its node knows no leader. */
   readonly isSpare: () => boolean;
 }
 

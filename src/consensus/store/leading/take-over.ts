@@ -13,9 +13,9 @@ export interface TakenTerm {
   readonly term: number;
   /** Monotonic time at which the Raft round that wrote the term was started. */
   readonly provenAtMs: number;
-  /** The term before ended in good order: its member answers no more reads. */
+  /** The previous term ended cleanly, so its leader serves no more reads. */
   readonly isReleased: boolean;
-  /** No earlier term can move it any more. */
+  /** The compaction floor, which earlier terms can no longer move. */
   readonly floor: number;
 }
 

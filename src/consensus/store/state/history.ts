@@ -1,9 +1,9 @@
 import type { Change } from '../store.ts';
 
-/** One committed transaction as every member keeps it for a while. */
+/** One committed transaction in a member's history. */
 export interface RevisionRecord {
   readonly revision: number;
-  /** The id its author gave it: how a lost outcome is found again. */
+  /** The ID that the writer assigned, used to look up a lost outcome. */
   readonly transactionId: string;
   readonly changes: Change[];
   /** Monotonic milliseconds when this member learned of it. */

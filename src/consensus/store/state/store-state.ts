@@ -15,14 +15,14 @@ import type {
 } from '../store.ts';
 import { WatchRegistry } from './watch-registry.ts';
 
-/** One transaction as it was committed: the form in which the log and the peers carry it. */
+/** One committed transaction, in the form that the log and the peers use. */
 export interface CommittedRevision {
   readonly revision: number;
   readonly transactionId: string;
   readonly operations: readonly WriteOperation[];
 }
 
-/** A whole state with the history that leads up to it: what a member starts from. */
+/** A complete state and its recent history, from which a member starts. */
 export interface StateContent {
   readonly revision: number;
   readonly keys: KeySpace;

@@ -14,12 +14,12 @@ import { readIdentity, type MemberIdentity } from '../../../membership/files/mem
 import { requireSupportedVersion } from '../../data-dir-version.ts';
 import { findReleasePaths } from '../../run/paths.ts';
 
-/** A member whose daemon is held off while a command works on its data. */
+/** A member whose daemon is locked out while a command works on its data. */
 export interface StoppedMember {
   readonly dataDir: DataDir;
   readonly config: MemberConfig;
   readonly identity: MemberIdentity;
-  /** Everybody that this member knows of, itself included. */
+  /** All members that this one knows, including itself. */
   readonly peers: readonly Peer[];
   readonly logger: Logger;
 }

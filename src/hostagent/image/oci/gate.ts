@@ -13,21 +13,21 @@ import { findRoute, type Chooser } from '../remote/find-route.ts';
  * the program. It forwards to the configured proxy, whose credentials therefore never enter the jail.
  */
 export interface Gate extends AsyncDisposable {
-  /** The ports that lead here from the loopback of the jail. The first is that of the proxy. */
+  /** The jail's loopback ports that lead to the gate. The first is the proxy's. */
   readonly doors: readonly number[];
   readonly countBytes: () => number;
-  /** Why the last connection could not be made; the program learns no more than that it failed. */
+  /** Returns why the last connection failed. The jailed program sees only a generic failure. */
   readonly findTrouble: () => Error | undefined;
 }
 
 export interface GateOrder {
-  /** The /etc of the jail, and who runs in it. */
+  /** The jail's /etc directory, and its user. */
   readonly folder: string;
   readonly user: number;
   readonly server: URL;
-  /** The servers that an administrator has named. */
+  /** The servers that an administrator has configured. */
   readonly named: readonly URL[];
-  /** Who chose any other server. */
+  /** Who chose the other servers, which determines the addresses allowed for them. */
   readonly others: Chooser;
 }
 

@@ -23,16 +23,16 @@ export const manifestProperty = 'oci.digest';
 export interface RegistryWish {
   readonly registry: Registry;
   readonly reference: Reference;
-  /** By the kernel's name. */
+  /** The kernel's name, such as x86_64. */
   readonly architecture: string;
-  /** The digest of one that was chosen before, wherever the tag is now. */
+  /** The digest of a previously chosen manifest, which overrides the tag. */
   readonly manifest?: string | undefined;
 }
 
 export interface RegistryImage {
   /** The digest of its manifest for that architecture. */
   readonly manifest: string;
-  /** Fetches it, and answers it as a unified tarball. */
+  /** Pulls the image, and returns it as a unified tarball. */
   readonly open: ContentSource['open'];
 }
 

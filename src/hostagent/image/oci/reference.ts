@@ -3,7 +3,7 @@ import { briefLine } from '../../../base/plain-line.ts';
 import { HostError } from '../../exec/host-error.ts';
 
 export interface Reference {
-  /** With the host of its registry. */
+  /** Includes the registry's host. */
   readonly repository: string;
   /** `:tag` or `@sha256:…`. */
   readonly version: string;

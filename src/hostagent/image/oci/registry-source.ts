@@ -10,7 +10,7 @@ import { chooseCredentials, parseReference } from './reference.ts';
 
 export interface Registries {
   readonly find: FindInRegistry;
-  /** Docker's config.json of a namespace; undefined where it has none. */
+  /** Returns a namespace's Docker config.json, or undefined if it has none. */
   readonly readCredentials: (namespace: string, signal: AbortSignal) => Promise<string | undefined>;
 }
 

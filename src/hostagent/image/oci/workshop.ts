@@ -17,9 +17,9 @@ export interface WorkshopDeps {
   readonly commands: CommandRunner;
   readonly sessions: SessionRunner;
   readonly clock: Clock;
-  /** Everybody may pass through it. */
+  /** Must be traversable by all users. */
   readonly directory: string;
-  /** What one image may take there, fetched and unpacked. */
+  /** The space that one image may use, downloaded and unpacked. */
   readonly mostBytes?: number;
 }
 
@@ -28,18 +28,18 @@ export interface Registry {
   readonly caBundle?: string | undefined;
   /** See `chooseCredentials`. */
   readonly credentials: string;
-  /** The urls of all that an administrator has named. */
+  /** The URLs of all registries that an administrator has configured. */
   readonly named: readonly string[];
 }
 
-/** Where one image is fetched and unpacked, with ids that nothing else on the host has. Root opens no file in `folder`. */
+/** The workspace in which one image is pulled and unpacked, with its own IDs. Root opens no file in it. */
 export interface Workshop extends AsyncDisposable {
   readonly folder: string;
   readonly ids: IdMap;
   readonly countFetched: () => number;
-  /** In a jail, in which `folder` is /disk and the gate is the only network. */
+  /** Runs skopeo in a jail, with the workspace at /disk and the gate as its only network. */
   skopeo(doing: string, verb: string, words: readonly string[], signal: AbortSignal): Promise<string>;
-  /** Ends the command when it takes more room than it may. */
+  /** Kills the command if it exceeds the space limit. */
   run(doing: string, command: Command, signal: AbortSignal): Promise<string>;
 }
 

@@ -6,9 +6,9 @@ import { openUrl, type Web } from './open-url.ts';
 
 export interface WantedFile {
   readonly url: string;
-  /** Where it is known, it has so many and no others. */
+  /** The exact size, if it is known. */
   readonly sizeBytes?: number;
-  /** It has at most so many. */
+  /** The maximum size. */
   readonly mostBytes: number;
   /** Receives what `identifyFile` would return. */
   readonly onIdentified?: (identity: string) => void;

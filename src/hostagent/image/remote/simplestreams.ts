@@ -3,14 +3,14 @@ import { requirementPrefix } from '../../../api/image/requirements.ts';
 /** One version of an image. */
 export interface RemoteImage {
   readonly aliases: readonly string[];
-  /** By Debian's name, such as amd64. */
+  /** Debian's name, such as amd64. */
   readonly architecture: string;
-  /** Begins with its date: the greater, the newer. */
+  /** Starts with a date, so a greater version is newer. */
   readonly version: string;
   readonly description: string;
-  /** Of all files, one after the other: what LXD calls its fingerprint. */
+  /** The digest of all files concatenated, which is LXD's fingerprint. */
   readonly digest: string;
-  /** Its metadata and its root file system, or one that has both. */
+  /** The metadata and root file system files, or one unified file. */
   readonly files: readonly RemoteFile[];
   /** The product's requirements, as properties of an Image. Absent if it has none. */
   readonly properties?: Readonly<Record<string, string>>;
@@ -88,10 +88,10 @@ function readRequirements(requirements: unknown): Pick<RemoteImage, 'properties'
 }
 
 export interface ImageWish {
-  /** With the architecture at its end if it shall be another one: debian/13/arm64. */
+  /** May end with an architecture, as in debian/13/arm64. */
   readonly alias: string;
   readonly architecture: string;
-  /** A certain version, which need not be the newest. */
+  /** Selects a specific version instead of the newest. */
   readonly digest?: string | undefined;
 }
 

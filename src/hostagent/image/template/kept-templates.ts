@@ -3,11 +3,11 @@ import { createRecordStore } from '../../record-store.ts';
 import type { ImageTemplate } from '../image-metadata.ts';
 import type { ImageStore } from '../image-store.ts';
 
-/** The templates of a version of an image, which disks that were made from it need for longer than its content is kept. */
+/** The templates of an image version, which disks still need after the image's content is deleted. */
 export interface KeptTemplates {
-  /** Undefined where this member does not know that version. */
+  /** Returns undefined if this member does not know that version. */
   find(digest: string | undefined): Promise<readonly ImageTemplate[] | undefined>;
-  /** Before its content is removed. `used`: the versions of which there are disks here; all others are forgotten. */
+  /** Saves the templates before the content is removed. Versions that are not in `used` are dropped. */
   keep(digest: string, used: ReadonlySet<string>): Promise<void>;
 }
 

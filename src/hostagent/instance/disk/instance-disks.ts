@@ -28,24 +28,24 @@ import {
 import { ownerOfVolume } from '../names.ts';
 import { StartGate } from '../start/start-gate.ts';
 
-/** Root disks of instances, in the pools of this host. A volume's name is the instance's id on it: see `volumeName`. */
+/** The root disks in this host's pools. A volume is named after the instance's ID: see `volumeName`. */
 export interface InstanceDisks {
   readonly gate: StartGate;
-  /** The path of the root file system, which is attached for that; undefined when there is none. */
+  /** Attaches the disk and returns its root file system's path, or undefined if it does not exist. */
   find(pool: string, volume: string, signal: AbortSignal): Promise<string | undefined>;
-  /** Attaches it although another member has it, which must have been fenced. */
+  /** Attaches a disk that another member holds. That member must have been fenced. */
   takeOver(pool: string, volume: string, signal: AbortSignal): Promise<void>;
-  /** Until the next `find`. */
+  /** Detaches the disk until the next `find`. */
   detach(pool: string, volume: string, signal: AbortSignal): Promise<void>;
   findImage(digest: string): Promise<StoredImage | undefined>;
-  /** Makes it, which takes its time; answers how far it is. */
+  /** Creates the disk in a job, and returns the progress. */
   create(
     pool: string,
     volume: string,
     from: DiskOrigin,
     shape?: Pick<VolumeSpec, 'idCount' | 'isShared' | 'sizeBytes'>,
   ): string;
-  /** One pass of a transfer, which takes its time: for a job of the caller's. */
+  /** Runs one pass of a transfer. Call it from a job. */
   receive(pool: string, reception: Reception, signal: AbortSignal, tell: Tell): Promise<void>;
   /** Copies it with its snapshots into another pool of this host, in a job; returns the progress. A failed copy is removed. */
   copyToPool(volume: string, copy: PoolCopy, request: Omit<SnapshotRequest, 'around'>): string;
@@ -55,14 +55,14 @@ export interface InstanceDisks {
    */
   removeSpare(volume: string, pool: string, wake: () => void): string | undefined;
   isRemovingSpare(volume: string): boolean;
-  /** Whether any job works on it. */
+  /** Whether a job is working on the volume. */
   isBusy(volume: string): boolean;
   limit(pool: string, volume: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
-  /** For the root disk of a virtual machine; a container needs none. */
+  /** Makes space for a VM's root disk. Containers do not need this. */
   makeRoom(pool: string, volume: string, room: DiskRoom | undefined, signal: AbortSignal): Promise<void>;
-  /** Of a block volume. */
+  /** Grows a block volume. */
   grow(pool: string, volume: string, sizeBytes: number, signal: AbortSignal): Promise<void>;
-  /** Also gives up its making. `pool` says in which one it is, where that is known. */
+  /** Also cancels its creation. `pool` limits the search, if it is known. */
   remove(
     volume: string,
     pool: string | undefined,
@@ -70,22 +70,22 @@ export interface InstanceDisks {
     scope?: RemovalScope,
   ): Promise<DiskRemoval>;
   isShared(pool: string): Promise<boolean>;
-  /** Whether this host has made its part, which may be missing all the same. */
+  /** Whether this host has created the pool, even if it is now missing. */
   isPoolMade(pool: string): Promise<boolean>;
   hasSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<boolean>;
-  /** Takes, restores or deletes one, or rebuilds or renames the volume, which takes its time; answers how far it is. */
+  /** Takes, restores or deletes a snapshot, or rebuilds or renames the volume, in a job. Returns the progress. */
   changeSnapshot(pool: string, step: SnapshotStep, request: SnapshotRequest): string;
-  /** How far a restore or a rebuild is, which goes on to its end also when it is not wished any more; undefined without one. */
+  /** Returns the progress of a restore or rebuild, or undefined. These finish even if the request is withdrawn. */
   findReplacement(volume: string): string | undefined;
-  /** Ends what is being done to the volume. */
+  /** Cancels the volume's job. */
   giveUp(volume: string): Promise<void>;
-  /** Whether that is being done to the volume at this moment. */
+  /** Whether the volume's current job has this description. */
   isAtWork(volume: string, doing: string): boolean;
-  /** The root file system of a snapshot, as `StorageDriver.pack` has it. */
+  /** Packs a snapshot's root file system: see `StorageDriver.pack`. */
   packSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<Readable>;
-  /** Volumes of every instance that had this name. */
+  /** Returns the volumes of all instances that have had this name. */
   listOf(hostName: string, signal: AbortSignal): Promise<readonly string[]>;
-  /** Names of all instances that have a disk in a pool that can be reached. */
+  /** Returns the names of all instances with a disk in a reachable pool. */
   listOwners(signal: AbortSignal): Promise<readonly string[]>;
 }
 
@@ -106,18 +106,18 @@ interface PoolCopy extends Pick<Reception, 'isLimited' | 'sizeBytes'> {
 }
 
 export interface SnapshotRequest extends Omit<JobRequest, 'on'> {
-  /** Belongs to it: who looks when it has ended finds this done as well. */
+  /** Runs as part of the job, so it is complete when the job has ended. */
   readonly after?: () => Promise<void>;
-  /** Does what is handed to it, with what that needs before and afterwards. */
+  /** Wraps the work with setup and cleanup. */
   readonly around?: (work: () => Promise<void>, signal: AbortSignal) => Promise<void>;
 }
 
 export type SnapshotStep = Extract<StorageStep, { volume: string }>;
 
 export interface RemovalScope {
-  /** The whole cluster is done with it. Otherwise a volume in a shared pool, which may be another member's by now, is only detached. */
+  /** Deletes the volume for the whole cluster. Otherwise a shared volume is only detached, because another member may own it. */
   readonly isForAll: boolean;
-  /** Whoever still holds it is no member any more. */
+  /** The volume's current holder is no longer a member. */
   readonly isForsaken?: boolean;
 }
 
@@ -130,13 +130,13 @@ export interface InstanceDisksDeps {
   readonly store: Pick<ImageStore, 'find'>;
   readonly jobs: Jobs;
   readonly ids?: Pick<IdBook, 'hold' | 'release'> | undefined;
-  /** Whether nobody accounts for a volume of a shared pool. The others there are not listed: most are other members'. */
+  /** Whether a shared pool's volume has no owner. Other shared volumes are not listed, because most belong to other members. */
   readonly isOrphan?: (pool: string, volume: string) => boolean;
-  /** Called when something that was begun for this volume has ended. */
+  /** Called when a job of this volume has ended. */
   readonly onEnd?: (volume: string) => void;
-  /** Told the name of a pool that could not be used, so that somebody looks at it and says why. */
+  /** Called with the name of an unusable pool, so that it is reconciled and reports the cause. */
   readonly onTrouble?: (pool: string) => void;
-  /** Of a volume that is severed, by the path of its files. */
+  /** Stops the users of a severed volume, given the path of its files. */
   readonly endUsers?: (path: string, signal: AbortSignal) => Promise<void>;
 }
 

@@ -3,7 +3,7 @@ import type { FoundRecord } from '../instance-records.ts';
 export interface DiskFacts {
   readonly isThere: boolean;
   readonly record: FoundRecord | undefined;
-  /** What the object's status says that the disk was made from. */
+  /** The disk's image according to the object's status. */
   readonly toldDigest: string | undefined;
 }
 

@@ -12,7 +12,7 @@ export interface RestoreDeps extends Pick<AgentTools, 'events'> {
   readonly disks: Pick<InstanceDisks, 'changeSnapshot'>;
   readonly driver: Pick<InstanceDriver, 'apply' | 'observe'>;
   readonly informers: { readonly snapshots: { readonly get: (key: string) => Snapshot | undefined } };
-  /** Looks at the instance again. */
+  /** Requeues the instance. */
   readonly wake: (hostName: string) => void;
 }
 
@@ -35,9 +35,9 @@ export interface RestoreOrder {
   readonly volume: string;
   readonly pool: string;
   readonly restore: InstanceRestore;
-  /** The disk may be without it from the first step on, also if that fails and the wish is taken back. */
+  /** Clears the recorded size limit, which the disk may lose from the first step on, even if the restore fails. */
   readonly forgetLimit: () => Promise<void>;
-  /** Writes down that it is done, before anything is started on it. */
+  /** Records the completed restore, before anything starts on the disk. */
   readonly remember: () => Promise<void>;
 }
 

@@ -3,9 +3,9 @@ import type { Attachment, Attachments } from '../../device/driver.ts';
 import { lockOf } from './plug-devices.ts';
 
 export interface ProxyProcess {
-  /** Of the device. */
+  /** The device's ID. */
   readonly id: string;
-  /** 0 where it has ended in good order, and taken its file along. */
+  /** 0 if the process exited cleanly and removed its PID file. */
   readonly pid: number;
 }
 

@@ -11,23 +11,23 @@ import { limitSettings } from '../../cgroup/limit-settings.ts';
 export interface LxcPlaces {
   /** Directory of this container: configuration, logs, state. */
   readonly directory: string;
-  /** Program that gives it its devices; see `buildBootScript`. */
+  /** The program that attaches its devices; see `buildBootScript`. */
   readonly plugDevices: string;
   /** See `Limiter`. */
   readonly disk?: string | undefined;
-  /** Those that own the root file system. */
+  /** The IDs that own the root file system. */
   readonly ids: IdMap;
-  /** Its files are stored with the ids that they have inside, and are shown as the container's own by the mount. */
+  /** Files are stored with their IDs inside the container, behind an idmapped mount. */
   readonly isStoredAsInside: boolean;
-  /** What it has of the host's. */
+  /** The host resources that are attached to the container. */
   readonly attachments: Attachments;
-  /** Unique on the machine, also when several members share its cgroups. */
+  /** Unique on the host, even if several members share its cgroups. */
   readonly cgroup: string;
   /** See `Confinement`. */
   readonly appArmorLabel?: string | undefined;
   /** The mount point of lxcfs, if it runs. */
   readonly lxcfs?: string | undefined;
-  /** Of one that has no init. */
+  /** Set for a container without an init. */
   readonly launch?: Pick<Launch, 'stopSignal'> | undefined;
 }
 

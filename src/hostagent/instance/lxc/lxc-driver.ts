@@ -41,11 +41,11 @@ export interface LxcDriverDeps {
   readonly sessions: SessionRunner;
   readonly clock: Clock;
   readonly host: InstanceHost;
-  /** Given where virtual machines share it. */
+  /** Set if VMs share the cgroup. */
   readonly cgroup?: MemberCgroup;
-  /** Directory of this driver alone; its parents must let the containers' root pass. */
+  /** This driver's own directory. The containers' root must be able to traverse its parents. */
   readonly directory: string;
-  /** Has a file of rules for each interface, which whoever makes the networks writes. */
+  /** Holds a rules file for each interface, written by the network drivers. */
   readonly portsDirectory: string;
   readonly lxcfsDirectory: string;
 }

@@ -9,16 +9,16 @@ import { attachmentOf } from '../../device/nic.ts';
 import type { InstanceLimits, InstanceProgram, InstanceSpec } from '../driver.ts';
 import { readSpec } from '../backend/earlier-spec.ts';
 
-/** What we know of a container beside what liblxc knows. Written before and after each change of its run state. */
+/** Our own state of a container, besides liblxc's. Written before and after each start and stop. */
 export interface LxcState {
   readonly spec: InstanceSpec;
-  /** Set before liblxc is asked to start: without `init`, it tells that liblxc has to be asked again. */
+  /** Set before liblxc starts the container. Without `init`, liblxc must be queried again. */
   readonly start?: LxcStart;
   /** The container's first process while it runs. */
   readonly init?: ProcessIdentity;
-  /** liblxc's process that waits for it. As long as it lives, the container may be on its way through a reboot. */
+  /** liblxc's monitor process. While it lives, the container may be rebooting. */
   readonly monitor?: ProcessIdentity;
-  /** Where its cgroup is, in each hierarchy that has one. It may outlive it there. */
+  /** The container's cgroup in each hierarchy. These may outlive the container. */
   readonly cgroups?: readonly string[];
   readonly stopRequestedAtMs?: number;
 }
@@ -26,14 +26,14 @@ export interface LxcState {
 export interface LxcStart {
   readonly atMs: number;
   readonly bootId: string;
-  /** What it runs with: the definition that it was started with, and what was changed since. */
+  /** The effective definition: that of the start, plus later live changes. */
   readonly spec: InstanceSpec;
-  /** What liblxc enters at each boot. Absent where an earlier release has started it, which never changed them. */
+  /** The limits that liblxc applies at each boot. Absent if an earlier release started the container. */
   readonly bootLimits?: InstanceLimits;
   readonly attachments: Attachments;
-  /** Those of its application, which every other program in it gets as well. */
+  /** The application's environment and directory, which other programs in the container also get. */
   readonly surroundings?: Pick<InstanceProgram, 'directory' | 'environment'>;
-  /** True until the end of this start has been seen. */
+  /** True until the exit of this run has been observed. */
   readonly isOpen: boolean;
 }
 

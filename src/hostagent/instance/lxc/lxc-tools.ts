@@ -6,16 +6,16 @@ import { defaultTimeoutMs, type CommandRunner } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { parseLxcFailure, parseLxcInfo, type LxcInfo } from './lxc-output.ts';
 
-/** liblxc through `native/muster-lxc.c`, and what else a container needs done by a process. */
+/** Calls liblxc through `native/muster-lxc.c`, and runs the other commands that containers need. */
 export interface LxcTools {
   info(name: string, signal: AbortSignal): Promise<LxcInfo>;
   start(name: string, signal: AbortSignal): Promise<LxcInfo>;
   requestStop(name: string, signal: AbortSignal): Promise<void>;
   kill(name: string, signal: AbortSignal): Promise<void>;
-  /** Of a container that runs, until it boots the next time; as the kernel writes such rules. */
+  /** Allows a device, in the kernel's rule syntax, until the running container next boots. */
   allowDevice(name: string, rule: string, signal: AbortSignal): Promise<void>;
   removeLinks(links: readonly string[], signal: AbortSignal): Promise<void>;
-  /** The users that directories belong to. */
+  /** Returns the owners of directories. */
   /** Returns the user and then the group of each. */
   readOwners(directories: readonly string[], signal: AbortSignal): Promise<readonly number[]>;
 }

@@ -20,11 +20,11 @@ import { formatFlags } from '../../exec/format-flags.ts';
 const plugProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-plug');
 
 export interface PlugPlaces {
-  /** Has the rules of each interface. */
+  /** Holds the rules of each interface. */
   readonly ports: string;
-  /** Of this container. */
+  /** This container's directory. */
   readonly own: string;
-  /** The folder that its root file system is in. */
+  /** The directory that contains its root file system. */
   readonly volume: string;
 }
 

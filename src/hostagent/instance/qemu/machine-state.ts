@@ -9,22 +9,22 @@ import type { Slots } from './machine-shape.ts';
 export interface MachineState {
   readonly spec: InstanceSpec;
   readonly slots: Slots;
-  /** Written while QEMU is still paused: a QEMU that is not written down has never run its guest, and may be killed. */
+  /** Written while QEMU is still paused. An unrecorded QEMU has never run its guest, and may be killed. */
   readonly start?: MachineStart;
 }
 
 export interface MachineStart {
   readonly atMs: number;
-  /** The definition that it was started with, and what was changed since. */
+  /** The effective definition: that of the start, plus later live changes. */
   readonly spec: InstanceSpec;
   readonly process: ProcessIdentity;
-  /** Of its processes, in each hierarchy. */
+  /** The cgroup of its processes in each hierarchy. */
   readonly cgroups: readonly string[];
-  /** Leases from before this start, which say nothing of it. */
+  /** DHCP leases from before this start, which are ignored. */
   readonly oldLeases: readonly string[];
-  /** Network cards that came with a live move, and are yet to be plugged into their networks here. */
+  /** NICs that arrived with a live move, and are not yet connected to their networks. */
   readonly unconnected?: readonly string[];
-  /** It has come from another cluster, where it may have gone on. Nothing but a thaw lets it run. */
+  /** The VM came from another cluster, where it may have resumed. Only a thaw lets it run. */
   readonly isTwin?: boolean;
   readonly stopRequestedAtMs?: number;
 }

@@ -11,20 +11,20 @@ export interface QemuDriverDeps {
   readonly sessions: SessionRunner;
   readonly clock: Clock;
   readonly host: InstanceHost;
-  /** The one that the member's containers are in. */
+  /** The cgroup that the member's containers are in. */
   readonly cgroup: MemberCgroup;
   readonly findAccelerator: () => Promise<Accelerator>;
-  /** Of this driver alone. */
+  /** This driver's own directory. */
   readonly directory: string;
-  /** Has a file of rules for each interface. */
+  /** Holds a rules file for each interface. */
   readonly portsDirectory: string;
-  /** Has the leases of each network. */
+  /** Holds the DHCP leases of each network. */
   readonly networksDirectory: string;
 }
 
-/** Of one machine. */
+/** The tools and paths of one VM. */
 export interface MachineTools extends QemuDriverDeps {
-  /** Its sockets, logs and state; for root alone. */
+  /** The root-only directory of its sockets, logs and state. */
   readonly home: string;
   readonly monitor: Monitor;
 }

@@ -33,7 +33,7 @@ const descriptors = { serial: 100, tpm: 101, monitor: 102, agent: 103, qga: 104,
 const fixedPorts = 4;
 
 export interface Launch {
-  /** Of muster-vm. */
+  /** The options of muster-vm. */
   readonly options: readonly string[];
   readonly words: readonly string[];
 }

@@ -26,7 +26,7 @@ import type { QemuDriverDeps } from './machine-tools.ts';
 import { Machine } from './machine.ts';
 import { toSocketSession } from './socket-session.ts';
 
-/** The share of all instances is kept by the driver of containers, in the cgroup that both have. */
+/** The container driver applies the combined limits, in the cgroup that both drivers share. */
 export interface MachineDriver extends Omit<Required<InstanceDriver>, 'limitTogether' | 'name'> {
   has(name: string): boolean;
 }

@@ -14,9 +14,9 @@ import type {
 } from '../driver.ts';
 import { createSimSessions } from './sim-sessions.ts';
 
-/** Instances on paper: they start at once, have an address where their network gives one, and end when asked. */
+/** Simulated instances: they start immediately, get an address from their network, and stop on request. */
 export interface SimInstanceDriver extends InstanceDriver {
-  /** What a crash of the instance would do. */
+  /** Simulates a crash of the instance. */
   endInstance(name: string): Promise<void>;
 }
 

@@ -38,7 +38,7 @@ import { buildCloudSeed } from '../backend/build-cloud-seed.ts';
 import { resolveMachine } from './resolve-machine.ts';
 import { isParentType } from '../../../api/network/parent-network.ts';
 
-/** The objects that an instance refers to, as the cache has them. */
+/** The cached objects that an instance refers to. */
 export interface InstanceWorld {
   readonly memberName: string;
   readonly getImage: (name: string) => Image | undefined;
@@ -47,35 +47,35 @@ export interface InstanceWorld {
   readonly getNetwork: (name: string) => Network | undefined;
   readonly getPort: (name: string) => NetworkPort | undefined;
   readonly getVolume: (name: string) => StorageVolume | undefined;
-  /** Those that a move is bringing along: their devices are left out. */
+  /** Volumes that are arriving with a move. Their devices are skipped. */
   readonly comingVolumes?: readonly string[];
   readonly cpuModel?: string | undefined;
   readonly cgroupVersion?: 'v1' | 'v2' | undefined;
-  /** Of its namespace. */
+  /** Whether the instance's namespace is a standby. */
   readonly isStandby?: boolean;
-  /** Of this very instance. */
+  /** The grants of this instance. */
   readonly hostAccess: HostAccess;
 }
 
 export type Resolution = { readonly kind: 'resolved'; readonly parts: InstanceParts } | Blocked;
 
-/** Nothing here can help: another object has to change first. */
+/** The instance cannot proceed until another object changes. */
 export interface Blocked {
   readonly kind: 'blocked';
   readonly reason: string;
   readonly message: string;
-  /** What runs can have all the same, where it is just some devices that are not ready. */
+  /** The changes that a running instance can still get, if only some devices are not ready. */
   readonly meanwhile?: { readonly parts: InstanceParts; readonly missingDevices: readonly string[] };
 }
 
 export interface InstanceParts {
   readonly pool: StoragePool;
-  /** Absent when the image is gone; needed only until the volume is made. */
+  /** Absent if the image is gone. Needed only until the volume is created. */
   readonly imageDigest?: string;
-  /** How much its root disk may hold. */
+  /** The size limit of its root disk. */
   readonly rootBytes?: number;
   readonly devices: readonly ResolvedDevice[];
-  /** Devices that `withHostNodes` looks for on the host, by their names. */
+  /** The devices that `withHostNodes` resolves on the host, by name. */
   readonly followed?: ReadonlyMap<string, InstanceDevice>;
   readonly limits: InstanceLimits;
   readonly environment: Readonly<Record<string, string>>;
@@ -88,9 +88,9 @@ export interface InstanceParts {
   readonly idCount?: number;
   readonly cpuModel?: string | undefined;
   readonly migration?: InstanceMigration | undefined;
-  /** Absent when nothing is to be said. */
+  /** Absent if the spec has no cloud-init settings. */
   readonly cloudInit?: Readonly<Record<string, string>>;
-  /** What has to be so before it counts as ready. */
+  /** The readiness checks. */
   readonly readiness: InstanceReadiness;
 }
 

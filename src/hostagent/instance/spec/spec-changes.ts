@@ -39,7 +39,7 @@ export interface SpecChanges {
   readonly hasOtherLimits: boolean;
   readonly unplugged: readonly DeviceSpec[];
   readonly plugged: readonly DeviceSpec[];
-  /** Fields of the definition, for people. */
+  /** The names of the pending fields, for messages. */
   readonly atNextStart: readonly string[];
 }
 

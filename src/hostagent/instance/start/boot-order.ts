@@ -12,14 +12,13 @@ interface BootInformers {
   readonly profiles: Informer<Profile>;
 }
 
-/** In which order the instances start that were to run when the agent began its work, as after a boot of the host,
- * and those that an evacuation has kept stopped. */
+/** The start order of instances after the agent starts, as after a host boot, and after an evacuation has kept them stopped. */
 export interface BootOrder {
-  /** How long this one still has to wait for others; 0 when it may start. */
+  /** Returns how long the instance must still wait for others, or 0 if it may start. */
   waitMs(uid: string): number;
-  /** It runs, or cannot now: nobody waits for it any longer. */
+  /** Records that the instance is running or cannot start, so that others stop waiting for it. */
   note(uid: string, hasStarted: boolean): void;
-  /** It is kept stopped with others, and will be released with them at some later time. */
+  /** Records that the instance is held stopped, and will be released together with others. */
   expect(entry: BootEntry): void;
 }
 

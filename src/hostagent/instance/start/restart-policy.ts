@@ -1,15 +1,13 @@
-/** When an instance that ended by itself may be started again. */
+/** Decides when an instance that exited may be restarted. */
 export interface RestartPolicy {
-  /**
-   * Takes note of an end that nobody asked for. Asked again about the same start, the answer is the same.
-   */
+  /** Records an unexpected exit. Idempotent for the same start. */
   noteExit(uid: string, startedAtMs: number, nowMs: number): Restart;
   forget(uid: string): void;
 }
 
 export interface Restart {
   readonly notBeforeMs: number;
-  /** Ends in a row, each soon after its start. */
+  /** The number of consecutive exits shortly after a start. */
   readonly exits: number;
 }
 

@@ -1,10 +1,10 @@
-/** The end of a closure lets starts through again. */
+/** A closed gate. Disposing it lets starts through again. */
 export interface Closure extends Disposable {
-  /** Resolves when the starts that had entered before have ended. Who runs then is who uses the disk. */
+  /** Resolves when the starts in progress have finished, so that the disk's users are known. */
   readonly settled: Promise<unknown>;
-  /** Lets them through before the work has ended. */
+  /** Opens the gate before the work has ended. */
   open(): void;
-  /** Whether one has entered since. */
+  /** Whether a start has passed since. */
   wasPassed(): boolean;
 }
 

@@ -9,10 +9,10 @@ import type { ResolvedNic } from '../../device/driver.ts';
 import type { InstanceAddress, InstanceObservation } from '../driver.ts';
 import type { InstanceWait } from '../plan.ts';
 
-/** What is known at the end of one look, and how it came about. */
+/** The facts at the end of one reconcile. */
 export interface InstanceFacts {
   readonly wantsRunning: boolean;
-  /** Why not, if that is not for its owner's sake. */
+  /** Why the instance is held stopped, if its owner did not request that. */
   readonly hold?: string | undefined;
   readonly wantsFrozen?: boolean;
   readonly prepared: Saying;
@@ -20,13 +20,13 @@ export interface InstanceFacts {
   readonly addresses: readonly InstanceAddress[];
   readonly nics: readonly ResolvedNic[];
   readonly wait?: { readonly reason: InstanceWait; readonly message: string } | undefined;
-  /** What inside is not as it has to be before it counts as ready. */
+  /** The readiness check that fails. */
   readonly unready?: Pick<Saying, 'message' | 'reason'> | undefined;
-  /** What failed in this look. */
+  /** The error of this reconcile. */
   readonly failure?: string | undefined;
-  /** No further try will end differently. */
+  /** Retrying cannot fix the error. */
   readonly isFailureLasting?: boolean;
-  /** Why the controllers refuse what its spec says now. */
+  /** Why the controllers reject the current spec. */
   readonly refusal?: Pick<Saying, 'message' | 'reason'> | undefined;
 }
 

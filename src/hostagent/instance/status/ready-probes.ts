@@ -3,24 +3,18 @@ import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import type { InstanceDriver } from '../driver.ts';
 
-/**
- * Asks instances whether what runs in them is ready, beside the passes: a command inside may hang, and a pass holds one of few
- * workers.
- */
+/** Runs readiness commands in the background, because one may hang and a reconcile holds a worker. */
 export interface ReadyProbes {
-  /**
-   * The exit code of the last answer during this start; undefined before there is one. Has it asked again unless that is just
-   * over, or final.
-   */
+  /** Returns the last exit code since this start, or undefined. Runs the command again unless the result is recent or final. */
   read(name: string, startedAtMs: number, question: Question): number | undefined;
   forget(name: string): void;
 }
 
 export interface Question {
-  /** An instance is asked one question on each subject. */
+  /** An instance has one probe per subject. */
   readonly subject: string;
   readonly command: readonly string[];
-  /** Once it has ended with 0 it is not run again. */
+  /** Once the command exits with 0, it is not run again. */
   readonly isFinal?: true;
 }
 

@@ -2,16 +2,16 @@ import type { Instance } from '../../../api/generated/instance.ts';
 import type { MemberStatusStray } from '../../../api/generated/member.ts';
 
 export interface StrayFacts {
-  /** Absent when nothing on this host says it any more. */
+  /** Absent if no record on this host has it. */
   readonly uid: string | undefined;
-  /** The API has once said that it was deleted. */
+  /** The API has confirmed its deletion. */
   readonly isDeleted: boolean;
-  /** Somebody has said so by name. */
+  /** A user has discarded it by name. */
   readonly isDiscarded: boolean;
 }
 
 export interface StrayVerdict {
-  /** `keep`: it stays as it is, running or not. `stop`: its data stays. `remove`: nothing of it stays. */
+  /** `keep`: leave it as it is. `stop`: stop it and keep its data. `remove`: delete it completely. */
   readonly fate: 'keep' | 'remove' | 'stop';
   readonly reason: MemberStatusStray['reason'];
 }

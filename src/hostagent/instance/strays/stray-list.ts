@@ -2,18 +2,18 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Instance } from '../../../api/generated/instance.ts';
 import type { MemberStatusStray } from '../../../api/generated/member.ts';
 
-/** What this host has and the cluster has not placed here. The member agent tells it. */
+/** The instances on this host that the cluster has not placed here. The member agent reports them. */
 export interface StrayList {
-  /** All that were found under a name, in place of what was known of it. */
+  /** Replaces the strays recorded under a name. */
   set(hostName: string, strays: readonly MemberStatusStray[]): void;
   has(hostName: string): boolean;
-  /** At start: the names on this host that no instance placed here has. */
+  /** At startup: sets the names on this host that no placed instance has. */
   expect(hostNames: readonly string[]): void;
   noteChecked(hostName: string): void;
   /** Whether all expected names have been checked. */
   isComplete(): boolean;
   list(): readonly MemberStatusStray[];
-  /** Those that run: their networks serve them as before. */
+  /** Returns the running strays, whose networks keep serving them. */
   listRunning(): readonly Instance[];
   subscribe(changed: () => void): void;
 }

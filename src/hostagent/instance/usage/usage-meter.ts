@@ -9,12 +9,12 @@ import type { InstanceDriver, InstanceUsage } from '../driver.ts';
 import { parseInstanceHostName } from '../names.ts';
 import { compareUsage } from './compare-usage.ts';
 
-/** What this host and its instances use. Rates are of the time before `atMs`. */
+/** The usage of this host and its instances. Rates cover the interval before `atMs`. */
 export interface HostUsage {
   readonly atMs: number;
   readonly windowMs: number;
   readonly host: InstanceUsage & Load;
-  /** By uid; those that run. */
+  /** The running instances, by uid. */
   readonly instances: Readonly<Record<string, MeasuredInstance>>;
 }
 

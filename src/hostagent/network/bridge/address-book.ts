@@ -13,7 +13,7 @@ import {
   walkRanges,
 } from '../../../base/net/ipv4-ranges.ts';
 
-/** What one interface has on its network, and nobody else. */
+/** The addresses that one interface holds exclusively on its network. */
 export interface Seat {
   readonly hwaddr: string;
   readonly ipv4Address?: string;

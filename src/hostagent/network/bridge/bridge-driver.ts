@@ -38,9 +38,9 @@ import { findTunnels, putTunnel, removeTunnel, tunnelPiece } from './tunnels.ts'
 export interface BridgeDriverDeps {
   readonly commands: CommandRunner;
   readonly clock: Clock;
-  /** Directory of this driver alone. dnsmasq, which gives up root, has to be able to read below it. */
+  /** This driver's own directory. dnsmasq must be able to read it after dropping root. */
   readonly directory: string;
-  /** Where the rules of each interface are found when it appears: see `PortGuard`. */
+  /** Holds the rules that each interface gets when it appears: see `PortGuard`. */
   readonly portsDirectory: string;
 }
 

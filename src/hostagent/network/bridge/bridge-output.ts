@@ -9,9 +9,9 @@ export interface LinkSpec {
 }
 
 export interface LinkObservation extends LinkSpec {
-  /** The uid of the network it was made for; absent for an interface that is not ours. */
+  /** The uid of the network that owns the interface. Absent if it is not ours. */
   readonly ownerUid?: string;
-  /** And in the group of our bridges, which those of an earlier release are not. */
+  /** The link is up and in our bridges' interface group, which bridges of an earlier release are not. */
   readonly isUp: boolean;
 }
 

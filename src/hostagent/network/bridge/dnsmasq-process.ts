@@ -24,33 +24,32 @@ import {
 } from './dnsmasq-config.ts';
 
 /**
- * One dnsmasq per network. It lives on when musterd ends, and is found again by its pid file.
- *
- * It notices new files and removed names by itself, but keeps the reservations of files that are gone. It is never told to
- * reload: 2.90 crashes then, once it has served a host with a tag. It is restarted when an old reservation is in the way.
+ * One dnsmasq per network. It outlives musterd, and is found by its PID file. It notices new files and removed names,
+ * but keeps the reservations of deleted files, so it is restarted if one of those conflicts. It is never reloaded,
+ * because 2.90 crashes on a reload after serving a tagged host.
  */
 export interface DnsmasqProcess {
-  /** The digest of the configuration that it runs with; undefined when it does not run. */
+  /** Returns the digest of its running configuration, or undefined if it is not running. */
   observe(): Promise<string | undefined>;
   start(service: RenderedText, signal: AbortSignal): Promise<void>;
   stop(signal: AbortSignal): Promise<void>;
   listHosts(): Promise<readonly string[]>;
-  /** What the files say of each interface. */
+  /** Reads each interface's addresses from the files. */
   readSeats(): Promise<readonly (readonly [id: string, seat: Seat])[]>;
   readLeases(): Promise<Leases>;
   putHost(entry: HostEntry, signal: AbortSignal): Promise<void>;
-  /** Those of the whole cluster, as the lines of a hosts file. */
+  /** Writes the names of the whole cluster, as lines of a hosts file. */
   putNames(lines: string): Promise<void>;
-  /** Ends its lease as well: until that ran out, nobody else could have the address. */
+  /** Also releases the lease, which would otherwise block the address until it expires. */
   removeHost(id: string, bridge: string, signal: AbortSignal): Promise<void>;
 }
 
 export interface HostEntry {
   readonly id: string;
   readonly seat: Seat;
-  /** With its domain. */
+  /** Fully qualified. */
   readonly name: string | undefined;
-  /** In which it looks for names; the first is its own. */
+  /** The search domains, starting with its own. */
   readonly domains: readonly string[];
 }
 

@@ -1,8 +1,8 @@
-/** What an instance sends, as far as a firewall is asked about it. */
+/** The fields of an instance's packet that a firewall check uses. */
 export interface Packet {
   readonly hook: 'forward' | 'input';
   readonly from: string;
-  /** Of UDP. */
+  /** The UDP port. */
   readonly port?: number;
 }
 
@@ -17,11 +17,11 @@ export interface Chain {
   readonly rules: Rule[];
 }
 
-/** One table of somebody else's. */
+/** A table of another firewall. */
 export interface Table {
-  /** As people find it: `nft list table ip filter`. */
+  /** The command that shows it, such as `nft list table ip filter`. */
   readonly command: string;
-  /** The program that changes it, where that is not nft. */
+  /** The program that manages the table, if it is not nft. */
   readonly iptables?: string | undefined;
   readonly families: readonly ('ipv4' | 'ipv6')[];
   readonly chains: ReadonlyMap<string, Chain>;

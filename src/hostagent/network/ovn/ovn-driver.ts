@@ -18,7 +18,7 @@ import { buildSplice, buildSpliceScript, receivingChain, switchEndOf } from './p
 
 export interface OvnDriverDeps {
   readonly ovn: OvnHost;
-  /** Of all networks; each has a folder there that names its owner and its ports. */
+  /** Holds one directory per network, with its owner and ports. */
   readonly directory: string;
   readonly portsDirectory: string;
 }

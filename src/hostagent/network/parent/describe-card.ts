@@ -15,7 +15,7 @@ export interface CardWish {
   readonly isMachine: boolean;
   readonly device: string;
   readonly nic: InstanceDeviceNic;
-  /** What the grants of the network do not allow it, whatever its type is. */
+  /** What the network's grants do not allow, regardless of its type. */
   readonly denied: readonly string[];
 }
 

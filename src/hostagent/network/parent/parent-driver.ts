@@ -20,7 +20,7 @@ import { ParentCards } from './parent-cards.ts';
 
 export interface ParentDriverDeps {
   readonly commands: CommandRunner;
-  /** Has a folder for each network. */
+  /** Holds one directory per network. */
   readonly directory: string;
   readonly portsDirectory: string;
 }

@@ -5,11 +5,11 @@ import type { NetworkHost, ParentCard } from '../driver.ts';
 
 export type Lines = readonly string[];
 
-/** One card on one member. */
+/** One NIC on one member. */
 export interface Wiring {
   readonly host: NetworkHost;
   readonly card: ParentCard;
-  /** Empty on a routed network that has none. */
+  /** Empty on a routed network without a parent. */
   readonly parent: string;
   /** See `portUndoOf`. */
   readonly undoPath: string;

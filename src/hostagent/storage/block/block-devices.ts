@@ -1,31 +1,31 @@
 import type { PoolRef, PoolUsage, StorageStep } from '../driver.ts';
 
 /**
- * What differs between backends that keep disks. A pool is a flat set of them: volumes, snapshots, images and drafts are all
- * disks that can be written to, and none needs another. A name has up to 300 small letters, digits and `._-@`, and may begin
- * with a dot. What `create` and `clone` leave when they are cut off is listed under its name, or is a leftover.
+ * The interface of a block storage backend. A pool is a flat set of independent, writable disks: volumes, snapshots,
+ * images and drafts. A name has up to 300 lower-case letters, digits and `._-@`, and may start with a dot. An
+ * interrupted `create` or `clone` leaves either a listed disk or a leftover.
  */
 export interface BlockDevices {
-  /** If so, images are unpacked once, and volumes are clones of that. */
+  /** Whether clones are instant. If so, an image is unpacked once and volumes are cloned from it. */
   areClonedAtOnce(pool: PoolRef): boolean;
-  /** Asked in each pass over each instance, so it has to be cheap. */
+  /** Called in every reconcile of every instance, so it must be cheap. */
   list(pool: PoolRef, signal: AbortSignal): Promise<DiskListing>;
   measure(pool: PoolRef, signal: AbortSignal): Promise<PoolUsage>;
   /** No disk is mapped at `closePool`, and none is listed at `deletePool`. */
   apply(pool: PoolRef, step: PoolStep, signal: AbortSignal): Promise<void>;
-  /** Sizes are multiples of 4 MiB. It need not hold zeros. */
+  /** Sizes are multiples of 4 MiB. The disk need not be zeroed. */
   create(pool: PoolRef, name: string, sizeBytes: number, signal: AbortSignal): Promise<Disk>;
-  /** Of one moment, also while `from` is mounted and written to. */
+  /** Creates a point-in-time clone, even while `from` is being written to. */
   clone(pool: PoolRef, from: Disk, name: string, signal: AbortSignal): Promise<Disk>;
-  /** In one step, of one that is not mapped. In a shared pool it fails when the name is taken. */
+  /** Atomically renames an unmapped disk. In a shared pool, fails if the name exists. */
   rename(pool: PoolRef, disk: Disk, name: string, signal: AbortSignal): Promise<void>;
-  /** Also of one that is mapped, whose device has the new size afterwards. */
+  /** Works on a mapped disk too, whose device then has the new size. */
   resize(pool: PoolRef, disk: Disk, sizeBytes: number, signal: AbortSignal): Promise<void>;
-  /** Of one that is not mapped here; `InUse` while another member has it. The name goes first, and its clones stay. */
+  /** Removes a disk that is not mapped here, name first. Its clones stay. Throws `InUse` while another member has it. */
   remove(pool: PoolRef, disk: Disk, signal: AbortSignal): Promise<void>;
-  /** The path of its device, the same one while it is mapped. `InUse` while another member has it: see `attachVolume`. */
+  /** Returns the device's path, which is stable while it is mapped. Throws `InUse` while another member has it: see `attachVolume`. */
   map(pool: PoolRef, disk: Disk, how: { readonly isTakeover: boolean }, signal: AbortSignal): Promise<string>;
-  /** Also of one that is not mapped, or was taken over. `Busy` while its device is open, as by the mount of a container. */
+  /** Succeeds if the disk is not mapped or was taken over. Throws `Busy` while its device is open. */
   unmap(pool: PoolRef, disk: Disk, signal: AbortSignal): Promise<void>;
 }
 
@@ -35,17 +35,17 @@ export type PoolStep = Extract<
 >;
 
 export interface DiskListing {
-  /** The uid of the pool that is in this place, and ready for use. */
+  /** The uid of the usable pool at this location. */
   readonly mark?: string;
   readonly disks: readonly Disk[];
-  /** Of the backend's own, which are no disks. */
+  /** Whether the backend has leftovers that are not disks. */
   readonly hasLeftovers?: boolean;
 }
 
 export interface Disk {
   readonly name: string;
-  /** What the backend calls it. */
+  /** The backend's own name for the disk. */
   readonly id: string;
-  /** It is mapped, and nothing answers for its device any more. `map` makes a new one, once nothing has the old one open. */
+  /** The disk is mapped, but its client has exited. `map` creates a new device once the old one is closed. */
   readonly isSevered?: true;
 }

@@ -16,19 +16,20 @@ import {
   requireRoom,
 } from '../pool-ground.ts';
 
-/** Brings a pool's file system to its place. The uid of the pool is that of the file system, which says whose it is. */
+/** Creates and mounts a pool's file system, whose UUID is the pool's uid. */
 export interface BtrfsDisks {
-  /** Formats nothing that holds anything. */
+  /** Never formats a disk that has data. */
   make(pool: PoolRef, directory: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
-  /** Nothing happens when the pool's own file system is not there. */
+  /** Does nothing if the pool's own file system is absent. */
   mount(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void>;
   /**
-   * Unmounts a file system that the kernel has given up, once the disk below its file has room again. Only a new mount mends
-   * that. One on a disk of its own stays: that may be dying, and this mount the last from which anything can be saved.
+   * Unmounts a file-backed file system that the kernel has aborted, once the underlying disk has space, because only a
+   * remount fixes it. One on its own disk stays mounted: the disk may be failing, and this mount may be the last
+   * chance to save data.
    */
   dropIfAborted(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void>;
   grow(pool: PoolRef, directory: string, sizeBytes: number, signal: AbortSignal): Promise<void>;
-  /** Of a pool that holds nothing any more. */
+  /** Removes an empty pool. */
   remove(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void>;
 }
 

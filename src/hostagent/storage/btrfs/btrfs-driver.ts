@@ -12,7 +12,7 @@ import { createBtrfsDisks } from './btrfs-disks.ts';
 import { createBtrfsStreams } from './btrfs-streams.ts';
 
 export interface BtrfsDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
-  /** Where pools are mounted that lie on a disk or in a file. */
+  /** Holds the mount points of pools on a disk or in a file. */
   readonly directory: string;
 }
 

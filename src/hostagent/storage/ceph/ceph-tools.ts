@@ -5,7 +5,7 @@ import { explainLogin, listLoginArgs } from './ceph-login.ts';
 
 type Tool = (args: readonly string[], timeoutMs?: number) => Promise<string>;
 
-/** For one call of the driver. `rbd` and `rados` reach nothing outside the pool's own namespace. */
+/** The tools of one driver call. `rbd` and `rados` are confined to the pool's namespace. */
 export interface CephTools {
   readonly files: PoolFiles;
   readonly pool: PoolRef;

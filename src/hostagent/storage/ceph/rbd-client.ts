@@ -3,18 +3,18 @@ import type { CephTools } from './ceph-tools.ts';
 /** One image on this host. */
 export interface Mapping extends CephTools {
   readonly image: string;
-  /** A path for the client's own files to begin with. */
+  /** The path prefix of the client's own files. */
   readonly place: string;
 }
 
-/** What makes a block device of an image. Each device is a client of its own to Ceph, and is fenced by itself. */
+/** Maps an image to a block device. Each device is a separate Ceph client, and is fenced separately. */
 export interface RbdClient {
-  /** Its device. Asks nobody who could hang. */
+  /** Returns the image's device, without any call that could hang. */
   find(mapping: Mapping): Promise<string | undefined>;
-  /** Whether something still answers for a device that was found. */
+  /** Whether the device's client still responds. */
   isServing(mapping: Mapping): Promise<boolean>;
   open(mapping: Mapping): Promise<string>;
   resize(mapping: Mapping, device: string, sizeBytes: number): Promise<void>;
-  /** Also of what is half open. */
+  /** Also cleans up a partly opened mapping. */
   close(mapping: Mapping, device: string | undefined): Promise<void>;
 }

@@ -5,12 +5,12 @@ import { subjectOf } from '../mounted/disk-names.ts';
 import { askJson, unlessSaid, type CephTools } from './ceph-tools.ts';
 
 /**
- * Says which member has a disk. RBD's own lock cannot: it is handed to whoever asks. Ours is on the same object, so it follows
- * a rename and goes with the image.
+ * Records which member has a disk, which RBD's own lock cannot because any client can take that. It is on the image's
+ * header object, so it follows a rename or deletion.
  */
 export interface DiskLock {
   readonly object: string;
-  /** A word of its own, then the addresses of the clients that had the image open when it was taken: those are fenced. */
+  /** A unique token, followed by the addresses of the clients that had the image open. Those are the ones to fence. */
   readonly cookie: string;
 }
 
@@ -23,7 +23,7 @@ interface Holder {
 
 export interface Claim {
   readonly isTakeover: boolean;
-  /** What this host took last, perhaps under another name. */
+  /** The lock that this host last took, possibly under another name. */
   readonly former?: DiskLock | undefined;
 }
 

@@ -4,15 +4,15 @@ import type { IdMap } from '../../id-map.ts';
 import { sealedIn, showWithoutLinks, withIds } from '../disk-program.ts';
 
 export interface OwnedTree {
-  /** Has `rootfs/` in it. */
+  /** Contains `rootfs/`. */
   readonly folder: string;
-  /** The user that the folder itself belongs to. */
+  /** The owner of the directory itself. */
   readonly owner: number;
-  /** Of the user namespace in which programs work on it. */
+  /** The ID map of the user namespace in which programs access the tree. */
   readonly ids: IdMap;
-  /** The user that files of the container's root are stored with. */
+  /** The on-disk owner of the container's root's files. */
   readonly storedAs: number;
-  /** It holds files of a privileged container, so programs work on it as root of the host: see `equip`. */
+  /** The tree has a privileged container's files, so programs access it as the host's root: see `equip`. */
   readonly isHostRoot?: true;
 }
 

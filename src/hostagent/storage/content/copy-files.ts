@@ -29,7 +29,7 @@ const stateScript = 'exec find "$1" -mindepth 1 -maxdepth 1 ! -name rootfs -exec
 
 export interface Copying {
   readonly from: Pick<OwnedTree, 'folder' | 'storedAs'>;
-  /** Its rights are those of the copy. */
+  /** The copy runs with this tree's privileges. */
   readonly to: OwnedTree;
 }
 

@@ -18,7 +18,7 @@ const mostHeaderBytes = 2 * mostFlagBytes;
 const longNameKeys: Readonly<Record<string, string>> = { K: 'linkpath', L: 'path' };
 
 export interface Folding {
-  /** A name that the archive does not have. */
+  /** A name that does not occur in the archive. */
   readonly stash: string;
   readonly allowsFlags: boolean;
 }

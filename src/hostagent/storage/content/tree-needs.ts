@@ -1,4 +1,4 @@
-/** What it takes to copy a tree whole. */
+/** The privileges and format needed to copy a tree completely. */
 export interface TreeNeeds {
   /** Among owners, groups and ACL entries, as the container sees them. 0 if there can be none above 65535. */
   readonly highestId: number;
@@ -6,7 +6,7 @@ export interface TreeNeeds {
   readonly isPrivileged: boolean;
   /** It has a long path or a file flag, which neither cp nor rsync can carry. */
   readonly needsArchive: boolean;
-  /** Names the file that needs the most rights, for a refusal. */
+  /** Names the file that needs the most privileges, for an error message. */
   readonly cause: string;
 }
 

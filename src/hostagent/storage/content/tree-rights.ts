@@ -3,7 +3,7 @@ import { fewestIds, mostIds, type IdMap } from '../../id-map.ts';
 import type { OwnedTree } from './as-root-of.ts';
 import type { Rights, TreeNeeds } from './tree-needs.ts';
 
-/** The most that may be written to a tree. */
+/** The maximum privileges with which a tree may be written. */
 export interface Allowance {
   readonly idCount: number;
   /** Files that only root of the host can create. Only for a tree that is stored with unshifted ids. */

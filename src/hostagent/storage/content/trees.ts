@@ -2,28 +2,28 @@ import type { IdMap } from '../../id-map.ts';
 import type { IdBook } from '../id-book.ts';
 import type { UnpackTools } from './unpack-image.ts';
 
-/** What differs between backends that keep each volume, and each snapshot, as a folder of its own. */
+/** The interface of a backend that stores each volume and snapshot as a directory. */
 export interface Trees {
-  /** A copy costs nothing: images are unpacked once, and volumes are copies of that. */
+  /** Whether copies are instant. If so, an image is unpacked once and volumes are copied from it. */
   readonly areCopiedAtOnce: boolean;
-  /** Other members work there too. What is half made may be theirs, so it is no leftover, and goes with its volume. */
+  /** Other members use the pool too. A draft may be theirs, so it is removed only with its volume. */
   readonly areShared?: true;
-  /** The user that files of a container's root are stored with. */
+  /** Returns the on-disk owner of a container's root's files. */
   rootOf(ids: IdMap): number;
-  /** A new folder that holds nothing, and that nobody else may enter. */
+  /** Creates an empty, private directory. */
   make(folder: string, signal: AbortSignal): Promise<void>;
   /**
-   * A new folder with what another one holds, which may be in use, for the container that has these ids. It may share files with
-   * `replaced`, which nothing uses and whose place it is to take.
+   * Copies a directory, which may be in use, for the container with these IDs. The copy may share files with
+   * `replaced`, the unused tree that it will replace.
    */
   copy(from: string, folder: string, ids: IdMap, signal: AbortSignal, replaced?: string): Promise<void>;
-  /** Also of one that is not there. */
+  /** Succeeds if the directory does not exist. */
   remove(folder: string, signal: AbortSignal): Promise<void>;
-  /** In one step, or else not at all: then it answers false. */
+  /** Removes the tree atomically, or returns false and removes nothing. */
   removeAtOnce?(folder: string, signal: AbortSignal): Promise<boolean>;
-  /** Undefined: as much as there is. */
+  /** Sets the size limit. Undefined removes it. */
   limit(folder: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
-  /** Where not every pool can `limit`: fails as that would, and leaves the tree without a limit. */
+  /** For backends whose pools may lack quotas: fails if `limit` would, and leaves the tree unlimited. */
   tryLimit?(folder: string, signal: AbortSignal): Promise<void>;
 }
 
@@ -34,10 +34,10 @@ export interface TreeDriverDeps extends UnpackTools {
 }
 
 export interface TreeDriver extends TreeDriverDeps {
-  /** Drafts that are being filled or removed at this moment: they look like leftovers and are none. */
+  /** Drafts that are being filled or removed, and must not be treated as leftovers. */
   readonly beingMade: Set<string>;
-  /** Images that are being unpacked, to be kept, by the paths that they will have. */
+  /** The images that are being unpacked into the cache, by their final paths. */
   readonly unpacking: Map<string, Promise<void>>;
-  /** Uids of pools whose folders this process has let containers pass: an earlier release may have made them. */
+  /** The uids of the pools whose directories this process has made traversable. An earlier release may have created them. */
   readonly passable: Set<string>;
 }

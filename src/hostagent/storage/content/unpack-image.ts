@@ -52,11 +52,11 @@ export interface UnpackTools {
 }
 
 export interface UnpackTarget {
-  /** Is there, and empty. */
+  /** An existing, empty directory. */
   readonly folder: string;
-  /** Those of the container: its root unpacks, unless the archive needs more of the allowance. */
+  /** The container's IDs. Its root unpacks the archive, unless that needs more privileges. */
   readonly ids: IdMap;
-  /** The user that files of the container's root are stored with. */
+  /** The on-disk owner of the container's root's files. */
   readonly storedAs: number;
   readonly allowance: Allowance;
 }

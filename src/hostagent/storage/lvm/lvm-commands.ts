@@ -8,9 +8,9 @@ import { parseReport, type Row } from './lvm-report.ts';
 export interface Group {
   readonly pool: PoolRef;
   readonly name: string;
-  /** Made for the pool, and not taken over. */
+  /** Muster created the group, instead of taking it over. */
   readonly isOwn: boolean;
-  /** Of the physical volume that is made for it. */
+  /** The UUID of the physical volume that Muster creates. */
   readonly uuid: string;
   /** Undefined where volumes are thick. */
   readonly thinPool: string | undefined;

@@ -8,11 +8,11 @@ export type StreamCall = Extract<TransferCall, { kind: 'stream' }>;
 /** A snapshot of a reception, or the volume itself. */
 export type StreamPart = Pick<Reception, 'source' | 'tag' | 'volume'> & Pick<StreamCall, 'snapshot'>;
 
-/** A backend's own way to send a disk, or what has changed in it. */
+/** A backend's native stream format for a disk or its changes. */
 export interface DiskStreams {
   readonly format: string;
-  /** What it sends is kept as a disk: see `nameSent`. */
+  /** The sent state is kept as a disk: see `nameSent`. */
   describeSending(pool: PoolRef, disk: Disk, call: StreamCall, signal: AbortSignal): Promise<StreamedCommand>;
-  /** A new disk of that name. It builds on what has arrived of the volume before. */
+  /** Receives a new disk with that name, incrementally to what has already arrived. */
   receive(pool: PoolRef, name: string, part: StreamPart, signal: AbortSignal): Promise<Disk>;
 }

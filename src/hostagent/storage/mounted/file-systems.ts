@@ -2,11 +2,11 @@ import type { BlockDevices, Disk } from '../block/block-devices.ts';
 import type { PoolRef } from '../driver.ts';
 import type { DiskStreams } from './disk-streams.ts';
 
-/** What differs between backends that give each volume a file system of its own. The rules are those of `BlockDevices`. */
+/** The interface of a backend that gives each volume its own file system. The rules of `BlockDevices` apply. */
 export interface FileSystems extends Omit<BlockDevices, 'create' | 'map' | 'resize'> {
-  /** An empty one. The size is for those that cannot be without. */
+  /** Creates an empty file system. The size applies only to backends that need one. */
   create(pool: PoolRef, name: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<Disk>;
-  /** The folder is there, and nothing is mounted on it. `unmap` follows when it has been unmounted. */
+  /** Mounts on an existing directory that has no mount. `unmap` is called after the unmount. */
   mount(
     pool: PoolRef,
     disk: Disk,
@@ -14,7 +14,7 @@ export interface FileSystems extends Omit<BlockDevices, 'create' | 'map' | 'resi
     signal: AbortSignal,
   ): Promise<void>;
   readonly room: FixedSizes | Quotas;
-  /** Absent where there are only files to send. */
+  /** Absent if the backend can send only files. */
   readonly streams?: DiskStreams;
 }
 
@@ -26,12 +26,12 @@ interface Quotas {
 
 export interface FixedSizes {
   readonly kind: 'sizes';
-  /** The size that one gets for which this is asked. */
+  /** Returns the actual size for a requested one. */
   choose(pool: PoolRef, sizeBytes?: number): number;
-  /** Of one that is mounted. */
+  /** Returns the size of a mounted file system. */
   read(pool: PoolRef, disk: Disk, signal: AbortSignal): Promise<number>;
-  /** Of one that is mounted. False where the kernel does not allow that: it takes CAP_SYS_RESOURCE. */
+  /** Grows a mounted file system. Returns false without CAP_SYS_RESOURCE. */
   grow(pool: PoolRef, disk: Disk, sizeBytes: number, signal: AbortSignal): Promise<boolean>;
-  /** Of one that is not mounted, either way. Cut off, it may spoil it. */
+  /** Grows or shrinks an unmounted file system. An interruption may corrupt it. */
   resize(pool: PoolRef, disk: Disk, sizeBytes: number, signal: AbortSignal): Promise<void>;
 }

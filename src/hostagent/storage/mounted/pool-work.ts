@@ -9,24 +9,24 @@ import { volumesFolder } from '../pool-files.ts';
 import type { FileSystems } from './file-systems.ts';
 
 export interface MountedTools extends Omit<TreeDriverDeps, 'trees'> {
-  /** Each pool has a folder in it, in which its volumes are mounted. */
+  /** Holds one directory per pool, in which its volumes are mounted. */
   readonly directory: string;
   readonly fileSystems: FileSystems;
 }
 
-/** One call of the driver, with what this process knows of each folder. */
+/** One driver call, with this process's state of each mount. */
 export interface PoolWork extends MountedTools {
   readonly pool: PoolRef;
   readonly signal: AbortSignal;
   readonly tell: Tell;
   readonly turns: Turns;
-  /** Volumes that have their owners on this host, and the room that was made in each. */
+  /** The volumes whose owners have been set on this host, with the space ensured in each. */
   readonly attached: Map<string, { room?: string }>;
-  /** How many read what is mounted only for them. */
+  /** The number of readers of each temporary mount. */
   readonly readers: Map<string, number>;
 }
 
-/** The turn of one volume or image, with what the pool held when it began. */
+/** The exclusive turn of one volume or image, with the pool's listing at its start. */
 export interface Turn extends PoolWork {
   readonly disks: readonly Disk[];
 }

@@ -4,17 +4,17 @@ import { ask, hasSaid, topOf, type ZfsWork } from './zfs-tools.ts';
 /** A file system or a snapshot of ZFS. */
 export interface Dataset {
   readonly path: string;
-  /** The name of the disk that it is, or is a snapshot of. Absent in what somebody else has made. */
+  /** The name of the disk that it is, or is a snapshot of. Absent for datasets that are not ours. */
   readonly disk?: string | undefined;
   /** The path of the snapshot that it is a clone of. */
   readonly origin?: string | undefined;
-  /** A snapshot keeps it when it is sent. */
+  /** A snapshot keeps this GUID when it is sent. */
   readonly guid: string;
 }
 
 export interface DatasetListing {
   readonly mark?: string;
-  /** All below the top, oldest first. */
+  /** All datasets below the pool's root, oldest first. */
   readonly datasets: readonly Dataset[];
 }
 

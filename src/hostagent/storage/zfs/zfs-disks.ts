@@ -10,7 +10,7 @@ import { change, hasSaid, runScript, topOf, zpoolOf, type ZfsWork } from './zfs-
 
 export interface DiskWork extends ZfsWork {
   readonly clock: Clock;
-  /** Of each pool's snapshots: a sweep moves them, and takes one that has no clone yet for a leftover. */
+  /** Serializes access to each pool's snapshots, because a sweep moves them and removes those without a clone. */
   readonly turns: Turns;
 }
 

@@ -5,13 +5,13 @@ import { briefLine } from '../../../../base/plain-line.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import type { InstanceSpec } from '../../driver.ts';
 
-/** How an application is started, with nothing left open. */
+/** The fully resolved settings for starting an application. */
 export interface Launch {
   readonly words: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly directory: string;
   readonly user: string;
-  /** Else those that the user has. */
+  /** The default is the user's own groups. */
   readonly group: string | undefined;
   readonly stopSignal: number;
 }

@@ -2,9 +2,9 @@ import { sha256Hex } from '../../../../base/sha256-hex.ts';
 
 export interface CpuClaim {
   readonly name: string;
-  /** The CPUs that it is pinned to now. */
+  /** The CPUs that the container is currently pinned to. */
   readonly current: readonly number[];
-  /** How many it gets. Without a count, the user has chosen `current`. */
+  /** The number of CPUs to assign. If absent, the user has chosen `current`. */
   readonly count?: number | undefined;
 }
 

@@ -6,7 +6,7 @@ import type { MachineStart } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import type { Bays } from './bays.ts';
 
-/** A machine that is being given a device of its member. */
+/** A VM to which a host device is being attached. */
 export interface Plugging extends MachineTools {
   readonly start: MachineStart;
   readonly bays: Bays;

@@ -3,9 +3,9 @@ import type { Duplex } from 'node:stream';
 import type { Clock } from '../../../../base/clock.ts';
 import { HostError } from '../../../exec/host-error.ts';
 
-/** One session or question. */
+/** One session or query. */
 export interface GuestListener {
-  /** False for a message that the guest had no business sending. */
+  /** Returns false for a message that violates the protocol. */
   hear(type: string, bytes: Buffer): boolean;
   fail(error: Error): void;
 }

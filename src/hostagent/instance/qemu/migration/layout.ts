@@ -11,17 +11,17 @@ import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { listTies } from '../../backend/memory-ties.ts';
 
-/** What a QEMU has to know, besides the definition, to take over the memory of another. */
+/** What a QEMU needs, besides the definition, to load another one's memory. */
 export interface Layout {
   readonly uid: string;
-  /** A digest of all in the definition that the guest sees as hardware. */
+  /** A digest of the hardware that the guest sees. */
   readonly hardware: string;
-  /** What the guest may rely on: the accelerator, and under KVM the maker and features of the CPU. */
+  /** The accelerator and, under KVM, the CPU's vendor and features. */
   readonly features: readonly string[];
-  /** The baseline that it has booted with. */
+  /** The CPU baseline that the VM booted with. */
   readonly cpuModel?: string | undefined;
   readonly slots: Slots;
-  /** The modules of memory that were added while it ran. */
+  /** The sizes of the hot-plugged memory modules. */
   readonly addedMib: readonly number[];
   readonly diskBytes: number;
 }

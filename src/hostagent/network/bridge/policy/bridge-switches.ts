@@ -47,7 +47,7 @@ export async function allowHairpins(
   );
 }
 
-/** That a forward leads from a listen address to a target. */
+/** A forward's mapping from a listen address to a target. */
 export interface Flow {
   readonly listen: string;
   readonly target: string;

@@ -10,7 +10,7 @@ import { families, matchPorts, ofFamily, type Chains, type Family } from '../../
 
 export interface RenderedTiers {
   readonly chains: Chains;
-  /** The body of each. It is named after what it holds, and so never changes while rules use it. */
+  /** The body of each set. A set is named after its content, so it never changes while rules use it. */
   readonly sets: ReadonlyMap<string, string>;
 }
 
