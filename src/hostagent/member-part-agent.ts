@@ -195,7 +195,7 @@ async function replace<T extends Parted<Part>, Part extends MemberPart, Rec exte
   } catch (cause) {
     if (isApiError(cause)) throw cause;
     const before = `an earlier one with the uid ${record?.uid ?? ''}, which the cluster no longer knows, is still on this host`;
-    const error = new HostError('InUse', `making ${kind.resource.kind} ${name}: ${before}`, { cause });
+    const error = new HostError('InUse', `creating ${kind.resource.kind} ${name}: ${before}`, { cause });
     return sayFailed(tools, kind, stored, 'Errored', error, signal);
   }
 }

@@ -39,7 +39,7 @@ export function addProfileCommands(program: Command): void {
   add('delete <profile>', 'delete an unused profile')
     .alias('rm')
     .action(doesInCluster(async () => (await load()).deleteProfile));
-  add('edit <profile>', "edit an instance's spec, or read it from standard input").action(
+  add('edit <profile>', "edit a profile's spec, or read it from standard input").action(
     doesInCluster(async () => (await import('../commands/edit-settings.ts')).editProfile, longestMs),
   );
   add('get <profile> <key>', 'print a setting').action(

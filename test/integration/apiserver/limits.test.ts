@@ -359,7 +359,7 @@ describe('apiserver: a tenant at its limits', function () {
       refuse(await fetch(tenant), 'the content of a snapshot (requires backups: true); ask ops@example.org');
       assert.equal((await fetch(admin)).text, 'disk');
       const transfer = `${path('Snapshot')}/web.one/transfer`;
-      refuse(await tenant.send('PUT', transfer), 'takes backups: true');
+      refuse(await tenant.send('PUT', transfer), 'requires backups: true');
       const asMember = { 'impersonate-user': 'system:member:n1', 'impersonate-group': 'system:members' };
       assert.equal((await admin.send('PUT', transfer, undefined, asMember)).text, 'disk');
       succeed(await create(admin, 'Instance', 'moved', { image: 'i', placement: { member: 'n1' } }));

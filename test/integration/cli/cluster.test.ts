@@ -182,7 +182,7 @@ describe('cli: muster cluster', function () {
     await tellStrays('web');
     assert.match(await run('stray', 'list'), /^ID .*\ndefault_web_1 +default +web +n2 +Running +Unknown/);
     await refuse(['stray', 'adopt', 'nope'], /no host has a stray "nope"/);
-    await refuse(['stray', 'discard', 'web'], /stdin is not a terminal; pass --yes to confirm/);
+    await refuse(['stray', 'discard', 'web'], /stdin is not a terminal; to confirm, pass --yes/);
   });
 
   it('takes up again what only a host knows', async () => {
@@ -264,7 +264,7 @@ describe('cli: muster cluster', function () {
   });
 
   it('removes nothing by force that nobody has confirmed', async () => {
-    await refuse(['cluster', 'remove', 'n2', '--force'], /stdin is not a terminal; pass --yes to confirm/);
+    await refuse(['cluster', 'remove', 'n2', '--force'], /stdin is not a terminal; to confirm, pass --yes/);
     assert(await clusterApi.get(members, { name: 'n2' }, signal));
   });
 

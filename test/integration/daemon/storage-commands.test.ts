@@ -116,7 +116,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
   });
 
   it('keeps it in snapshots, goes back to one, and copies one into another pool', async () => {
-    assert.match(await succeed('storage volume snapshot fast data'), /data\/snap0 keeps data/);
+    assert.match(await succeed('storage volume snapshot fast data'), /Snapshot data\/snap0 created/);
     await succeed('storage volume snapshot fast data before');
     assert.match((await muster('volume restore fast data before'))[2], /is in use.*"muster stop web"/);
     await succeed('storage volume detach fast data web');
@@ -128,7 +128,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     await succeed('storage volume copy fast/data local/now');
     assert.match(await succeed('volume list local'), /^local +now .*\n^local +past /m);
     await succeed('storage volume delete fast data/before');
-    assert.match((await muster('volume restore fast data before'))[2], /there are: snap0/);
+    assert.match((await muster('volume restore fast data before'))[2], /available: snap0/);
   });
 
   it('deletes volumes and pools that nothing uses', async () => {
@@ -158,7 +158,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
 
   it('says that a root disk stays in its pool when another one is named', async () => {
     await succeed('storage create second btrfs');
-    assert.match(await succeed('launch busybox stay --no-start'), /stay created on n1/);
+    assert.match(await succeed('launch busybox stay --no-start'), /stay is created on n1/);
     await succeed('device override stay root pool=second');
     await waitUntilFound(
       'a word about the pool',

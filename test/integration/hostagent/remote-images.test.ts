@@ -136,7 +136,7 @@ describe('hostagent/image: what comes over the network', () => {
       /has none for containers with the digest/,
       `sha256:${'0'.repeat(64)}`,
     ],
-    ['a remote that is not there', { remote: 'theirs', alias: 'small' }, /there are: ours/],
+    ['a remote that is not there', { remote: 'theirs', alias: 'small' }, /available: ours/],
     ['this host itself', { url: 'http://127.0.0.1:1/a.tar' }, /127\.0\.0\.1 is not on the public Internet/],
     ['this host by another number', { url: 'http://2130706433:1/a.tar' }, /is not on the public Internet/],
     ['this host by IPv6', { url: 'http://[::ffff:127.0.0.1]:1/a.tar' }, /is not on the public Internet/],

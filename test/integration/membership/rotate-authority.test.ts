@@ -330,7 +330,7 @@ describe("daemon: exchanging the cluster's authority", function () {
     assert.equal(unasked.code, 2);
     assert.match(
       unasked.stderr,
-      /including that of \S+\. To stay logged in, use the renewed admin\.kubeconfig on a member, or omit --now\..*\n.*stdin is not a terminal; pass --yes to confirm/,
+      /including that of \S+\. To stay logged in, use the renewed admin\.kubeconfig on a member, or omit --now\..*\n.*stdin is not a terminal; to confirm, pass --yes/,
     );
     assert.equal(await authorityOn('n1'), held.newPem);
     await assert.rejects(

@@ -19,7 +19,7 @@ describe('cli: muster launch', () => {
     [{ config: ['limits.memory=128Mi'] }, { resources: { memory: '128Mi' } }],
     [{ config: ['limits.memory=1.5GB'] }, { resources: { memory: '1.5G' } }],
     [{ config: ['limits.cpu=two'] }, /^limits\.cpu: "two" is not a number, or a set/],
-    [{ config: ['raw.lxc=x'] }, /^an instance has no setting "raw\.lxc"; there are limits\.cpu, /],
+    [{ config: ['raw.lxc=x'] }, /^an instance has no setting "raw\.lxc"; valid keys: limits\.cpu, /],
     [{ config: ['boot.autostart=true'] }, /is not supported; use the field spec\.running/],
     [{ profile: ['a', 'b'] }, { profiles: ['a', 'b'] }],
     [{ profiles: false }, { profiles: [] }],
@@ -142,7 +142,7 @@ describe('cli: muster config', () => {
       keys.map((key) => readConfigKey(spec, key)),
       ['1Gi', '', 'b', '', ''],
     );
-    assert.throws(() => readConfigKey(spec, 'nonsense'), /an instance has no setting "nonsense"; there are /);
+    assert.throws(() => readConfigKey(spec, 'nonsense'), /an instance has no setting "nonsense"; valid keys: /);
   });
 });
 

@@ -72,7 +72,7 @@ async function launchInstance(
   const { apiVersion, kind } = instances;
   const wanted = { apiVersion, kind, metadata: { namespace, name }, spec };
   const created = await createWithVolumes(connection, wanted, pool, wishes.volume ?? []);
-  console.error(`${wishes.start === false ? 'Making' : 'Launching'} ${name}`);
+  console.error(`${wishes.start === false ? 'Creating' : 'Launching'} ${name}`);
   if (wishes.wait !== false) await awaitLaunch(connection, created);
 }
 

@@ -85,7 +85,7 @@ async function ensure<T extends KubernetesObject>(
     const isNo = (['BadRequest', 'Forbidden', 'Invalid'] as const).some((reason) =>
       isApiError(error, reason),
     );
-    throw isNo ? new HostRefused(`making ${resource.kind} ${name}`, { cause: error }) : error;
+    throw isNo ? new HostRefused(`creating ${resource.kind} ${name}`, { cause: error }) : error;
   }
 }
 
