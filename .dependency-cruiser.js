@@ -29,7 +29,7 @@ const homes = {
   'js-yaml': ['src/apiserver/', 'src/daemon/', 'src/manifests/', 'src/membership/'],
   chokidar: ['src/manifests/', 'src/hostagent/sensors/'],
   'acme-client': ['src/membership/acme/'],
-  s3mini: ['src/backup/s3-shelf.ts'],
+  s3mini: ['src/backup/s3-store.ts'],
   'age-encryption': ['src/backup/encryption.ts'],
   pino: ['src/base/logger.ts'],
 };
@@ -91,7 +91,7 @@ export default {
       severity: 'error',
       from: {
         path: '^src/',
-        pathNot: ['^src/apiserver/', '^src/consensus/', '^src/membership/authority/stored-exchange.ts$'],
+        pathNot: ['^src/apiserver/', '^src/consensus/', '^src/membership/authority/stored-rotation.ts$'],
       },
       to: { path: '^src/consensus/store/writable-store.ts$' },
     },

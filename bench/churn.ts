@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 
 import type { LabMember } from '../scripts/lab/spec.ts';
 import type { ChurnOrder, ChurnProgress } from './churn/churn-process.ts';
-import { judgeGrowth, raisePeaks, type MemberUse, type Stretch } from './churn/judge-growth.ts';
+import { evaluateGrowth, raisePeaks, type MemberUse, type Stretch } from './churn/evaluate-growth.ts';
 import { describeVerdict, isProof, writeReport, type ChurnResult } from './churn/write-report.ts';
 import { startBenchCluster } from './kit/bench-cluster.ts';
 import { waitUntilSettled } from './kit/wait-until-settled.ts';
@@ -51,7 +51,7 @@ const result: ChurnResult = {
     clients: order.clients,
     valueBytes: order.valueBytes,
   },
-  ...{ failures: last.failures, stretches, growth: judgeGrowth(names, stretches) },
+  ...{ failures: last.failures, stretches, growth: evaluateGrowth(names, stretches) },
   ...(last.firstFailure === undefined ? {} : { firstFailure: last.firstFailure }),
 };
 const report = writeReport(result);
@@ -80,7 +80,7 @@ async function run(toDo: ChurnOrder): Promise<{ stretches: readonly Stretch[]; l
       const seconds = (nowMs - current.startedMs) / 1_000;
       const stretch: Stretch = { writes: progress.writes - current.writes, seconds, peaks: current.peaks };
       done.push(stretch);
-      tell(progress, stretch);
+      notify(progress, stretch);
       Object.assign(current, { writes: progress.writes, startedMs: nowMs, peaks: [] });
     }
     if (progress.isOver) return { stretches: done, last: progress };
@@ -138,7 +138,7 @@ async function databaseBytes({ dataDirectory }: LabMember): Promise<number> {
   return sizes.reduce((sum, size) => sum + size, 0);
 }
 
-function tell(progress: ChurnProgress, { writes: written, seconds, peaks }: Stretch): void {
+function notify(progress: ChurnProgress, { writes: written, seconds, peaks }: Stretch): void {
   const rate = (written / seconds).toFixed(0);
   const figures = peaks.map(({ memoryBytes, diskBytes }, index) => {
     const megabytes = (bytes: number): string => (bytes / 1e6).toFixed(0);

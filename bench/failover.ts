@@ -71,8 +71,8 @@ async function runRound(
   const over = new AbortController();
   const writer = new JsonClient(bench.endpoint(first));
   const readers = survivors.map((member) => new JsonClient(bench.endpoint(member)));
-  const writes = keepWriting(writer, over.signal);
-  const reads = readers.map((reader) => keepReading(reader, over.signal));
+  const writes = writeInLoop(writer, over.signal);
+  const reads = readers.map((reader) => readInLoop(reader, over.signal));
   await delay(steadyMs);
   const endedAtMs = performance.now();
   await end(leader);
@@ -106,7 +106,7 @@ async function stop(member: LabMember): Promise<void> {
   await endProcess(identity, stopGraceMs);
 }
 
-function keepWriting(client: JsonClient, over: AbortSignal) {
+function writeInLoop(client: JsonClient, over: AbortSignal) {
   const acknowledgedMs: number[] = [];
   let refused = 0;
   const path = '/api/v1/namespaces/default/configmaps/failover';
@@ -123,7 +123,7 @@ function keepWriting(client: JsonClient, over: AbortSignal) {
   return { acknowledgedMs, refused: () => refused, done: run() };
 }
 
-function keepReading(client: JsonClient, over: AbortSignal) {
+function readInLoop(client: JsonClient, over: AbortSignal) {
   const samplesMs: number[] = [];
   let failed = 0;
   const run = async (): Promise<void> => {

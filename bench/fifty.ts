@@ -10,13 +10,13 @@ import type { ApiEndpoint } from '../src/runtime/api-connection.ts';
 import { createClusterApi } from '../src/runtime/create-cluster-api.ts';
 import { issueJoinToken } from '../src/membership/client/issue-join-token.ts';
 import { readKubeconfig } from '../src/membership/client/read-kubeconfig.ts';
-import { describeTestFolder } from '../scripts/lab/checkout.ts';
+import { describeTestDirectory } from '../scripts/lab/checkout.ts';
 import { ensureMemberNetwork } from '../scripts/lab/host-network.ts';
 import { createLab } from '../scripts/lab/lab.ts';
 import { findMember, startJoining } from '../scripts/lab/member-process.ts';
 import { sendSignal, waitUntilGone } from '../scripts/lab/processes.ts';
 import type { LabMember } from '../scripts/lab/spec.ts';
-import { keepAsking, type Answers } from './fifty/keep-asking.ts';
+import { pollApi, type Answers } from './fifty/poll-api.ts';
 import { readView, waitForView, type Roles } from './fifty/member-view.ts';
 import { JsonClient } from './kit/json-client.ts';
 import { formatFigure, formatMarkdownTable } from './kit/markdown-table.ts';
@@ -38,12 +38,12 @@ const ownAnswer = '/apis/muster.dev/v1alpha1/clusters/cluster?resourceVersion=0'
 const leadersAnswer = '/apis/muster.dev/v1alpha1/clusters/cluster';
 
 const lab = createLab({
-  ...{ name: 'fifty', subnet: 61, directory: describeTestFolder('bench-fifty') },
+  ...{ name: 'fifty', subnet: 61, directory: describeTestDirectory('bench-fifty') },
   runArguments: () => drivers,
 });
 const members = Array.from({ length: count }, (_, index) => lab.member(index + 1));
 
-const logFolder = describeTestFolder('bench-fifty-logs');
+const logDirectory = describeTestDirectory('bench-fifty-logs');
 const wantedRoles: Roles = { voters: 3, standbys: 2, spares: count - 5 };
 
 await lab.purge();
@@ -53,8 +53,8 @@ try {
   if (flags.out !== undefined) await writeFile(flags.out, text);
 } finally {
   for (const { name, logFile } of members)
-    await cp(logFile, path.join(logFolder, `${name}.log`)).catch(() => undefined);
-  console.log(`the members' logs are in ${logFolder}`);
+    await cp(logFile, path.join(logDirectory, `${name}.log`)).catch(() => undefined);
+  console.log(`the members' logs are in ${logDirectory}`);
   await lab.purge();
 }
 
@@ -198,8 +198,8 @@ async function kill(member: LabMember): Promise<void> {
 async function whileAsking(asked: readonly LabMember[], act: () => Promise<void>): Promise<Asked> {
   const over = new AbortController();
   const asking = Promise.all([
-    keepAsking(asked, endpointOf, ownAnswer, over.signal),
-    keepAsking(asked, endpointOf, leadersAnswer, over.signal),
+    pollApi(asked, endpointOf, ownAnswer, over.signal),
+    pollApi(asked, endpointOf, leadersAnswer, over.signal),
   ]);
   try {
     await act();

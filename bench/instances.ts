@@ -4,7 +4,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { availableParallelism, loadavg } from 'node:os';
 import path from 'node:path';
 
-import { describeTestFolder } from '../scripts/lab/checkout.ts';
+import { describeTestDirectory } from '../scripts/lab/checkout.ts';
 import { readFlags } from '../scripts/read-flags.ts';
 import { buildBenchImage } from './systems/build-bench-image.ts';
 import { countPrograms } from './instances/count-programs.ts';
@@ -20,7 +20,7 @@ import type { System } from './systems/system.ts';
 const memberCount = 3;
 const image = 'busybox';
 const reportFile = path.join(import.meta.dirname, '../docs/benchmarks/instances.md');
-const directory = describeTestFolder('bench-images');
+const directory = describeTestDirectory('bench-images');
 const systems: System[] = [];
 const parts = [
   { name: 'times', needsLxd: true, measure: () => measureTimes(systems, image, quick) },

@@ -1,4 +1,4 @@
-// `npm run bench:live-moves`: how long a busy virtual machine stands still when it moves [--moves 50] [--out FILE].
+// `npm run bench:live-moves`: how long a busy VM stands still when it moves [--moves 50] [--out FILE].
 import assert from 'node:assert/strict';
 import { statSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -22,7 +22,7 @@ const flags = readFlags({
 });
 const goalMs = 1_000;
 const moveMs = 120_000;
-// It starts no program, which takes long on an emulated processor.
+// It starts no program, which takes long on an emulated CPU.
 const counter = 'mkfifo /run/never; while n=$((n + 1)); do echo $n; read -t 0.05 <>/run/never; done';
 
 const cluster = await startTestCluster({ name: 'blive', subnet: 190, members: 2 });

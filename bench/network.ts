@@ -23,13 +23,13 @@ interface Kind {
   readonly title: string;
   readonly network: string;
   readonly spec: Network['spec'];
-  /** Where the network gives no addresses: the first three octets of those that the cards take. */
+  /** Where the network gives no addresses: the first three octets of those that the NICs take. */
   readonly own?: string;
 }
 
 const { quick } = readFlags({ quick: { type: 'boolean', default: false } });
 const [rounds, seconds] = quick ? [1, 1] : [3, 2];
-const [owners, cardsEach] = [4, 25];
+const [owners, nicsEach] = [4, 25];
 const vxlan = { type: 'bridge', bridge: { mode: 'vxlan' } } as const;
 const kinds: readonly Kind[] = [
   { title: 'bridge', network: 'plain', spec: { type: 'bridge' } },
@@ -80,7 +80,7 @@ for (const { title, network, spec, own } of kinds) {
   if (network !== 'plain') paths.set(`between: ${title}`, [first, far]);
 }
 
-// These two have no row of a hundred cards: each card takes an address that it names, or a whole interface.
+// These two have no row of a hundred NICs: each NIC takes an address that it names, or a whole interface.
 const labSubnet = cluster.lab.member(1).ipAddress.replace(/\.\d+$/, '');
 await applyNetwork(cluster, 'behind', {
   type: 'routed',
@@ -143,9 +143,9 @@ function formatPaths(where: string, peer: string): string {
   return formatMarkdownTable(['', 'Mbit/s', `% of ${peer}`, 'round trip, µs'], rows);
 }
 
-/** From the request until containers with so many cards run. */
+/** From the request until containers with so many NICs run. */
 async function timeLaunch(network: string, count: number): Promise<number> {
-  const cards = Array.from(
+  const nics = Array.from(
     { length: count },
     (_none, index) => [`eth${index}`, { type: 'nic', nic: { network } }] as const,
   );
@@ -153,7 +153,7 @@ async function timeLaunch(network: string, count: number): Promise<number> {
     const guest = buildGuest({ name: `many-${index}`, member: 'n1', nic: { network } });
     return {
       ...guest,
-      spec: { ...guest.spec, devices: { ...guest.spec.devices, ...Object.fromEntries(cards) } },
+      spec: { ...guest.spec, devices: { ...guest.spec.devices, ...Object.fromEntries(nics) } },
     };
   });
   const ms = await time(async () => {
@@ -178,8 +178,8 @@ const plugged = [
 ];
 for (const { title, network } of kinds) {
   console.log(`100 NICs: ${title}`);
-  const [few, all] = [await timeLaunch(network, 1), await timeLaunch(network, cardsEach)];
-  plugged.push([title, ...[few, all, (all - few) / (owners * (cardsEach - 1))].map(formatFigure)]);
+  const [few, all] = [await timeLaunch(network, 1), await timeLaunch(network, nicsEach)];
+  plugged.push([title, ...[few, all, (all - few) / (owners * (nicsEach - 1))].map(formatFigure)]);
 }
 
 const report = `# Networks compared with plain Linux links
@@ -198,7 +198,7 @@ ${formatPaths('between: ', 'the members’ own wire')}
 
 ## Setting up 100 NICs
 
-Milliseconds until ${owners} containers on one member run, with one NIC each and with ${cardsEach}; one sample.
+Milliseconds until ${owners} containers on one member run, with one NIC each and with ${nicsEach}; one sample.
 
 ${formatMarkdownTable(['', `${owners} NICs`, '100 NICs', 'per NIC'], plugged)}
 

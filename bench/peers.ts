@@ -4,7 +4,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { availableParallelism, loadavg } from 'node:os';
 import path from 'node:path';
 
-import { describeTestFolder } from '../scripts/lab/checkout.ts';
+import { describeTestDirectory } from '../scripts/lab/checkout.ts';
 import { readFlags } from '../scripts/read-flags.ts';
 import { medianOf } from './kit/latencies.ts';
 import { formatFigure } from './kit/markdown-table.ts';
@@ -48,7 +48,7 @@ if (chosen.some((name) => !allNames.includes(name)))
   throw new Error(`--only takes some of ${allNames.join()}, not "${only}"`);
 
 const launch = { image: 'busybox', pool: 'btrfs' };
-const directory = describeTestFolder('bench-peers');
+const directory = describeTestDirectory('bench-peers');
 const reports = path.join(import.meta.dirname, '../docs/benchmarks');
 const failed: string[] = [];
 

@@ -54,7 +54,7 @@ const scenarios: readonly Scenario[] = [
   },
 ];
 
-/** In seconds; of the processor with all threads, the garbage collector's too. */
+/** In seconds; of the CPU with all threads, the garbage collector's too. */
 async function time(work: () => Promise<void>): Promise<{ readonly cpu: number; readonly wall: number }> {
   const [before, startedMs] = [process.cpuUsage(), performance.now()];
   await work();

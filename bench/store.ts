@@ -1,5 +1,5 @@
 // `npm run bench:store`: Muster's store and API beside etcd, on the same three hosts, in the same run.
-import { describeTestFolder } from '../scripts/lab/checkout.ts';
+import { describeTestDirectory } from '../scripts/lab/checkout.ts';
 import { startBenchCluster } from './kit/bench-cluster.ts';
 import { ApiClient } from './store/api-client.ts';
 import { fetchEtcd, startEtcdCluster } from './store/etcd-cluster.ts';
@@ -35,7 +35,7 @@ const report = (line: string): void => console.log(line);
 if (process.getuid?.() !== 0) throw new Error('network namespaces need root: sudo npm run bench:store');
 await fetchEtcd(report);
 await using muster = await startBenchCluster({ name: 'bstore', subnet: 90, members: 3, report });
-const etcd = await startEtcdCluster(muster.members, describeTestFolder('bench-etcd'));
+const etcd = await startEtcdCluster(muster.members, describeTestDirectory('bench-etcd'));
 try {
   const systems: Systems = { muster, etcd };
   const admin = new ApiClient(apiTarget(systems, 0));

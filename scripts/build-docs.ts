@@ -17,7 +17,7 @@ function failAt(problems: readonly string[]): void {
 }
 
 /** The decisions are too many for a side bar: their index lists them. */
-function listFolder(page: string): readonly string[] {
+function listDirectory(page: string): readonly string[] {
   if (!page.endsWith('/index.md') || page.startsWith('adr/')) return [page];
   const all = globSync(`${path.dirname(page)}/*.md`, { cwd: pages });
   return [
@@ -27,7 +27,7 @@ function listFolder(page: string): readonly string[] {
 
 rmSync(work, { recursive: true, force: true });
 failAt(stagePages(root, pages));
-const nav = JSON.stringify(readNavigation(readFileSync(path.join(pages, 'index.md'), 'utf8'), listFolder));
+const nav = JSON.stringify(readNavigation(readFileSync(path.join(pages, 'index.md'), 'utf8'), listDirectory));
 const unlisted = globSync('**/*.md', { cwd: pages, exclude: ['adr/**', 'repository/**'] }).filter(
   (page) => !nav.includes(`"${page}"`),
 );

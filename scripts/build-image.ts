@@ -8,7 +8,7 @@ import { root } from './root.ts';
 const busybox = '/bin/busybox';
 // Applets that Linux expects at fixed places; all others go to /bin.
 const inSbin = new Set(['init', 'udhcpc', 'ip', 'ifconfig', 'route', 'getty', 'halt', 'poweroff', 'reboot']);
-const emptyFolders = ['dev', 'proc', 'sys', 'run', 'tmp', 'root', 'var/log', 'mnt', 'bin', 'sbin'];
+const emptyDirectories = ['dev', 'proc', 'sys', 'run', 'tmp', 'root', 'var/log', 'mnt', 'bin', 'sbin'];
 
 /**
  * Builds a system container image from Debian's `busybox-static`, in LXD's unified form: one tarball with
@@ -42,7 +42,7 @@ export async function buildBusyboxImage(target: string, creationDate = 0): Promi
 }
 
 export async function fillRootfs(rootfs: string): Promise<void> {
-  for (const folder of emptyFolders) await mkdir(path.join(rootfs, folder), { recursive: true });
+  for (const directory of emptyDirectories) await mkdir(path.join(rootfs, directory), { recursive: true });
   await chmod(path.join(rootfs, 'tmp'), 0o1777);
   await cp(busybox, path.join(rootfs, 'bin', 'busybox'));
   const applets = (await runCommand(busybox, ['--list'])).split('\n').filter((name) => name !== '');

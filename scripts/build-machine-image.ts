@@ -27,7 +27,7 @@ mount --move /dev /root/dev
 mount --move /proc /root/proc
 exec switch_root /root /sbin/init
 `;
-// The kernel's checks of its timers and ciphers take long, or fail, on an emulated processor.
+// The kernel's checks of its timers and ciphers take long, or fail, on an emulated CPU.
 const bootEntry = `linux /vmlinuz
 initrd /initrd
 options console=ttyS0 quiet no_timer_check cryptomgr.notests
@@ -63,7 +63,7 @@ export async function packMachineImage(rootfs: string, sizeMib: number, target: 
   }
 }
 
-/** The busybox of the container image, as a virtual machine. */
+/** The busybox of the container image, as a VM. */
 export async function buildBusyboxMachine(target: string): Promise<void> {
   const rootfs = await mkdtemp(path.join(tmpdir(), 'muster-image-'));
   try {

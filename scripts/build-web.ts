@@ -8,8 +8,8 @@ import { build, type Metafile } from 'esbuild';
 
 import { root } from './root.ts';
 
-const folder = path.join(root, 'build', 'web');
-const assets = path.join(folder, 'assets');
+const directory = path.join(root, 'build', 'web');
+const assets = path.join(directory, 'assets');
 const limits = { firstLoadBytes: 100_000, lazyPartBytes: 150_000 };
 const keptMs = 24 * 3_600_000;
 
@@ -45,7 +45,7 @@ async function writeAsset(name: string, content: Uint8Array): Promise<number> {
   return (await stat(`${file}.gz`)).size;
 }
 
-/** Members serve the folder meanwhile. */
+/** Members serve the directory meanwhile. */
 async function replaceFile(file: string, content: string | Uint8Array): Promise<void> {
   await writeFile(`${file}.${process.pid}`, content);
   await rename(`${file}.${process.pid}`, file);
@@ -90,9 +90,9 @@ if (firstLoadBytes > limits.firstLoadBytes || lazyPartBytes > limits.lazyPartByt
   );
 
 const template = await readFile(path.join(root, 'web', 'index.html'), 'utf8');
-await writeFile(path.join(folder, 'sizes.json'), JSON.stringify({ firstLoadBytes, lazyPartBytes }));
+await writeFile(path.join(directory, 'sizes.json'), JSON.stringify({ firstLoadBytes, lazyPartBytes }));
 await replaceFile(
-  path.join(folder, 'index.html'),
+  path.join(directory, 'index.html'),
   template.replace('<!-- assets -->', first.map(formatTag).join('\n    ')),
 );
 await removeOldAssets();

@@ -7,8 +7,8 @@ import { build } from 'esbuild';
 import { bundleOptions } from './bundle-options.ts';
 import { root } from './root.ts';
 
-const appFolder = path.join(root, 'build', 'app');
-const binFolder = path.join(root, 'build', 'bin');
+const appDirectory = path.join(root, 'build', 'app');
+const binDirectory = path.join(root, 'build', 'bin');
 
 /** What starts by itself, and how Node is started for it. */
 const programs = {
@@ -47,31 +47,31 @@ async function buildProgram(name: ProgramName): Promise<void> {
   await build({
     ...bundleOptions,
     absWorkingDir: root,
-    outdir: appFolder,
+    outdir: appDirectory,
     entryPoints: { ...entries },
     chunkNames: `${name}-[name]-[hash]`,
   });
-  const launcher = path.join(binFolder, name);
+  const launcher = path.join(binDirectory, name);
   await writeFile(launcher, launcherOf(name));
   await chmod(launcher, 0o755);
 }
 
 /** A member that runs loads some of its files late, so those of the last builds stay for a day. */
 async function removeOldFiles(): Promise<void> {
-  for (const name of await readdir(appFolder)) {
-    const file = path.join(appFolder, name);
+  for (const name of await readdir(appDirectory)) {
+    const file = path.join(appDirectory, name);
     if ((await stat(file)).mtimeMs < Date.now() - keptMs) await rm(file);
   }
 }
 
 const started = performance.now();
-await mkdir(appFolder, { recursive: true });
-await mkdir(binFolder, { recursive: true });
+await mkdir(appDirectory, { recursive: true });
+await mkdir(binDirectory, { recursive: true });
 // The launchers are as new as what they were built from, also when a source changes meanwhile.
 const startedAt = new Date();
 await Promise.all([buildProgram('musterd'), buildProgram('muster')]);
 await Promise.all(
-  ['musterd', 'muster'].map((name) => utimes(path.join(binFolder, name), startedAt, startedAt)),
+  ['musterd', 'muster'].map((name) => utimes(path.join(binDirectory, name), startedAt, startedAt)),
 );
 await removeOldFiles();
 console.log(`build: bundled musterd and muster in ${Math.round(performance.now() - started)} ms`);

@@ -18,14 +18,14 @@ const musterd = await import('../src/daemon/build-program.ts');
 await keep('docs/reference/commands', buildCommandPages(muster.buildProgram(), musterd.buildProgram()));
 
 async function write(name: string, files: ReadonlyMap<string, string>): Promise<void> {
-  const folder = join(root, name);
-  await mkdir(folder, { recursive: true });
-  const stale = (await readdir(folder)).filter((file) => !files.has(file));
-  await Promise.all(stale.map((file) => rm(join(folder, file))));
+  const directory = join(root, name);
+  await mkdir(directory, { recursive: true });
+  const stale = (await readdir(directory)).filter((file) => !files.has(file));
+  await Promise.all(stale.map((file) => rm(join(directory, file))));
   await Promise.all(
     [...files].map(async ([file, text]) => {
       // A file that is touched would make the bundle look old.
-      const target = join(folder, file);
+      const target = join(directory, file);
       if ((await readFile(target, 'utf8').catch(() => '')) !== text) await writeFile(target, text);
     }),
   );

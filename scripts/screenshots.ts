@@ -93,7 +93,10 @@ const flags = readFlags({
   kubeconfig: { type: 'string', default: '' },
   only: { type: 'string', default: '' },
 });
-const [folder, docsFolder] = [path.join(root, 'build', 'screenshots'), path.join(root, 'docs', 'pictures')];
+const [directory, docsDirectory] = [
+  path.join(root, 'build', 'screenshots'),
+  path.join(root, 'docs', 'pictures'),
+];
 
 await using cleanUp = new AsyncDisposableStack();
 const cluster =
@@ -107,7 +110,7 @@ if (cluster !== undefined) {
 }
 const host = cluster === undefined ? '/proc/self/ns/net' : await addVisitorHost(cluster.lab);
 const browser = cleanUp.use(await launchChromium(host));
-await Promise.all([folder, docsFolder].map((one) => mkdir(one, { recursive: true })));
+await Promise.all([directory, docsDirectory].map((one) => mkdir(one, { recursive: true })));
 
 for (const [look, settings] of Object.entries(looks)) {
   const isWanted = (name: string): boolean => new RegExp(flags.only).test(`${name}.${look}`);
@@ -117,10 +120,10 @@ for (const [look, settings] of Object.entries(looks)) {
   visit.expect(/404.*instances\/search/); // the plan asks whether it is there
   const shoot = async (name: string): Promise<void> => {
     await sleep(2_500); // for what is asked, and not watched
-    const file = path.join(folder, `${name}.${look}.png`);
+    const file = path.join(directory, `${name}.${look}.png`);
     await visit.page.screenshot({ path: file });
     if (cluster !== undefined && (look === 'light' || alsoInDocs.includes(`${name}.${look}`)))
-      await copyFile(file, path.join(docsFolder, look === 'light' ? `${name}.png` : path.basename(file)));
+      await copyFile(file, path.join(docsDirectory, look === 'light' ? `${name}.png` : path.basename(file)));
     console.log(file);
   };
   const link = await forwarder.nextLink();

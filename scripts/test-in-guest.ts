@@ -1,4 +1,4 @@
-// node scripts/test-in-guest.ts test/guest/NAME.ts [PATTERN]: runs those cases in a virtual machine, and shows them as they end.
+// node scripts/test-in-guest.ts test/guest/NAME.ts [PATTERN]: runs those cases in a VM, and shows them as they end.
 import { runInGuest } from './lab/run-in-guest.ts';
 
 const [file, pattern] = process.argv.slice(2);

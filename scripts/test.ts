@@ -25,7 +25,7 @@ const chosen = levels.filter(({ name, isLong = false }) =>
 );
 const runs = planRuns(chosen, files);
 const outcomes = new Map<string, Outcome>();
-// Most tests wait more than they work: one more than there are processors keeps those busy.
+// Most tests wait more than they work: one more than there are CPUs keeps those busy.
 await runAll(
   runs.filter(({ level }) => level.isTimed !== true),
   availableParallelism() + 1,

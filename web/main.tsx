@@ -20,7 +20,7 @@ import { linkToPage, root } from './model/links.ts';
 import { capitalize } from './model/words.ts';
 import { Frame } from './pages/frame.tsx';
 import { LoginPage } from './pages/login-page.tsx';
-import { tell } from './widgets/toasts.tsx';
+import { report } from './widgets/toasts.tsx';
 
 const loginError = signal<string | undefined>(undefined);
 const isLeaving = signal(false);
@@ -38,7 +38,7 @@ async function takeFragment(): Promise<void> {
     if (own !== null) rememberNamespace(own);
   } catch (error) {
     // Whoever is signed in sees no page for signing in.
-    if (isApiError(error, 'Conflict')) tell({ text: capitalize(error.message), isError: true });
+    if (isApiError(error, 'Conflict')) report({ text: capitalize(error.message), isError: true });
     else loginError.value = describeError(error);
   }
 }

@@ -25,13 +25,13 @@ export interface ApiFigures {
   readonly operations: number;
 }
 
-const folder = path.join(import.meta.dirname, '../../docs/benchmarks');
+const directory = path.join(import.meta.dirname, '../../docs/benchmarks');
 
 /** `docs/benchmarks/api.md` and `api.svg`; a quick run goes to files of its own. */
 export async function writeApiReport(figures: ApiFigures, name: string): Promise<string> {
-  await mkdir(folder, { recursive: true });
-  await writeFile(path.join(folder, `${name}.svg`), drawPlots(plotCalls(figures.calls)));
-  const file = path.join(folder, `${name}.md`);
+  await mkdir(directory, { recursive: true });
+  await writeFile(path.join(directory, `${name}.svg`), drawPlots(plotCalls(figures.calls)));
+  const file = path.join(directory, `${name}.md`);
   const options = await resolveConfig(file);
   await writeFile(file, await format(describe(figures, name), { ...options, parser: 'markdown' }));
   return file;

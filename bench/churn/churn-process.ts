@@ -40,8 +40,8 @@ async function churn(order: ChurnOrder): Promise<void> {
     client.create(namespace, `churn-${key}`, nextValue()),
   );
   const done: Done = { next: 0, writes: 0, failures: 0 };
-  tell(done, false);
-  const timer = setInterval(() => tell(done, false), reportMs);
+  report(done, false);
+  const timer = setInterval(() => report(done, false), reportMs);
   await spread(
     order.writes,
     connections,
@@ -51,10 +51,10 @@ async function churn(order: ChurnOrder): Promise<void> {
   );
   clearInterval(timer);
   for (const connection of connections) connection.close();
-  tell(done, true);
+  report(done, true);
 }
 
-function tell({ writes, failures, firstFailure }: Done, isOver: boolean): void {
+function report({ writes, failures, firstFailure }: Done, isOver: boolean): void {
   const progress: ChurnProgress = {
     ...{ writes, failures, isOver },
     ...(firstFailure === undefined ? {} : { firstFailure }),

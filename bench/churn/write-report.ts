@@ -1,5 +1,5 @@
 import { formatFigure, formatMarkdownTable } from '../kit/markdown-table.ts';
-import type { Growth, Stretch } from './judge-growth.ts';
+import type { Growth, Stretch } from './evaluate-growth.ts';
 
 export interface ChurnResult {
   readonly command: string;

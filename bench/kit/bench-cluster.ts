@@ -2,7 +2,7 @@ import path from 'node:path';
 
 import type { ApiEndpoint } from '../../src/runtime/api-connection.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
-import { describeTestFolder } from '../../scripts/lab/checkout.ts';
+import { describeTestDirectory } from '../../scripts/lab/checkout.ts';
 import { createLab, type Lab } from '../../scripts/lab/lab.ts';
 import { findMember } from '../../scripts/lab/member-process.ts';
 import type { LabMember } from '../../scripts/lab/spec.ts';
@@ -30,7 +30,7 @@ export interface BenchClusterOptions {
 
 export async function startBenchCluster(options: BenchClusterOptions): Promise<BenchCluster> {
   const { name, subnet, report, runArguments = [] } = options;
-  const directory = describeTestFolder(`bench-${name}`);
+  const directory = describeTestDirectory(`bench-${name}`);
   const lab = createLab({ name, subnet, directory, runArguments: () => runArguments });
   // Left by a run that was killed.
   await lab.purge();

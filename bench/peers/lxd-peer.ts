@@ -72,7 +72,7 @@ export async function openLxdPeer(daemons: LxdDaemons, client: ApiEndpoint): Pro
   };
 }
 
-/** In LXD's unified form, in a new folder beside the disk. */
+/** In LXD's unified form, in a new directory beside the disk. */
 async function wrapMachineImage(qcow2: string): Promise<string> {
   const work = await mkdtemp(`${qcow2}.`);
   const file = path.join(work, 'image.tar');

@@ -5,7 +5,7 @@ import { takeTurns } from '../kit/take-turns.ts';
 import { discard, namesOf, time } from '../systems/system.ts';
 import type { Row, Trial } from './peer.ts';
 
-/** Of the systems that have KVM: an emulated processor would be all that is measured. */
+/** Of the systems that have KVM: an emulated CPU would be all that is measured. */
 export async function measureMachines({ peers, launch, directory, isQuick }: Trial): Promise<readonly Row[]> {
   const hasKvm = await Promise.all(peers.map((peer) => peer.hasKvm()));
   const able = peers.filter((_, index) => hasKvm[index]);

@@ -4,7 +4,7 @@ import type { DiskSystem, Launch } from '../systems/system.ts';
 
 /** One of the systems that are compared, as a cluster of three. */
 export interface Peer extends DiskSystem {
-  /** A stopped container without a network card. */
+  /** A stopped container without a NIC. */
   createBare(name: string, launch: Required<Launch>): Promise<void>;
   /** Reads every instance whole, and answers their names. */
   list(): Promise<readonly string[]>;
@@ -19,7 +19,7 @@ export interface Peer extends DiskSystem {
   revive(member: LabMember): Promise<void>;
   hasKvm(): Promise<boolean>;
   addMachineImage(name: string, qcow2: string): Promise<void>;
-  /** With one processor and 256MiB. */
+  /** With one CPU and 256MiB. */
   launchMachine(name: string, launch: Required<Launch>): Promise<void>;
 }
 

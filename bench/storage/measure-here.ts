@@ -1,6 +1,6 @@
 import { mkdir, rm } from 'node:fs/promises';
 
-import { describeTestFolder } from '../../scripts/lab/checkout.ts';
+import { describeTestDirectory } from '../../scripts/lab/checkout.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { buildBenchImage } from '../systems/build-bench-image.ts';
 import { startLxdDaemons } from '../systems/lxd-daemons.ts';
@@ -16,7 +16,7 @@ export async function measureHere(
   keep: (rows: readonly Row[]) => void,
 ): Promise<void> {
   await using cleanUp = new AsyncDisposableStack();
-  const directory = describeTestFolder('bench-images');
+  const directory = describeTestDirectory('bench-images');
   await rm(directory, { recursive: true, force: true });
   await mkdir(directory);
   cleanUp.defer(() => rm(directory, { recursive: true }));

@@ -69,7 +69,7 @@ async function bringCeph(
     servesOldClients: true,
   });
   cleanUp.defer(() => ceph.remove());
-  // The tool `ceph` is slow to start without a real processor, so the OSD pools are made here.
+  // The tool `ceph` is slow to start without a real CPU, so the OSD pools are made here.
   for (const name of ['muster-ceph', 'muster-ceph-far', 'ceph', 'ceph-far'])
     await ceph.run('ceph', 'osd', 'pool', 'create', name);
   const key = await ceph.run('ceph', 'auth', 'get-key', 'client.admin');

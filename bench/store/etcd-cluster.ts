@@ -33,10 +33,10 @@ export async function fetchEtcd(report: (line: string) => void): Promise<void> {
   if (existsSync(program)) return;
   report('fetching the Debian package etcd-server');
   await mkdir(path.join(root, 'build'), { recursive: true });
-  const folder = await mkdtemp(path.join(root, 'build', 'etcd-'));
+  const directory = await mkdtemp(path.join(root, 'build', 'etcd-'));
   const script = 'cd "$0" && apt-get download -q etcd-server && dpkg-deb -x etcd-server_*.deb .';
-  await runCommand('sh', ['-c', script, folder], { timeoutMs: 120_000 });
-  await rename(folder, path.join(root, 'build', 'etcd'));
+  await runCommand('sh', ['-c', script, directory], { timeoutMs: 120_000 });
+  await rename(directory, path.join(root, 'build', 'etcd'));
 }
 
 export async function startEtcdCluster(

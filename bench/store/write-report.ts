@@ -22,15 +22,15 @@ export interface StoreFigures {
   readonly usage: readonly UsageFigures[];
 }
 
-const folder = path.join(import.meta.dirname, '..', '..', 'docs', 'benchmarks');
+const directory = path.join(import.meta.dirname, '..', '..', 'docs', 'benchmarks');
 
 /** `docs/benchmarks/store.md` and `store.svg`; a quick run goes to files of its own, so that it replaces nothing. */
 export async function writeReport(figures: StoreFigures, name: string): Promise<string> {
-  await mkdir(folder, { recursive: true });
-  await writeFile(path.join(folder, `${name}.svg`), drawPlots(plotWrites(figures.writes)));
-  const file = path.join(folder, `${name}.md`);
+  await mkdir(directory, { recursive: true });
+  await writeFile(path.join(directory, `${name}.svg`), drawPlots(plotWrites(figures.writes)));
+  const file = path.join(directory, `${name}.md`);
   await writeFile(file, describeFigures(figures, name));
-  execFileSync(path.join(folder, '../../node_modules/.bin/prettier'), [
+  execFileSync(path.join(directory, '../../node_modules/.bin/prettier'), [
     '--write',
     '--log-level',
     'warn',

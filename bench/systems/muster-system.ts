@@ -36,7 +36,7 @@ export async function startMuster(members: number): Promise<MusterSystem> {
   );
 }
 
-/** Writes a wish, and watches the instance until its status says that it has come true. */
+/** Writes a request, and watches the instance until its status says that it has come true. */
 export class MusterSystem implements DiskSystem {
   readonly name = 'Muster';
   readonly client = [...musterProgram(), '--help'] as const;

@@ -67,7 +67,7 @@ export async function measureWriteToPixel(page: Page, target: TlsTarget) {
 
 const [scrollMs, wantedPerSecond, mostUnderWay] = [8_000, 500, 64];
 
-/** 400 pixels in each frame, while statuses change. The thread's own processor time hardly minds a busy machine. */
+/** 400 pixels in each frame, while statuses change. The thread's own CPU time hardly minds a busy machine. */
 export async function measureScrolling(page: Page, target: TlsTarget, count: number) {
   const [session, devTools] = [new Http2Session(target), await page.context().newCDPSession(page)];
   await devTools.send('Performance.enable', { timeDomain: 'threadTicks' });

@@ -11,9 +11,9 @@ export interface DemoObjects {
   readonly instances: readonly string[];
 }
 
-export async function readDemoObjects(folder: string): Promise<DemoObjects> {
-  const files = (await readdir(folder)).filter((file) => file.endsWith('.yaml'));
-  const texts = await Promise.all(files.map((file) => readFile(path.join(folder, file), 'utf8')));
+export async function readDemoObjects(directory: string): Promise<DemoObjects> {
+  const files = (await readdir(directory)).filter((file) => file.endsWith('.yaml'));
+  const texts = await Promise.all(files.map((file) => readFile(path.join(directory, file), 'utf8')));
   const objects = texts.flatMap((text) => loadAll(text) as KubernetesObject[]); // our own manifests, which are objects
   const namesOf = (wanted: string): readonly string[] =>
     objects.filter(({ kind }) => kind === wanted).map(({ metadata }) => metadata.name);

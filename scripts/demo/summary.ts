@@ -43,5 +43,7 @@ function commandsToTry(): string[] {
 }
 
 function isOnPath(command: string): boolean {
-  return (process.env['PATH'] ?? '').split(':').some((folder) => existsSync(path.join(folder, command)));
+  return (process.env['PATH'] ?? '')
+    .split(':')
+    .some((directory) => existsSync(path.join(directory, command)));
 }

@@ -71,7 +71,7 @@ export async function waitFor<T>(
   while (!isOver()) {
     try {
       const { result, progress = [], obstacles } = await look(signal);
-      for (const line of progress) teller.tell(line);
+      for (const line of progress) teller.report(line);
       if (result !== undefined) return result;
       const hopeless = findHopeless(obstacles, performance.now());
       if (hopeless.length > 0) throw new HopelessError(formatReasons('not ready', hopeless.map(describe)));
@@ -107,7 +107,7 @@ function createTeller(report: (line: string) => void) {
     lastMs = performance.now();
   };
   return {
-    tell(line: string): void {
+    report(line: string): void {
       if (!told.has(line)) say(line);
       told.add(line);
     },

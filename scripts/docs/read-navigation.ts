@@ -3,16 +3,16 @@ export type Entry = Record<string, Entry[] | string> | string;
 
 /**
  * The navigation is what `docs/index.md` lists: its headings are tabs and groups, and the first link of each item is a page.
- * `listFolder` answers the pages that hang below one, its own first.
+ * `listDirectory` answers the pages that hang below one, its own first.
  */
-export function readNavigation(index: string, listFolder: (page: string) => readonly string[]): Entry[] {
+export function readNavigation(index: string, listDirectory: (page: string) => readonly string[]): Entry[] {
   const tabs: Entry[] = [{ Home: 'index.md' }];
   let [tab, group] = [tabs, tabs];
   for (const [, marks, heading = '', title = '', page = ''] of index.matchAll(
     /^(#{2,3}) (.+)$|^- \[(.+?)\]\((.+?)\)/gm,
   )) {
     if (marks === undefined) {
-      const pages = listFolder(page);
+      const pages = listDirectory(page);
       group.push({ [title]: pages.length > 1 ? [...pages] : page });
     } else {
       group = [];

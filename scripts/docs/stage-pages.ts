@@ -11,8 +11,8 @@ import {
 import path from 'node:path';
 
 /**
- * Copies `docs/` for MkDocs, which knows nothing outside its folder. What pages link to there comes along below `repository/`,
- * and a folder that is linked to gets a page that lists it. Answers the links that lead to nothing.
+ * Copies `docs/` for MkDocs, which knows nothing outside its directory. What pages link to there comes along below `repository/`,
+ * and a directory that is linked to gets a page that lists it. Answers the links that lead to nothing.
  */
 export function stagePages(root: string, target: string): readonly string[] {
   const dead: string[] = [];
@@ -26,10 +26,12 @@ export function stagePages(root: string, target: string): readonly string[] {
       cpSync(path.join(root, source), file);
       continue;
     }
-    const isFolder = !source.endsWith('.md');
-    const text = isFolder ? describeFolder(root, source) : readFileSync(path.join(root, source), 'utf8');
+    const isDirectory = !source.endsWith('.md');
+    const text = isDirectory
+      ? describeDirectory(root, source)
+      : readFileSync(path.join(root, source), 'utf8');
     const relink = (whole: string, link: string): string => {
-      const linked = path.join(isFolder ? source : path.dirname(source), link).replace(/\/$/, '');
+      const linked = path.join(isDirectory ? source : path.dirname(source), link).replace(/\/$/, '');
       if (linked.startsWith('..') || !existsSync(path.join(root, linked))) {
         dead.push(`${source}: there is no ${link}`);
         return whole;
@@ -50,16 +52,16 @@ function placeOf(root: string, source: string): string {
   return isInside || source.endsWith('.md') ? place : `${place}.txt`;
 }
 
-function describeFolder(root: string, folder: string): string {
-  const items = readdirSync(path.join(root, folder), { withFileTypes: true })
+function describeDirectory(root: string, directory: string): string {
+  const items = readdirSync(path.join(root, directory), { withFileTypes: true })
     .filter((entry) => entry.isFile() && !/^\.|\.(?:svg|png)$/.test(entry.name))
     .map(({ name }) => {
       const title = name.endsWith('.md')
-        ? /^# (.+)/.exec(readFileSync(path.join(root, folder, name), 'utf8'))
+        ? /^# (.+)/.exec(readFileSync(path.join(root, directory, name), 'utf8'))
         : null;
       return `- [${title?.[1] ?? name}](${name})`;
     });
-  return `# ${folder}\n\n${items.join('\n')}\n`;
+  return `# ${directory}\n\n${items.join('\n')}\n`;
 }
 
 /** The marks for tests go. And in code within a table, Python's Markdown would show the backslash before a bar. */

@@ -7,12 +7,12 @@ import { buildKindModule } from './build-kind-module.ts';
 import { buildResourcesModule } from './build-resources-module.ts';
 import type { KindDefinition } from './kind-definition.ts';
 
-/** The CRDs of a folder, by file name, so that the result does not depend on the file system. */
-export async function readKinds(folder: string): Promise<KindDefinition[]> {
-  const files = (await readdir(folder)).filter((file) => file.endsWith('.yaml')).toSorted();
+/** The CRDs of a directory, by file name, so that the result does not depend on the file system. */
+export async function readKinds(directory: string): Promise<KindDefinition[]> {
+  const files = (await readdir(directory)).filter((file) => file.endsWith('.yaml')).toSorted();
   return Promise.all(
     files.map(async (file) => {
-      const crd = load(await readFile(join(folder, file), 'utf8'));
+      const crd = load(await readFile(join(directory, file), 'utf8'));
       // The tests of crds/ hold the files to this shape.
       return { file: `crds/${file}`, crd: crd as KindDefinition['crd'] };
     }),
@@ -30,15 +30,15 @@ export async function buildModules(kinds: readonly KindDefinition[]): Promise<Ma
   return modules;
 }
 
-/** What is wrong with the folder, one sentence a file; nothing when it is what the CRDs give. */
+/** What is wrong with the directory, one sentence a file; nothing when it is what the CRDs give. */
 export async function findStaleModules(
   modules: ReadonlyMap<string, string>,
-  folder: string,
+  directory: string,
 ): Promise<string[]> {
-  const found: string[] = await readdir(folder).catch(() => []); // No folder is as good as an empty one.
+  const found: string[] = await readdir(directory).catch(() => []); // No directory is as good as an empty one.
   const problems = found.filter((file) => !modules.has(file)).map((file) => `${file} has no kind any more`);
   for (const [file, want] of modules) {
-    const have = found.includes(file) ? await readFile(join(folder, file), 'utf8') : undefined;
+    const have = found.includes(file) ? await readFile(join(directory, file), 'utf8') : undefined;
     if (have !== want) problems.push(`${file} is ${have === undefined ? 'missing' : 'stale'}`);
   }
   return problems;

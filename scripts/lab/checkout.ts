@@ -37,7 +37,7 @@ export function claimCheckoutNumber(): number {
   return claimed.number;
 }
 
-/** A folder for test hosts: the same one at each run, so that a run finds what a killed one left. */
-export function describeTestFolder(name: string): string {
+/** A directory for test hosts: the same one at each run, so that a run finds what a killed one left. */
+export function describeTestDirectory(name: string): string {
   return path.join(tmpdir(), `muster${claimCheckoutNumber()}-${name}`);
 }

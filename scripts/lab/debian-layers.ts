@@ -1,14 +1,14 @@
-// Debian systems as stacks of folders for overlayfs: the smallest system at the bottom, and a layer for each set of packages.
+// Debian systems as stacks of directories for overlayfs: the smallest system at the bottom, and a layer for each set of packages.
 // Each is made once, and never written afterwards, so that any number of hosts and builds can stand on it.
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
-import { copyNetworkSettings, findPackageSource, treesFolder } from './debian-tree.ts';
+import { copyNetworkSettings, findPackageSource, treesDirectory } from './debian-tree.ts';
 import { runCommand, tryCommand } from './run-command.ts';
 
-/** The uppermost folder first, as overlayfs wants them. */
+/** The uppermost directory first, as overlayfs wants them. */
 export type Stack = readonly string[];
 
 const installMs = 30 * 60_000;
@@ -17,7 +17,7 @@ const debianSuites = ['bookworm', 'trixie'];
 /** A suite that is not Debian's is taken for one of Ubuntu, whose mirror has to be named. */
 export async function ensureBase(suite: string, mirror?: string): Promise<Stack> {
   const isDebian = debianSuites.includes(suite);
-  const base = await ensureFolder(`base-${suite}`, async (draft) => {
+  const base = await ensureDirectory(`base-${suite}`, async (draft) => {
     if (!isDebian && mirror === undefined)
       throw new Error(`${suite} is none of ${debianSuites.join(' and ')}: name its mirror with --mirror URL`);
     const flags = ['--variant=minbase', `--components=${isDebian ? 'main' : 'main,universe'}`];
@@ -38,9 +38,9 @@ export async function ensureBase(suite: string, mirror?: string): Promise<Stack>
 export async function ensureLayer(stack: Stack, packages: readonly string[]): Promise<Stack> {
   if (packages.length === 0) return stack;
   const sorted = [...new Set(packages)].toSorted();
-  const key = JSON.stringify([stack.map((folder) => path.basename(folder)), sorted]);
+  const key = JSON.stringify([stack.map((directory) => path.basename(directory)), sorted]);
   const name = `layer-${createHash('sha256').update(key).digest('hex').slice(0, 12)}`;
-  const layer = await ensureFolder(name, async (draft) => {
+  const layer = await ensureDirectory(name, async (draft) => {
     await runOnStack(stack, installScript, { args: sorted, upper: draft });
   });
   return [layer, ...stack];
@@ -71,7 +71,7 @@ const enterScript = `
 
 interface RunOptions {
   readonly args?: readonly string[];
-  /** A folder of the machine, which the script starts in: `/mnt` there. */
+  /** A directory of the machine, which the script starts in: `/mnt` there. */
   readonly shared?: string;
   /** Takes what the script changes; without one, that is thrown away. */
   readonly upper?: string;
@@ -79,7 +79,7 @@ interface RunOptions {
 
 /** Runs a shell script as root of that system; answers what it printed. */
 export async function runOnStack(stack: Stack, script: string, options: RunOptions = {}): Promise<string> {
-  const scratch = await mkdtemp(path.join(await realpath(treesFolder), 'run-'));
+  const scratch = await mkdtemp(path.join(await realpath(treesDirectory), 'run-'));
   const { args = [], shared = '', upper = path.join(scratch, 'upper') } = options;
   const namespaces = ['--mount', '--uts', '--ipc', '--pid', '--fork', '--kill-child'];
   const entered = ['sh', '-euc', enterScript, 'enter', stack.join(':'), upper, scratch, shared, script];
@@ -95,19 +95,19 @@ export async function runOnStack(stack: Stack, script: string, options: RunOptio
   }
 }
 
-/** Two who make the same folder at once do not disturb each other: the first to be done counts. */
-async function ensureFolder(name: string, fill: (draft: string) => Promise<void>): Promise<string> {
-  await mkdir(treesFolder, { recursive: true });
-  const folder = path.join(await realpath(treesFolder), name);
-  if (existsSync(folder)) return folder;
-  console.log(`installing Debian's packages into ${folder}, once`);
-  const draft = `${folder}.${process.pid}`;
+/** Two who make the same directory at once do not disturb each other: the first to be done counts. */
+async function ensureDirectory(name: string, fill: (draft: string) => Promise<void>): Promise<string> {
+  await mkdir(treesDirectory, { recursive: true });
+  const directory = path.join(await realpath(treesDirectory), name);
+  if (existsSync(directory)) return directory;
+  console.log(`installing Debian's packages into ${directory}, once`);
+  const draft = `${directory}.${process.pid}`;
   await mkdir(draft, { mode: 0o755 });
   try {
     await fill(draft);
-    if (!existsSync(folder)) await rename(draft, folder);
+    if (!existsSync(directory)) await rename(draft, directory);
   } finally {
     await runCommand('rm', ['-rf', '--one-file-system', draft], { timeoutMs: installMs });
   }
-  return folder;
+  return directory;
 }

@@ -1,4 +1,4 @@
-// Folders with a Debian of their own, in which nothing of what this machine has besides can help.
+// Directories with a Debian of their own, in which nothing of what this machine has besides can help.
 import { existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -6,15 +6,15 @@ import path from 'node:path';
 
 import { runCommand } from './run-command.ts';
 
-export const treesFolder = path.join(import.meta.dirname, '..', '..', 'build', 'debian');
+export const treesDirectory = path.join(import.meta.dirname, '..', '..', 'build', 'debian');
 /** Debian 13 with its Incus, which Debian 12 does not have. */
-export const incusTree = path.join(treesFolder, 'incus');
+export const incusTree = path.join(treesDirectory, 'incus');
 const installMs = 20 * 60_000;
 
 /** A tree of the suite with git, npm and nothing else; whoever asked for it removes it. */
 export async function copyDebianTree(suite: string): Promise<string> {
-  const pristine = await ensureTree(path.join(treesFolder, suite), suite, ['git', 'npm']);
-  const tree = await mkdtemp(path.join(treesFolder, 'run-'));
+  const pristine = await ensureTree(path.join(treesDirectory, suite), suite, ['git', 'npm']);
+  const tree = await mkdtemp(path.join(treesDirectory, 'run-'));
   await runCommand('cp', ['-a', '--reflink=auto', `${pristine}/.`, tree], { timeoutMs: installMs });
   await copyNpmSettings(tree);
   return tree;
@@ -59,17 +59,20 @@ async function ensureTree(tree: string, suite: string, packages: readonly string
 /** The smallest that there is, with some packages besides. */
 export async function installDebian(
   suite: string,
-  folder: string,
+  directory: string,
   packages: readonly string[],
 ): Promise<void> {
-  const args = ['--variant=minbase', `--include=${packages.join()}`, suite, folder];
+  const args = ['--variant=minbase', `--include=${packages.join()}`, suite, directory];
   await runCommand('debootstrap', [...args, await findPackageSource()], { timeoutMs: installMs });
 }
 
 /** Where this machine gets its own packages from. */
 export async function findPackageSource(): Promise<string> {
-  const folder = '/etc/apt/sources.list.d';
-  const files = ['/etc/apt/sources.list', ...(await readdir(folder)).map((file) => path.join(folder, file))];
+  const directory = '/etc/apt/sources.list.d';
+  const files = [
+    '/etc/apt/sources.list',
+    ...(await readdir(directory)).map((file) => path.join(directory, file)),
+  ];
   const texts = await Promise.all(files.map((file) => readFile(file, 'utf8').catch(() => '')));
   const source = /^(?:URIs:|deb(?: \[.*\])?)\s+(\S+\/debian\/?)(?:\s|$)/m.exec(texts.join('\n'))?.[1];
   if (source === undefined) throw new Error('/etc/apt names no source of Debian packages');

@@ -11,14 +11,14 @@ export interface GuestBoot {
   readonly script: string;
 }
 
-/** Writes `vmlinuz` and `initrd` into the folder. */
+/** Writes `vmlinuz` and `initrd` into the directory. */
 export async function writeGuestKernel(
-  folder: string,
+  directory: string,
   { flavour, modules, script }: GuestBoot,
 ): Promise<void> {
   const kernel = path.join(import.meta.dirname, '../../build/kernels', flavour);
   const [version = ''] = await readdir(path.join(kernel, 'lib/modules'));
-  const tree = path.join(folder, 'initrd.tree');
+  const tree = path.join(directory, 'initrd.tree');
   for (const name of ['bin', 'dev', 'root']) await mkdir(path.join(tree, name), { recursive: true });
   await cp('/bin/busybox', path.join(tree, 'bin/busybox'));
   const needed = await runCommand('modprobe', [
@@ -43,5 +43,5 @@ export async function writeGuestKernel(
   await writeFile(path.join(tree, 'init'), lines.join('\n'), { mode: 0o755 });
   await runCommand('sh', ['-c', 'cd "$1" && find . | busybox cpio -o -H newc >../initrd', 'pack', tree]);
   await rm(tree, { recursive: true });
-  await cp(path.join(kernel, 'boot', `vmlinuz-${version}`), path.join(folder, 'vmlinuz'));
+  await cp(path.join(kernel, 'boot', `vmlinuz-${version}`), path.join(directory, 'vmlinuz'));
 }

@@ -2,7 +2,7 @@ import { readdir, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 
 import { removeCgroup } from '../../src/hostagent/cgroup/cgroup-places.ts';
-import { leaseFolderOf } from '../../src/hostagent/lease/lease-folder.ts';
+import { leaseDirectoryOf } from '../../src/hostagent/lease/lease-directory.ts';
 import { findCgroups } from './find-cgroups.ts';
 import { listNamespaces } from './host-network.ts';
 import { onHostOf } from './member-process.ts';
@@ -11,11 +11,11 @@ import { tryCommand } from './run-command.ts';
 import { describeNamespacePrefix, type LabMember, type LabSpec } from './spec.ts';
 
 // Where the host agent keeps its containers, inside the data directory.
-const instancesFolder = 'instances';
+const instancesDirectory = 'instances';
 
 /** What a host does when it shuts down: its instances get a moment to stop, then they are ended. */
 export async function stopInstances(member: LabMember): Promise<void> {
-  const lxcPath = path.join(member.dataDirectory, instancesFolder);
+  const lxcPath = path.join(member.dataDirectory, instancesDirectory);
   const containers = await readdir(lxcPath, { withFileTypes: true }).catch(() => []);
   await Promise.all(
     containers
@@ -42,8 +42,11 @@ export async function removeHostLeftovers(spec: LabSpec, members: readonly LabMe
   const processes = [...(await findProcessesOf(spec.directory)), ...inside.flat()];
   await Promise.all(processes.map((identity) => endProcess(identity, 2_000)));
   for (const { dataDirectory } of members) {
-    await rm(leaseFolderOf(path.join(dataDirectory, instancesFolder)), { recursive: true, force: true });
-    for (const cgroup of await findCgroups(path.join(dataDirectory, instancesFolder)))
+    await rm(leaseDirectoryOf(path.join(dataDirectory, instancesDirectory)), {
+      recursive: true,
+      force: true,
+    });
+    for (const cgroup of await findCgroups(path.join(dataDirectory, instancesDirectory)))
       await removeCgroup(cgroup);
   }
   for (const mountPoint of await listMountsBelow(spec.directory))

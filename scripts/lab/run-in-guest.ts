@@ -18,12 +18,12 @@ export interface GuestRun {
   readonly pattern?: string | undefined;
   /** An interface of this machine, whose other end is the guest's `eth0`. Without it there is no network. */
   readonly tap?: string;
-  /** Texts by the names that they have in the guest's current folder. */
+  /** Texts by the names that they have in the guest's current directory. */
   readonly files?: Readonly<Record<string, string>>;
   /** By default 2. */
   readonly memoryGib?: number;
   /** By default 1. */
-  readonly processors?: number | undefined;
+  readonly cpus?: number | undefined;
   readonly onOutput: (text: string) => void;
 }
 
@@ -37,11 +37,11 @@ const kernelFlags =
 /** Runs the cases as root under Debian's own kernel, with this machine's programs. Answers whether some ran and all passed. */
 export async function runInGuest(run: GuestRun, signal: AbortSignal): Promise<boolean> {
   await using stack = new AsyncDisposableStack();
-  const makeFolder = async (prefix: string): Promise<string> =>
-    stack.adopt(await mkdtemp(prefix), (folder) => rm(folder, { recursive: true, force: true }));
+  const makeDirectory = async (prefix: string): Promise<string> =>
+    stack.adopt(await mkdtemp(prefix), (directory) => rm(directory, { recursive: true, force: true }));
   // The cases find the helpers from where they lie, and the path of a socket has to be short.
-  const work = await makeFolder(path.join(root, 'build', 'guest-'));
-  const socket = path.join(await makeFolder(path.join(tmpdir(), 'guest-')), 'files');
+  const work = await makeDirectory(path.join(root, 'build', 'guest-'));
+  const socket = path.join(await makeDirectory(path.join(tmpdir(), 'guest-')), 'files');
   await prepare(work, run);
   for (const [name, text] of Object.entries(run.files ?? {})) await writeFile(path.join(work, name), text);
   const server = spawn('unshare', ['--mount', 'sh', '-ec', describeSharing(), 'share', socket], {
@@ -63,7 +63,7 @@ export async function runInGuest(run: GuestRun, signal: AbortSignal): Promise<bo
 }
 
 async function prepare(work: string, { file, pattern }: GuestRun): Promise<void> {
-  // Stripping types, and opening hundreds of files, is slow without a real processor.
+  // Stripping types, and opening hundreds of files, is slow without a real CPU.
   await build({
     ...bundleOptions,
     splitting: false,
@@ -115,10 +115,7 @@ exec switch_root . /bin/sh -c 'cd /mnt/${path.relative(root, work)}
 `;
 }
 
-function describeMachine(
-  socket: string,
-  { tap, memoryGib = 2, processors = 1 }: GuestRun,
-): readonly string[] {
+function describeMachine(socket: string, { tap, memoryGib = 2, cpus = 1 }: GuestRun): readonly string[] {
   const drive = (file: string, how: string) => [
     '-drive',
     `file=${file},format=raw,cache=unsafe,discard=on,${how}`,
@@ -132,8 +129,8 @@ function describeMachine(
     ],
     ...['-m', `${memoryGib}G`, '-nodefaults', '-display', 'none', '-no-reboot', '-serial', 'stdio'],
     // While the guest works, its clock counts instructions, each as a nanosecond: no deadline in it depends on this machine's load.
-    // That does not go with processors that work at the same time.
-    ...(processors === 1 ? ['-icount', 'shift=0'] : ['-smp', `${processors}`]),
+    // That does not go with CPUs that work at the same time.
+    ...(cpus === 1 ? ['-icount', 'shift=0'] : ['-smp', `${cpus}`]),
     ...['-kernel', 'vmlinuz', '-initrd', 'initrd', '-append', kernelFlags],
     ...['-chardev', `socket,id=files,path=${socket}`, '-device', 'vhost-user-fs-pci,chardev=files,tag=host'],
     ...['scratch', 'first', 'second'].flatMap((file) => drive(file, 'if=virtio')),

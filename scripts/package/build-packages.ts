@@ -8,7 +8,7 @@ import { formatCopyright, ownCopyright } from './format-copyright.ts';
 import { cloudPrograms, listRecommended, memberPrograms, suggested } from './relations.ts';
 import { stageHelp, stageNotices, type Edition } from './stage-documents.ts';
 import { readVersionOf, stageRelease } from './stage-release.ts';
-import { packagesFolder, type Target } from './target.ts';
+import { packagesDirectory, type Target } from './target.ts';
 import { writePackage } from './write-package.ts';
 
 export interface Packages {
@@ -21,7 +21,7 @@ interface Build {
   readonly target: Target;
   readonly edition: Omit<Edition, 'name'>;
   /** Where the package goes, and where it is put together. */
-  readonly folder: string;
+  readonly directory: string;
   readonly stage: string;
 }
 
@@ -37,15 +37,19 @@ This metapackage brings the programs with which "muster cloud init" gives a
 cluster shared storage and networks that span its hosts.`;
 
 /** Packs the programs of `tree`, which is set up, with the packaging of this checkout. */
-export async function buildPackages(target: Target, tree = root, folder = packagesFolder): Promise<Packages> {
+export async function buildPackages(
+  target: Target,
+  tree = root,
+  directory = packagesDirectory,
+): Promise<Packages> {
   const edition = {
     version: `${await readVersionOf(tree)}~${target.suite}`,
     suite: target.suite,
     ...(await readOrigin()),
   };
-  await mkdir(folder, { recursive: true });
-  const work = await mkdtemp(path.join(folder, '.stage-'));
-  const build = { tree, target, edition, folder };
+  await mkdir(directory, { recursive: true });
+  const work = await mkdtemp(path.join(directory, '.stage-'));
+  const build = { tree, target, edition, directory };
   try {
     const muster = await packMuster({ ...build, stage: path.join(work, 'muster') });
     return { muster, cloud: await packCloud({ ...build, stage: path.join(work, 'cloud') }) };
@@ -54,10 +58,10 @@ export async function buildPackages(target: Target, tree = root, folder = packag
   }
 }
 
-async function packMuster({ tree, target, edition, folder, stage }: Build): Promise<string> {
+async function packMuster({ tree, target, edition, directory, stage }: Build): Promise<string> {
   const programs = await buildPrograms(tree, target);
   const release = path.join(stage, 'usr/lib/muster');
-  await stageRelease(tree, programs.folder, release);
+  await stageRelease(tree, programs.directory, release);
   await stageSystem(stage);
   await stageHelp(stage, edition.version);
   await stageNotices(stage, { ...edition, name: 'muster' }, await formatCopyright(tree, release));
@@ -70,10 +74,10 @@ async function packMuster({ tree, target, edition, folder, stage }: Build): Prom
     'Built-Using': programs.builtUsing,
     Description: musterDescription,
   };
-  return writePackage(stage, fields, { folder, date: edition.date });
+  return writePackage(stage, fields, { directory, date: edition.date });
 }
 
-async function packCloud({ edition, folder, stage }: Build): Promise<string> {
+async function packCloud({ edition, directory, stage }: Build): Promise<string> {
   await stageNotices(stage, { ...edition, name: 'muster-cloud' }, ownCopyright);
   const fields = {
     ...{ Package: 'muster-cloud', Version: edition.version, Architecture: 'all' },
@@ -81,7 +85,7 @@ async function packCloud({ edition, folder, stage }: Build): Promise<string> {
     Depends: [`muster (>= ${edition.version})`, ...cloudPrograms].join(', '),
     Description: cloudDescription,
   };
-  return writePackage(stage, fields, { folder, date: edition.date });
+  return writePackage(stage, fields, { directory, date: edition.date });
 }
 
 /** What ties the release into the system. */

@@ -10,7 +10,7 @@ import { describeArchitecture, type Target } from './target.ts';
 
 export interface Programs {
   /** Has `node` and `muster-*`. */
-  readonly folder: string;
+  readonly directory: string;
   /** The packages of the libraries that they load, for `Depends`. */
   readonly libraries: string;
   /** The source of the C library that some of them contain, for `Built-Using`. */
@@ -37,36 +37,36 @@ export async function buildPrograms(tree: string, target: Target): Promise<Progr
   const { suite, architecture, mirror } = target;
   const { triplet, isOwn } = describeArchitecture(target);
   const relative = path.join('build', 'targets', `${suite}-${architecture}`);
-  const folder = path.join(tree, relative);
-  await mkdir(folder, { recursive: true });
-  await placeNode(target, folder);
+  const directory = path.join(tree, relative);
+  await mkdir(directory, { recursive: true });
+  await placeNode(target, directory);
 
   const foreign = [...libraries, 'libstdc++6'].map((name) => `${name}:${architecture}`);
   const tools = isOwn ? ['gcc', ...libraries] : [`gcc-${triplet.replace('_', '-')}`, ...foreign];
   const stack = await ensureLayer(await ensureBase(suite, mirror), [...tools, 'dpkg-dev']);
   await runOnStack(stack, buildScript, { shared: tree, args: [relative, architecture, triplet] });
 
-  const read = async (name: string) => (await readFile(path.join(folder, name), 'utf8')).trim();
+  const read = async (name: string) => (await readFile(path.join(directory, name), 'utf8')).trim();
   const found = (await read('libraries')).replace('shlibs:Depends=', '');
-  return { folder, libraries: found, builtUsing: await read('built-using') };
+  return { directory, libraries: found, builtUsing: await read('built-using') };
 }
 
 /** The one that package-lock.json names: npm installs only that of this machine. */
-async function placeNode(target: Target, folder: string): Promise<void> {
+async function placeNode(target: Target, directory: string): Promise<void> {
   const { node, isOwn } = describeArchitecture(target);
   const name = `node-linux-${node}`;
   const lock = JSON.parse(await readFile(path.join(root, 'package-lock.json'), 'utf8')) as Lock; // npm's own file
   const { version = '', integrity = '' } = lock.packages[`node_modules/${name}`] ?? {};
-  const stamp = path.join(folder, 'node-version');
+  const stamp = path.join(directory, 'node-version');
   if (existsSync(stamp) && (await readFile(stamp, 'utf8')) === version) return;
 
-  if (isOwn) await runCommand('cp', [path.join(root, 'node_modules', name, 'bin', 'node'), folder]);
+  if (isOwn) await runCommand('cp', [path.join(root, 'node_modules', name, 'bin', 'node'), directory]);
   else {
-    const words = [npmScript, 'pack', '--json', '--pack-destination', folder, `${name}@${version}`];
+    const words = [npmScript, 'pack', '--json', '--pack-destination', directory, `${name}@${version}`];
     const [packed] = JSON.parse(await runCommand('sh', words, { timeoutMs: 600_000 })) as Packed[]; // as npm documents it
     if (packed?.integrity !== integrity) throw new Error(`${name} is not what package-lock.json says`);
-    const archive = path.join(folder, packed.filename);
-    await runCommand('tar', ['-xmzf', archive, '-C', folder, '--strip-components=2', 'package/bin/node']);
+    const archive = path.join(directory, packed.filename);
+    await runCommand('tar', ['-xmzf', archive, '-C', directory, '--strip-components=2', 'package/bin/node']);
     await rm(archive);
   }
   await writeFile(stamp, version);

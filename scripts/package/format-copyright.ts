@@ -26,21 +26,21 @@ The programs and the web page contain what follows.
 
 export async function formatCopyright(tree: string, release: string): Promise<string> {
   const node = path.join(root, 'node_modules', `node-linux-${process.arch}`);
-  const folders = new Set([node, ...(await listInPrograms(tree, release)), ...(await listInPage(tree))]);
-  const notices = await Promise.all([...folders].toSorted().map(formatNotice));
+  const directories = new Set([node, ...(await listInPrograms(tree, release)), ...(await listInPage(tree))]);
+  const notices = await Promise.all([...directories].toSorted().map(formatNotice));
   return [preface, ...new Set(notices)].join(`\n${'-'.repeat(78)}\n`);
 }
 
 /** esbuild writes the name of each source above its code. */
 async function listInPrograms(tree: string, release: string): Promise<readonly string[]> {
-  const folders: string[] = [];
+  const directories: string[] = [];
   for await (const file of glob(path.join(release, 'build/app/*.js'))) {
     const sources = (await readFile(file, 'utf8')).matchAll(
       /^\/\/ (\S*node_modules\/(?:@[^/]+\/)?[^/]+)\//gm,
     );
-    for (const [, folder = ''] of sources) folders.push(path.join(tree, folder));
+    for (const [, directory = ''] of sources) directories.push(path.join(tree, directory));
   }
-  return folders;
+  return directories;
 }
 
 /** Its bundle has no comments: what its sources import, and all that those depend on. */
@@ -52,23 +52,23 @@ async function listInPage(tree: string): Promise<readonly string[]> {
     );
     for (const [, name = ''] of imports) names.add(name);
   }
-  const folderOf = (name: string) => path.join(tree, 'node_modules', name);
+  const directoryOf = (name: string) => path.join(tree, 'node_modules', name);
   for (const name of names) {
-    if (!existsSync(folderOf(name))) names.delete(name);
+    if (!existsSync(directoryOf(name))) names.delete(name);
     else
-      for (const next of Object.keys((await readManifest(folderOf(name))).dependencies ?? {}))
+      for (const next of Object.keys((await readManifest(directoryOf(name))).dependencies ?? {}))
         names.add(next);
   }
-  return [...names].map(folderOf);
+  return [...names].map(directoryOf);
 }
 
-async function formatNotice(folder: string): Promise<string> {
-  const { name, version, license = 'see below' } = await readManifest(folder);
-  const files = (await readdir(folder)).filter((file) => /^(licen[sc]e|copying|notice)/i.test(file));
-  const texts = await Promise.all(files.map((file) => readFile(path.join(folder, file), 'utf8')));
+async function formatNotice(directory: string): Promise<string> {
+  const { name, version, license = 'see below' } = await readManifest(directory);
+  const files = (await readdir(directory)).filter((file) => /^(licen[sc]e|copying|notice)/i.test(file));
+  const texts = await Promise.all(files.map((file) => readFile(path.join(directory, file), 'utf8')));
   return [`${name} ${version}\nLicense: ${license}\n`, ...texts].join('\n').replaceAll('\r', '');
 }
 
-async function readManifest(folder: string): Promise<Manifest> {
-  return JSON.parse(await readFile(path.join(folder, 'package.json'), 'utf8')) as Manifest; // npm has checked it
+async function readManifest(directory: string): Promise<Manifest> {
+  return JSON.parse(await readFile(path.join(directory, 'package.json'), 'utf8')) as Manifest; // npm has checked it
 }

@@ -16,13 +16,13 @@ export const memberPrograms = [
   ...['ca-certificates', 'passwd'],
 ];
 
-/** What a member does without, until somebody asks for it: lxcfs, btrfs, Git, images of registries, virtual machines. */
+/** What a member does without, until somebody asks for it: lxcfs, btrfs, Git, images of registries, VMs. */
 export function listRecommended(suite: string, architecture: string): readonly string[] {
   const general = ['apparmor', 'lxcfs', 'btrfs-progs', 'git', 'skopeo', 'umoci', 'busybox-static'];
   if (architecture !== 'amd64') return general;
   // Debian 12 has virtiofsd within QEMU.
-  const folders = suite === 'bookworm' ? [] : ['virtiofsd'];
-  return [...general, 'qemu-system-x86', 'qemu-utils', 'ovmf', 'genisoimage', 'swtpm', ...folders];
+  const directories = suite === 'bookworm' ? [] : ['virtiofsd'];
+  return [...general, 'qemu-system-x86', 'qemu-utils', 'ovmf', 'genisoimage', 'swtpm', ...directories];
 }
 
 export const suggested = [

@@ -2,7 +2,7 @@
 import { cp, link, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
-/** Fills `release` from a tree that is set up, and from the folder of `buildPrograms`. */
+/** Fills `release` from a tree that is set up, and from the directory of `buildPrograms`. */
 export async function stageRelease(tree: string, programs: string, release: string): Promise<void> {
   const app = await listReached(
     path.join(tree, 'build/app'),
@@ -11,7 +11,7 @@ export async function stageRelease(tree: string, programs: string, release: stri
   const page = await listReached(path.join(tree, 'build/web/assets'), [
     path.join(tree, 'build/web/index.html'),
   ]);
-  const whole = ['crds', 'manifests/default'].map((folder) => path.join(tree, folder));
+  const whole = ['crds', 'manifests/default'].map((directory) => path.join(tree, directory));
   for (const file of [...app, ...page, ...whole])
     await cp(file, path.join(release, path.relative(tree, file)), { recursive: true });
 
@@ -36,15 +36,15 @@ export async function readVersionOf(tree: string): Promise<string> {
   return (JSON.parse(text) as { readonly version: string }).version; // our own file
 }
 
-/** The entries, and the files of the folder that they name, at once or by way of others: it also has those of earlier builds. */
-async function listReached(folder: string, entries: readonly string[]): Promise<readonly string[]> {
-  const names = new Set(await readdir(folder));
+/** The entries, and the files of the directory that they name, at once or by way of others: it also has those of earlier builds. */
+async function listReached(directory: string, entries: readonly string[]): Promise<readonly string[]> {
+  const names = new Set(await readdir(directory));
   const reached = new Set(entries);
   for (const file of reached) {
     if (!/\.(js|css|html)$/.test(file)) continue;
     const named = (await readFile(file, 'utf8')).match(/(?<![\w.-])[\w.-]+\.(?:js|css|txt)\b/g) ?? [];
     for (const name of named.flatMap((one) => [one, `${one}.gz`, `${one}.br`]))
-      if (names.has(name)) reached.add(path.join(folder, name));
+      if (names.has(name)) reached.add(path.join(directory, name));
   }
   return [...reached];
 }

@@ -11,7 +11,7 @@ export interface Target {
   readonly mirror?: string | undefined;
 }
 
-export const packagesFolder = path.join(root, 'build', 'packages');
+export const packagesDirectory = path.join(root, 'build', 'packages');
 
 const architectures = new Map([
   ['amd64', { node: 'x64', triplet: 'x86_64-linux-gnu' }],

@@ -39,14 +39,14 @@ export async function writeBundle(
   const file = packages.muster.replace(/\.deb$/, '.tar');
   const work = await mkdtemp(path.join(path.dirname(file), '.bundle-'));
   const name = 'muster-bundle';
-  const folder = path.join(work, name, 'packages');
+  const directory = path.join(work, name, 'packages');
   try {
-    await mkdir(folder, { recursive: true });
+    await mkdir(directory, { recursive: true });
     for (const own of isSmall ? [packages.muster] : [packages.muster, packages.cloud])
-      await copyFile(own, path.join(folder, path.basename(own)));
+      await copyFile(own, path.join(directory, path.basename(own)));
     await copyFile(path.join(root, 'packaging', 'install-bundle'), path.join(work, name, 'install'));
     const args = [architecture, ...(isSmall ? [] : listRecommended(suite, architecture))];
-    await runOnStack(await ensureBase(suite, mirror), downloadScript, { shared: folder, args });
+    await runOnStack(await ensureBase(suite, mirror), downloadScript, { shared: directory, args });
     await runCommand('sh', ['-euc', packScript, 'pack', work, name], { timeoutMs: 600_000 });
     await rename(path.join(work, 'bundle.tar'), file);
     return file;

@@ -10,7 +10,7 @@ export type Fields = Readonly<Record<string, string>> & {
 };
 
 interface Destination {
-  readonly folder: string;
+  readonly directory: string;
   /** No file in it is newer, so that to pack the same files again gives the same package. */
   readonly date: Date;
 }
@@ -26,7 +26,7 @@ const packMs = 600_000;
 export async function writePackage(
   stage: string,
   fields: Fields,
-  { folder, date }: Destination,
+  { directory, date }: Destination,
 ): Promise<string> {
   await mkdir(path.join(stage, 'DEBIAN'), { recursive: true });
   const size = await runCommand('sh', ['-euc', sumsScript, 'sums', stage], { timeoutMs: packMs });
@@ -38,7 +38,7 @@ export async function writePackage(
   // A second, where xz takes a minute to make the package a quarter smaller.
   const flags = ['--root-owner-group', '-Zzstd', '-z3'];
   await runCommand('dpkg-deb', [...flags, '--build', stage, `${stage}.deb`], { env, timeoutMs: packMs });
-  const file = path.join(folder, `${fields.Package}_${fields.Version}_${fields.Architecture}.deb`);
+  const file = path.join(directory, `${fields.Package}_${fields.Version}_${fields.Architecture}.deb`);
   await rename(`${stage}.deb`, file);
   return file;
 }

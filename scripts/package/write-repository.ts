@@ -1,4 +1,4 @@
-// A folder that any web server can serve to apt: pool/SUITE has the packages, dists/SUITE what is signed.
+// A directory that any web server can serve to apt: pool/SUITE has the packages, dists/SUITE what is signed.
 import { existsSync } from 'node:fs';
 import { copyFile, mkdir, readdir, rename } from 'node:fs/promises';
 import path from 'node:path';
@@ -6,7 +6,7 @@ import path from 'node:path';
 import { runCommand, tryCommand } from '../lab/run-command.ts';
 
 export interface Repository {
-  readonly folder: string;
+  readonly directory: string;
   /** As gpg's `--local-user` takes it. */
   readonly key: string;
   /** Of gpg, where it is not this process's. */
@@ -41,14 +41,14 @@ export async function writeRepository(
   packages: readonly string[],
   repository: Repository,
 ): Promise<readonly string[]> {
-  const { folder, key, env = process.env } = repository;
+  const { directory, key, env = process.env } = repository;
   await needIndexer();
   if ((await tryCommand('gpg', ['--list-secret-keys', '--', key], { env })).code !== 0)
     throw new Error(`gpg has no secret key "${key}"; "gpg --list-secret-keys" shows those that it has`);
-  for (const file of packages) await addToPool(file, folder);
-  const suites = await readdir(path.join(folder, 'pool'));
+  for (const file of packages) await addToPool(file, directory);
+  const suites = await readdir(path.join(directory, 'pool'));
   for (const suite of suites)
-    await runCommand('bash', ['-euo', 'pipefail', '-c', indexScript, 'index', folder, suite, key], {
+    await runCommand('bash', ['-euo', 'pipefail', '-c', indexScript, 'index', directory, suite, key], {
       env,
       timeoutMs: signMs,
     });
@@ -61,10 +61,10 @@ export async function needIndexer(): Promise<void> {
   });
 }
 
-async function addToPool(file: string, folder: string): Promise<void> {
+async function addToPool(file: string, directory: string): Promise<void> {
   const suite = /~([a-z]+)_\w+\.deb$/.exec(file)?.[1];
   if (suite === undefined) throw new Error(`${file} is not named NAME_VERSION~SUITE_ARCHITECTURE.deb`);
-  const target = path.join(folder, 'pool', suite, path.basename(file));
+  const target = path.join(directory, 'pool', suite, path.basename(file));
   if (existsSync(target)) {
     if ((await tryCommand('cmp', [file, target])).code === 0) return;
     // apt would not upgrade a host that has the first, and caches would serve it under the second one's checksum.

@@ -1,5 +1,5 @@
 export interface Level {
-  /** The folder in `test/` is called so too. */
+  /** The directory in `test/` is called so too. */
   readonly name: string;
   readonly what: string;
   readonly timeoutMs: number;
@@ -12,7 +12,7 @@ export interface Level {
   readonly isTimed?: boolean;
   /** Runs only when it is asked for: before a release, and not at every change. */
   readonly isLong?: boolean;
-  /** Folders whose lines have to be covered: where a wrong decision costs data. */
+  /** Directories whose lines have to be covered: where a wrong decision costs data. */
   readonly covered?: readonly string[];
 }
 

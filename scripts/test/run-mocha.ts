@@ -60,13 +60,13 @@ export function runMocha({ level, files }: Run): Promise<Outcome> {
   child.on('close', (code) => {
     clearTimeout(limit);
     clearTimeout(grace);
-    resolve({ output, ...judge(code, counts) });
+    resolve({ output, ...evaluate(code, counts) });
   });
   return promise;
 }
 
 /** A runner that dies, says nothing or has no tests has failed, whatever it counted. */
-export function judge(code: number | null, counts: readonly string[] | null): Tally {
+export function evaluate(code: number | null, counts: readonly string[] | null): Tally {
   const [passed, failed] = [Number(counts?.[1] ?? 0), Number(counts?.[2] ?? 0)];
   const isTrue = failed > 0 || (code === 0 && passed > 0);
   return { passed, failed: isTrue ? failed : 1 };
@@ -88,6 +88,6 @@ function cacheOf({ covered, isLong = false }: Level): NodeJS.ProcessEnv {
 
 function coverageOf({ covered = [] }: Level): string[] {
   if (covered.length === 0) return [];
-  const include = covered.map((folder) => `--include=${folder}/**/*.ts`);
+  const include = covered.map((directory) => `--include=${directory}/**/*.ts`);
   return [c8, '--check-coverage', `--lines=${leastCoveredPercent}`, '--reporter=text-summary', ...include];
 }

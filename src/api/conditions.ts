@@ -17,7 +17,7 @@ export interface ConditionChange {
 }
 
 /** The status, reason and message of a condition. */
-export interface Saying extends Pick<Condition, 'message' | 'reason' | 'status'> {
+export interface ConditionText extends Pick<Condition, 'message' | 'reason' | 'status'> {
   /** For `Ready`: the cluster cannot recover without user action. */
   readonly isStalled?: boolean | undefined;
 }

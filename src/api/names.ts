@@ -58,7 +58,7 @@ export const defaultProfile = 'default';
 export const controllerComponent = 'muster-controller';
 export const agentComponent = 'muster-agent';
 
-/** The name by which members ask one another for the certificate of the cluster's own authority. */
+/** The name by which members ask one another for the certificate of the cluster's own CA. */
 export const memberServerName = 'member.muster.internal';
 
 /** Groups of client certificates. */

@@ -1,4 +1,4 @@
-import { setCondition, type ConditionChange, type Saying } from './conditions.ts';
+import { setCondition, type ConditionChange, type ConditionText } from './conditions.ts';
 import type { Condition, ObjectMeta } from './meta.ts';
 
 export interface Reporting {
@@ -22,7 +22,7 @@ export function reportCondition(
   { generation }: Pick<ObjectMeta, 'generation'>,
   status: Reporting,
   type: string,
-  { isStalled = false, ...saying }: Saying,
+  { isStalled = false, ...saying }: ConditionText,
   nowMs: number,
 ): ConditionChange | undefined {
   const update = { ...saying, observedGeneration: generation };
@@ -39,7 +39,10 @@ export function reportCondition(
 }
 
 /** After how long to look again at what is not called `Stalled` yet. */
-export function recheckStalledMs({ isStalled }: Saying, { conditions = [] }: Reporting): number | undefined {
+export function recheckStalledMs(
+  { isStalled }: ConditionText,
+  { conditions = [] }: Reporting,
+): number | undefined {
   return isStalled === true && !conditions.some(({ type }) => type === 'Stalled') ? patienceMs : undefined;
 }
 

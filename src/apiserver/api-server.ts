@@ -39,7 +39,7 @@ import { createFirstSight } from './registry/fresh-state.ts';
 import type { KindRegistry } from './registry/kind-registry.ts';
 import { containFaults } from './http/contain-faults.ts';
 import type { AnyRequest, AnyResponse } from './http/exchange.ts';
-import { createInnerDoor } from './http/inner-door.ts';
+import { createInternalListener } from './http/internal-listener.ts';
 import { limitIdleConnections } from './http/limit-idle-connections.ts';
 import {
   type CertificateAndKey,
@@ -74,7 +74,7 @@ export interface ApiServerDeps {
   /** Version of this program. */
   readonly version: string;
   /** The directory of the built web page. */
-  readonly webFolder?: string;
+  readonly webDirectory?: string;
   readonly extraRoutes?: readonly ExtraRoute[];
   readonly subresources?: readonly StreamedSubresource[];
   /** Collects the instances' usage from the members. Without it, no usage is reported. */
@@ -120,7 +120,7 @@ export interface ApiServer {
   /** Sets the ACME certificate, served for names that it covers and the custom certificate does not. */
   showIssued(issued: IssuedCertificate | undefined): void;
   /** Closes connections whose certificate is no longer trusted, and those without one. Clients with a valid login reconnect. */
-  cutVoidLogins(): void;
+  closeRevokedLogins(): void;
   /** Closes the connections of removed members. Otherwise a watch could continue for an hour. */
   cutFormerMembers(wasRemoved: (publicKeySha256: string) => boolean): void;
   /** Ends watches, lets short requests finish, then closes what is left. */
@@ -150,7 +150,7 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
   const stopCutting = links.subscribe(() => connections.cut((socket) => isOfRevokedLink(socket, links)));
   limitIdleConnections(server, clock);
   const requests = createRequestListener(shared, (request) => addresses.of(request));
-  const inside = createInnerDoor((request, response) => requests.listen(request, response), logger);
+  const inside = createInternalListener((request, response) => requests.listen(request, response), logger);
   inviteBodies(server);
   acceptUpgrades(server);
   server.on('request', (request, response) => {
@@ -168,7 +168,7 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
     replaceCertificate: shown.replaceMember,
     showCustom: shown.showCustom,
     showIssued: shown.showIssued,
-    cutVoidLogins() {
+    closeRevokedLogins() {
       connections.cut((socket) => !hasGoodLogin(socket, shared));
     },
     cutFormerMembers(wasRemoved) {
@@ -210,7 +210,7 @@ function createServer(
   links: Links,
   logger: Logger,
 ): { server: Http2SecureServer; shown: ShownCertificates } {
-  // For the names of whom clients may be signed by, which stay when the authority is exchanged.
+  // For the names of whom clients may be signed by, which stay when the CA is exchanged.
   const ca = authorities().join('');
   const server = createSecureServer({
     cert: tls.certPem,

@@ -24,7 +24,7 @@ import { isReview } from './reviews/answer-review.ts';
 import { type DispatchDeps, dispatch } from './verbs/dispatch.ts';
 import type { ResourceContext } from './verbs/resource-context.ts';
 import { showAnswer } from './verbs/show-answer.ts';
-import { isFrontDoor, refuseCrossSite } from './web/cross-site.ts';
+import { isEntryPage, refuseCrossSite } from './web/cross-site.ts';
 import { identify, type IdentifyDeps } from './web/identify.ts';
 
 export interface RequestDeps extends DispatchDeps, Pick<IdentifyDeps, 'authenticate' | 'sessions'> {
@@ -51,7 +51,7 @@ export async function handleRequest(exchange: Exchange, deps: RequestDeps): Prom
   if (route?.isPublic === true) {
     const link = route.findLink?.(exchange);
     log.leave =
-      link === undefined ? deps.flow.enterAsStranger(log.address ?? '') : deps.flow.enterAsLink(link);
+      link === undefined ? deps.flow.enterUnauthenticated(log.address ?? '') : deps.flow.enterAsLink(link);
     return route.handle(exchange);
   }
 
@@ -79,7 +79,7 @@ function findRoute(
   info: RequestInfo,
   { extraRoutes }: RequestDeps,
 ): ExtraRoute | undefined {
-  const path = isFrontDoor(exchange) ? webPaths.page : info.path;
+  const path = isEntryPage(exchange) ? webPaths.page : info.path;
   return extraRoutes.find(({ prefix }) => path === prefix || path.startsWith(`${prefix}/`));
 }
 

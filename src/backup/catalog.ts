@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { basename, dirname, resolve } from 'node:path';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { compareText } from '../base/compare-text.ts';
-import { BackupFolder } from './backup-folder.ts';
+import { BackupDirectory } from './backup-directory.ts';
 import type { BackupLabel } from './backup-index.ts';
-import { isBucket, type Shelf } from './shelf.ts';
+import { isBucket, type BackupStore } from './backup-store.ts';
 
 const idPattern = /^[a-z][a-z\d-]*-\d{8}-\d{6}-[\da-f]{6}$/;
 
@@ -14,20 +14,25 @@ export function nameBackup(schedule: string, nowMs: number): string {
   return `${schedule}-${stamp}-${randomBytes(3).toString('hex')}`;
 }
 
-/** A folder of one backup stands for its place and its id. Undefined: it is not named as one. */
-export function splitBackupFolder(
-  folder: string,
+/** A directory of one backup stands for its place and its id. Undefined: it is not named as one. */
+export function splitBackupDirectory(
+  directory: string,
 ): { readonly place: string; readonly id: string } | undefined {
-  const whole = isBucket(folder) ? folder : resolve(folder);
+  const whole = isBucket(directory) ? directory : resolve(directory);
   const id = basename(whole);
   return idPattern.test(id) ? { place: dirname(whole), id } : undefined;
 }
 
 /** Newest first. */
-export async function listBackups(shelf: Shelf, signal: AbortSignal): Promise<readonly BackupLabel[]> {
+export async function listBackups(
+  backupStore: BackupStore,
+  signal: AbortSignal,
+): Promise<readonly BackupLabel[]> {
   const labels: BackupLabel[] = [];
-  for (const id of await shelf.listFolders(signal)) {
-    const label = idPattern.test(id) ? await new BackupFolder(shelf, id).readLabel(signal) : undefined;
+  for (const id of await backupStore.listDirectories(signal)) {
+    const label = idPattern.test(id)
+      ? await new BackupDirectory(backupStore, id).readLabel(signal)
+      : undefined;
     if (label !== undefined) labels.push(label);
   }
   return labels.toSorted((a, b) => compareText(b.startedAt, a.startedAt));

@@ -1,4 +1,4 @@
-import type { Chunks } from './shelf.ts';
+import type { Chunks } from './backup-store.ts';
 
 /** An age identity, so that `age --decrypt` can read a backup without Muster. */
 export interface BackupKey {

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
-import { BackupFolder } from './backup-folder.ts';
+import { BackupDirectory } from './backup-directory.ts';
 import { listMissing, type BackupIndex, type BackupLabel } from './backup-index.ts';
-import { chooseBackup, listBackups, splitBackupFolder } from './catalog.ts';
+import { chooseBackup, listBackups, splitBackupDirectory } from './catalog.ts';
 import { parseKey } from './encryption.ts';
-import { openShelf, readBucketAccess } from './open-shelf.ts';
+import { openBackupStore, readBucketAccess } from './open-backup-store.ts';
 
 /** Flags of the commands that read a backup. */
 export interface BackupChoice {
@@ -14,20 +14,23 @@ export interface BackupChoice {
 export interface OpenedBackup {
   readonly label: BackupLabel;
   readonly index: BackupIndex;
-  readonly folder: BackupFolder;
+  readonly directory: BackupDirectory;
 }
 
 /** For a person at a terminal, and without a cluster. Tells which one it is, and what that lacks. */
 export async function openBackup(
   given: string,
   { id: chosen, keyFile }: BackupChoice,
-  { environment, tell }: { readonly environment: NodeJS.ProcessEnv; readonly tell: (line: string) => void },
+  {
+    environment,
+    report,
+  }: { readonly environment: NodeJS.ProcessEnv; readonly report: (line: string) => void },
   signal: AbortSignal,
 ): Promise<OpenedBackup> {
-  const { place, id } = splitBackupFolder(given) ?? { place: given, id: chosen };
+  const { place, id } = splitBackupDirectory(given) ?? { place: given, id: chosen };
   if ((chosen ?? id) !== id) throw new Error(`${given} and --id name different backups; pass only one`);
-  const shelf = await openShelf(place, () => readBucketAccess(environment));
-  const labels = await listBackups(shelf, signal);
+  const backupStore = await openBackupStore(place, () => readBucketAccess(environment));
+  const labels = await listBackups(backupStore, signal);
   const label = chooseBackup(labels, id);
   const newest = labels.find(({ state }) => state !== 'Unfinished');
   // One disk that always fails makes all partial, and the last complete one may be from long ago.
@@ -41,11 +44,11 @@ export async function openBackup(
   if (!label.isEncrypted && keyFile !== undefined)
     throw new Error(`${label.id} is not encrypted; if you expected that, omit --key-file`);
   const key = keyFile === undefined ? undefined : await parseKey(await readKeyFile(keyFile), keyFile);
-  const folder = new BackupFolder(shelf, label.id, key);
-  const index = await folder.readIndex(signal);
-  tell(`backup ${label.id} of ${label.startedAt} is ${label.state.toLowerCase()}`);
-  for (const line of listMissing(index)) tell(`it lacks ${line}`);
-  return { label, index, folder };
+  const directory = new BackupDirectory(backupStore, label.id, key);
+  const index = await directory.readIndex(signal);
+  report(`backup ${label.id} of ${label.startedAt} is ${label.state.toLowerCase()}`);
+  for (const line of listMissing(index)) report(`it lacks ${line}`);
+  return { label, index, directory };
 }
 
 function readKeyFile(file: string): Promise<string> {

@@ -16,7 +16,7 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { sendContent } from '../runtime/send-content.ts';
 import type { Subject } from './backup-index.ts';
 import { getSubject } from './subject-access.ts';
-import type { Chunks } from './shelf.ts';
+import type { Chunks } from './backup-store.ts';
 
 export interface ContentDeps {
   readonly clusterApi: ClusterApi;
@@ -86,12 +86,12 @@ export async function takeSnapshot(
     await clock.sleep(lookEveryMs, signal);
     const seen = await clusterApi.get(snapshots, { namespace, name }, signal);
     if (seen === undefined) throw new Error('its snapshot was deleted during the backup');
-    if (judgeTaking(seen, clock.monotonicMs() - startMs) === 'taken') return seen;
+    if (evaluateTaking(seen, clock.monotonicMs() - startMs) === 'taken') return seen;
     if (seen.status?.member !== undefined) await reach(deps, seen.status.member, signal);
   }
 }
 
-function judgeTaking({ status }: Snapshot, waitedMs: number): 'taken' | 'underWay' {
+function evaluateTaking({ status }: Snapshot, waitedMs: number): 'taken' | 'underWay' {
   const ready = findCondition(status, readyCondition);
   if (ready?.status === 'True') return 'taken';
   const limitMs = ready?.reason === 'Taking' ? longestTakingMs : patienceMs;

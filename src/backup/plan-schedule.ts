@@ -1,5 +1,5 @@
-import type { Saying } from '../api/conditions.ts';
-import { sayBytes } from '../api/formats/quantity.ts';
+import type { ConditionText } from '../api/conditions.ts';
+import { humanizeBytes } from '../api/formats/quantity.ts';
 import { findDueMs, parseSchedule } from '../api/formats/schedule.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
@@ -45,7 +45,7 @@ export function reportRun(
     index,
   } = outcome;
   const missing = listMissing(index);
-  const held = `the store and ${index.items.length} disks and images, ${sayBytes(sizeBytes)}, read back and verified`;
+  const held = `the store and ${index.items.length} disks and images, ${humanizeBytes(sizeBytes)}, read back and verified`;
   if (missing.length === 0) {
     status.lastRun = endRun(running, 'Complete', held, nowMs);
     status.lastComplete = {
@@ -103,11 +103,11 @@ function complete(
   status.overdueAt = format(
     after(after(Date.parse(status.lastComplete?.verifiedAt ?? metadata.creationTimestamp ?? ''))),
   );
-  reportCondition(metadata, status, readyCondition, sayReady(status), nowMs);
+  reportCondition(metadata, status, readyCondition, describeReady(status), nowMs);
   return status;
 }
 
-function sayReady({ lastRun }: BackupScheduleStatus): Saying {
+function describeReady({ lastRun }: BackupScheduleStatus): ConditionText {
   if (lastRun === undefined) return { status: 'True', reason: 'Pending', message: 'no backup has run yet' };
   const { id, state, message } = lastRun;
   return { status: state === 'Complete' ? 'True' : 'False', reason: state, message: `${id}: ${message}` };

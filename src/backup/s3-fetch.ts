@@ -1,7 +1,7 @@
 import { fetchOutbound } from '../base/net/outbound/fetch-outbound.ts';
 import { briefLine } from '../base/plain-line.ts';
 import { addSessionToken, type SignedRequest } from './s3-session-token.ts';
-import type { BucketAccess } from './shelf.ts';
+import type { BucketAccess } from './backup-store.ts';
 
 // The server is silent while a part is sent to it, and may be while it joins the parts.
 const idleMs = { reading: 60_000, writing: 15 * 60_000 };

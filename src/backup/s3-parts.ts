@@ -1,4 +1,4 @@
-import type { Chunks } from './shelf.ts';
+import type { Chunks } from './backup-store.ts';
 
 const mebibyte = 1024 * 1024;
 

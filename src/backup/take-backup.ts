@@ -4,14 +4,14 @@ import { images, instances, snapshots, storageVolumes } from '../api/generated/r
 import { findSource } from '../api/storage/snapshot-source.ts';
 import { describeError } from '../base/describe-error.ts';
 import { briefLine } from '../base/plain-line.ts';
-import { BackupFolder, nameDiskFile, storeFile } from './backup-folder.ts';
+import { BackupDirectory, nameDiskFile, storeFile } from './backup-directory.ts';
 import { nameSubject, type BackupIndex, type BackupItem, type BackupLabel } from './backup-index.ts';
 import { listBackups, listExpired, listSiblings } from './catalog.ts';
 import type { BackupKey } from './encryption.ts';
 import { explainAbsence } from './explain-absence.ts';
 import { isRemnant, listWanted, type Wanted } from './list-wanted.ts';
 import { openImage, openSnapshot, takeSnapshot, type Content, type ContentDeps } from './open-content.ts';
-import type { Chunks, Shelf } from './shelf.ts';
+import type { Chunks, BackupStore } from './backup-store.ts';
 import { getSubject } from './subject-access.ts';
 import { whileMoving } from './while-moving.ts';
 
@@ -22,12 +22,12 @@ export interface TakingDeps extends ContentDeps {
 }
 
 export interface BackupOrder {
-  readonly shelf: Shelf;
+  readonly backupStore: BackupStore;
   readonly key: BackupKey | undefined;
   /** The label of the unfinished backup. */
   readonly label: BackupLabel;
   /** Reports progress. Throws if the backup was cancelled. */
-  readonly tell: (message: string) => Promise<void>;
+  readonly report: (message: string) => Promise<void>;
 }
 
 export interface TakenBackup {
@@ -41,22 +41,22 @@ export async function takeBackup(
   order: BackupOrder,
   signal: AbortSignal,
 ): Promise<TakenBackup> {
-  const { shelf, key, label, tell } = order;
-  const folder = new BackupFolder(shelf, label.id, key);
+  const { backupStore, key, label, report } = order;
+  const directory = new BackupDirectory(backupStore, label.id, key);
   const inTime = <T>(work: (until: AbortSignal) => Promise<T>) =>
     whileMoving(deps.clock, (_, until) => work(until), signal);
   await inTime(async (until) => {
-    const leftovers = listSiblings(await listBackups(shelf, until), label).filter(
+    const leftovers = listSiblings(await listBackups(backupStore, until), label).filter(
       ({ state }) => state === 'Unfinished',
     );
-    for (const one of leftovers) await new BackupFolder(shelf, one.id).remove(one, until);
-    await folder.writeLabel(label, until);
+    for (const one of leftovers) await new BackupDirectory(backupStore, one.id).remove(one, until);
+    await directory.writeLabel(label, until);
   });
   const atStart = await findWanted(deps, signal);
   // Between two lists, which then have every disk that it knows of; and it knows of none of our snapshots.
   const store = await inTime(async (until) => {
-    const written = await folder.write(storeFile, await deps.packStore(until), until);
-    await deps.tryStore(await buffer(folder.read(written, until)));
+    const written = await directory.write(storeFile, await deps.packStore(until), until);
+    await deps.tryStore(await buffer(directory.read(written, until)));
     return written;
   });
   const listed = [...atStart, ...(await findWanted(deps, signal))];
@@ -64,9 +64,9 @@ export async function takeBackup(
   const items: BackupItem[] = [];
   const missing: BackupIndex['missing'][number][] = [];
   for (const [at, one] of wanted.entries()) {
-    await tell(`${at + 1} of ${wanted.length}: ${nameSubject(one)}`);
+    await report(`${at + 1} of ${wanted.length}: ${nameSubject(one)}`);
     try {
-      items.push(await save(deps, folder, { ...one, schedule: label.schedule }, signal));
+      items.push(await save(deps, directory, { ...one, schedule: label.schedule }, signal));
     } catch (error) {
       signal.throwIfAborted();
       const failure = briefLine(describeError(error), 500);
@@ -79,23 +79,23 @@ export async function takeBackup(
   const index = { store, items, missing };
   const sizeBytes = items.reduce((sum, item) => sum + item.sizeBytes, store.sizeBytes);
   const finished = { ...label, state: missing.length === 0 ? 'Complete' : 'Partial', sizeBytes } as const;
-  await tell('finishing');
+  await report('finishing');
   await inTime(async (until) => {
-    await folder.writeIndex(index, until);
-    await folder.writeLabel(finished, until);
+    await directory.writeIndex(index, until);
+    await directory.writeLabel(finished, until);
   });
   return { label: finished, index };
 }
 
 /** Removes the backups that `current` makes too many. */
 export async function removeExpired(
-  shelf: Shelf,
+  backupStore: BackupStore,
   current: BackupLabel,
   keep: number,
   signal: AbortSignal,
 ): Promise<void> {
-  for (const one of listExpired(await listBackups(shelf, signal), current, keep))
-    await new BackupFolder(shelf, one.id).remove(one, signal);
+  for (const one of listExpired(await listBackups(backupStore, signal), current, keep))
+    await new BackupDirectory(backupStore, one.id).remove(one, signal);
 }
 
 async function findWanted({ clusterApi }: TakingDeps, signal: AbortSignal): Promise<readonly Wanted[]> {
@@ -108,7 +108,7 @@ async function findWanted({ clusterApi }: TakingDeps, signal: AbortSignal): Prom
 
 async function save(
   deps: TakingDeps,
-  folder: BackupFolder,
+  directory: BackupDirectory,
   { schedule, ...wanted }: Wanted & { readonly schedule: string },
   signal: AbortSignal,
 ): Promise<BackupItem> {
@@ -123,8 +123,8 @@ async function save(
     deps.clock,
     async (moved, until) => {
       const { chunks, metadataBytes } = await open(until);
-      const stored = await folder.write(nameDiskFile(uid), watched(chunks, moved), until);
-      await folder.check(stored, until, moved);
+      const stored = await directory.write(nameDiskFile(uid), watched(chunks, moved), until);
+      await directory.check(stored, until, moved);
       return { ...wanted, ...stored, metadataBytes };
     },
     signal,

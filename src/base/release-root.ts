@@ -2,15 +2,15 @@ import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The folder of the release that the calling module belongs to, whether it runs from its source or bundled. */
+/** The directory of the release that the calling module belongs to, whether it runs from its source or bundled. */
 export function findReleaseRoot(moduleUrl: string): string {
-  let folder = path.dirname(fileURLToPath(moduleUrl));
-  while (!existsSync(path.join(folder, 'package.json'))) {
-    const parent = path.dirname(folder);
-    if (parent === folder) throw new Error(`no release holds ${fileURLToPath(moduleUrl)}`);
-    folder = parent;
+  let directory = path.dirname(fileURLToPath(moduleUrl));
+  while (!existsSync(path.join(directory, 'package.json'))) {
+    const parent = path.dirname(directory);
+    if (parent === directory) throw new Error(`no release holds ${fileURLToPath(moduleUrl)}`);
+    directory = parent;
   }
-  return folder;
+  return directory;
 }
 
 /** The release, from package.json: the one place where it is written. */

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { CommanderError } from 'commander';
 import { buildProgram } from './program/build-program.ts';
-import { sayError } from './say-error.ts';
+import { formatError } from './format-error.ts';
 import { UsageError } from './usage-error.ts';
 
 try {
@@ -10,7 +10,7 @@ try {
   if (error instanceof CommanderError) {
     process.exitCode = error.exitCode === 0 ? 0 : 2;
   } else {
-    console.error(`muster: ${sayError(error)}`);
+    console.error(`muster: ${formatError(error)}`);
     process.exitCode = error instanceof UsageError ? 2 : 1;
   }
 }

@@ -67,7 +67,7 @@ export async function waitUntil<T extends HasConditions>(
   }
 }
 
-/** What is said of an earlier spec does not count: the change may be what mends it. */
+/** What is said of an earlier spec does not count: the change may be what fixes it. */
 function isStalled({ metadata: { generation }, status }: HasConditions): boolean {
   const said = findCondition(status, 'Stalled');
   return said?.status === 'True' && (said.observedGeneration ?? generation) === generation;

@@ -1,6 +1,6 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
-import type { FrontDoorRoutes } from './link/front-door.ts';
+import type { MemberListenerRoutes } from './link/member-listener.ts';
 import type { HostPort } from './link/split-address.ts';
 import type { TlsMaterial } from './link/pinned-tls.ts';
 import type { Membership, Peer } from './membership/membership.ts';
@@ -48,9 +48,9 @@ export interface Consensus {
   /** The free space of this member's database. */
   readonly disk: DiskView;
   /** Receives each connection to the member's port that is not Raft or peer traffic. */
-  onApiConnection(serve: FrontDoorRoutes['api']): void;
+  onApiConnection(serve: MemberListenerRoutes['api']): void;
   /** Listens on an additional address. Rejects if that fails. */
-  listen(at: HostPort): Promise<NextDoor>;
+  listen(at: HostPort): Promise<NextHandler>;
   /** The actual port, which differs from the requested one if that was 0. */
   readonly port: number;
   /** Pid of the database helper; for tests that kill it. */
@@ -67,7 +67,7 @@ export interface Consensus {
 export type DiskView = Pick<DiskGauge, 'report' | 'subscribe'>;
 
 /** A new listener that may replace the member's current one. */
-export interface NextDoor {
+export interface NextHandler {
   /** Makes this the only listener, and closes the previous one. */
   keep(): Promise<void>;
   close(): Promise<void>;

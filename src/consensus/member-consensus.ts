@@ -2,11 +2,11 @@ import { access, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createDeadline } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';
-import type { Consensus, ConsensusOptions, NextDoor } from './consensus.ts';
+import type { Consensus, ConsensusOptions, NextHandler } from './consensus.ts';
 import { ConsensusError } from './consensus-error.ts';
 import { startEngine, type Engine } from './engine/engine.ts';
 import { startLink, type Link } from './link/link.ts';
-import type { FrontDoorRoutes } from './link/front-door.ts';
+import type { MemberListenerRoutes } from './link/member-listener.ts';
 import type { HostPort } from './link/split-address.ts';
 import { Departures } from './membership/departures.ts';
 import { LeaveOffice } from './membership/leave-office.ts';
@@ -23,7 +23,7 @@ import { gaugeOwnDisk } from './space/own-disk.ts';
 import { SpaceGuard } from './space/space-guard.ts';
 import { TargetHolder, createLeadershipView } from './store/commit-target.ts';
 import { defaultCompactionLimits, type CompactionLimits } from './store/leading/compactor.ts';
-import { LeadershipKeeper } from './store/leading/leadership-keeper.ts';
+import { LeadershipManager } from './store/leading/leadership-manager.ts';
 import { ReplicatedStore } from './store/replicated-store.ts';
 import { StoreState } from './store/state/store-state.ts';
 import { readStatistics } from './store/read-statistics.ts';
@@ -68,7 +68,7 @@ class MemberConsensus implements Consensus {
   #running: Running | undefined;
   #link: Link | undefined;
   #engine: Engine | undefined;
-  #serveApi: FrontDoorRoutes['api'] | undefined;
+  #serveApi: MemberListenerRoutes['api'] | undefined;
 
   constructor(options: ConsensusOptions) {
     const { clock, dataDir, helperPath, timing, logger } = options;
@@ -156,7 +156,7 @@ class MemberConsensus implements Consensus {
     const { database } = engine;
     const state = this.#state;
     const targets = this.#targets;
-    const keeper = new LeadershipKeeper({
+    const keeper = new LeadershipManager({
       ...{ self, database, state, targets, clock, logger, counters: this.#counters },
       leaseMs: this.#options.timing?.readLeaseMs ?? latencyMs * leaseLatencies,
       compaction: this.#compactionLimits,
@@ -191,7 +191,7 @@ class MemberConsensus implements Consensus {
       diskLevel: () => this.disk.report.level,
       onSpace: (level) => this.#running?.guard.inherit(level),
     });
-    this.#onClose(this.disk.subscribe(() => leaderLink.tellDiskLevel()));
+    this.#onClose(this.disk.subscribe(() => leaderLink.reportDiskLevel()));
     return { keeper, server, leaderLink };
   }
 
@@ -212,7 +212,7 @@ class MemberConsensus implements Consensus {
       isLeading: () => store.leadership.leadingTerm !== undefined,
       followers: () => server.followers(),
       announce: (limitMs) => departures.announce(self.name, limitMs),
-      tellLeader: (isElecting, signal) => leaderLink.leave(isElecting, signal),
+      reportLeader: (isElecting, signal) => leaderLink.leave(isElecting, signal),
     });
     return { engine, membership, keeper, server, guard, office };
   }
@@ -231,7 +231,7 @@ class MemberConsensus implements Consensus {
     return engine;
   }
 
-  async listen(at: HostPort): Promise<NextDoor> {
+  async listen(at: HostPort): Promise<NextHandler> {
     const next = await startLink(at, this.#routes, this.#options.clock);
     return {
       keep: async () => {
@@ -247,12 +247,12 @@ class MemberConsensus implements Consensus {
     return this.#started.office.leave();
   }
 
-  onApiConnection(serve: FrontDoorRoutes['api']): void {
+  onApiConnection(serve: MemberListenerRoutes['api']): void {
     this.#serveApi = serve;
   }
 
   /** While a part of the member starts or stops, clients see a closed connection and try again. */
-  get #routes(): FrontDoorRoutes {
+  get #routes(): MemberListenerRoutes {
     return {
       api: (socket, remote) => {
         if (this.#serveApi === undefined) socket.destroy();
@@ -320,7 +320,7 @@ class MemberConsensus implements Consensus {
 }
 
 interface Connected {
-  readonly keeper: LeadershipKeeper;
+  readonly keeper: LeadershipManager;
   readonly server: PeerServer;
   readonly leaderLink: LeaderLink;
 }
@@ -333,7 +333,7 @@ interface Wired {
 interface Running {
   readonly engine: Engine;
   readonly membership: Membership;
-  readonly keeper: LeadershipKeeper;
+  readonly keeper: LeadershipManager;
   readonly server: PeerServer;
   readonly guard: SpaceGuard;
   readonly office: LeaveOffice;

@@ -35,7 +35,7 @@ export function createCephClusterController(
   const { cephClusters: informer, storagePools } = informers;
   const { clock } = tools;
   const view = viewCeph(informers, clock);
-  const deps = { ...view, ...viewUse(view), ...keepKeys(clusterApi) };
+  const deps = { ...view, ...viewUse(view), ...reconcileKeys(clusterApi) };
   const running = [keys, monitors, restarts, inUse, redundant, healthy];
   return createController<CephCluster, CephDeps & InUseDeps & KeysDeps>(
     {
@@ -98,7 +98,7 @@ function onMembers<T extends KubernetesObject>(
   ];
 }
 
-function keepKeys(clusterApi: ClusterApi): KeysDeps {
+function reconcileKeys(clusterApi: ClusterApi): KeysDeps {
   const metadata = { namespace: systemNamespace, name: cephKeysSecret };
   return {
     async makeKeys(signal) {

@@ -2,10 +2,10 @@ import type { Cluster } from '../api/generated/cluster.ts';
 import { clusters as resource } from '../api/generated/resources.ts';
 import { keyOf } from '../api/resource.ts';
 import {
-  authorityExchange,
+  caRotation,
   type AuthorityControl,
-  type AuthorityExchangeDeps,
-} from '../reconcilers/cluster/authority-exchange.ts';
+  type CaRotationDeps,
+} from '../reconcilers/cluster/ca-rotation.ts';
 import { certificates, type CertificatesDeps } from '../reconcilers/cluster/certificates.ts';
 import { featureLevelStep, type FeatureLevelDeps } from '../reconcilers/cluster/feature-level.ts';
 import { membership, type MembershipDeps } from '../reconcilers/cluster/membership.ts';
@@ -15,7 +15,7 @@ import { isOtherHost } from './views/bookkeeping.ts';
 import { onChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-type ClusterDeps = AuthorityExchangeDeps & CertificatesDeps & FeatureLevelDeps & MembershipDeps;
+type ClusterDeps = CaRotationDeps & CertificatesDeps & FeatureLevelDeps & MembershipDeps;
 
 const compareEveryMs = 1_000;
 const lookEveryMs = 30_000;
@@ -31,7 +31,7 @@ export function createClusterController(
     nowMs: () => tools.clock.now(),
     exchange: () => authority.exchange(),
     memberNames: () => authority.memberNames(),
-    advanceExchange: (from, move, signal) => authority.advanceExchange(from, move, signal),
+    advanceRotation: (from, move, signal) => authority.advanceRotation(from, move, signal),
     listMembers: () => members.list(),
     memberCount: () => members.list().length,
     nodes: () =>
@@ -49,7 +49,7 @@ export function createClusterController(
       resource,
       informer: clusters,
       metadataSteps: [],
-      statusSteps: [membership, featureLevelStep, authorityExchange, certificates],
+      statusSteps: [membership, featureLevelStep, caRotation, certificates],
       deletionSteps: [membership],
       depsFor: () => deps,
       alsoOn: [

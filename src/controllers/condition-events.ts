@@ -13,7 +13,7 @@ export interface Reconcilable extends KubernetesObject {
 
 /** Turns changed conditions into Events. */
 export interface ConditionEvents<T extends Reconcilable> {
-  tell(stored: T, changed: readonly ConditionNews[]): void;
+  report(stored: T, changed: readonly ConditionNews[]): void;
   /** Discards the pending Events. */
   close(): void;
 }
@@ -23,7 +23,7 @@ const warnAfterMs = 2_000;
 
 /**
  * Good news is told at once; trouble only when its condition still says the same after a while. A change in
- * between starts the wait anew.
+ * between starts the wait again.
  */
 export function createConditionEvents<T extends Reconcilable>(
   informer: Pick<Informer<T>, 'get'>,
@@ -46,7 +46,7 @@ export function createConditionEvents<T extends Reconcilable>(
   }
 
   return {
-    tell(stored, changed) {
+    report(stored, changed) {
       for (const { condition, isTrouble, isBookkeeping } of changed) {
         const id = `${keyOf(stored)} ${condition.type}`;
         held.get(id)?.();

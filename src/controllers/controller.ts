@@ -1,5 +1,5 @@
 import { isApiError } from '../api/api-error.ts';
-import type { Saying } from '../api/conditions.ts';
+import type { ConditionText } from '../api/conditions.ts';
 import { controllerComponent } from '../api/names.ts';
 import { readyCondition, recheckStalledMs } from '../api/report-condition.ts';
 import { keyOf, type Resource } from '../api/resource.ts';
@@ -50,7 +50,11 @@ export interface KindController<T extends Reconcilable, Deps> {
   readonly putOffStatusMs?: (stored: T) => number | undefined;
   readonly depsFor: (stored: T) => Deps;
   /** Returns the `Ready` condition for a reconcile that ended before its steps set one. Undefined leaves it to its owner. */
-  readonly summarize?: (stored: T, draft: Draft<T>, unsettled: Saying | undefined) => Saying | undefined;
+  readonly summarize?: (
+    stored: T,
+    draft: Draft<T>,
+    unsettled: ConditionText | undefined,
+  ) => ConditionText | undefined;
   /** Whether the member reports `Ready` even during a deletion. Two writers would overwrite each other forever. */
   readonly isReadyOfMember?: (draft: Draft<T>) => boolean;
   /** Reverts the bookkeeping of `depsFor` after a failed commit. */
@@ -134,10 +138,10 @@ async function reconcile<T extends Reconcilable, Deps>(
   if (tools.ownWrites.isOutdated(key, stored)) return undefined;
   try {
     const draft = copyJson(stored);
-    if (await keepMetadata(kind, tools, { stored, draft }, signal)) return undefined;
+    if (await reconcileMetadata(kind, tools, { stored, draft }, signal)) return undefined;
     const recheckMs = kind.putOffStatusMs?.(stored);
     if (recheckMs !== undefined) return { recheckMs };
-    return await keepStatus(kind, tools, { stored, draft: withStatus(draft) }, signal);
+    return await reconcileStatus(kind, tools, { stored, draft: withStatus(draft) }, signal);
   } catch (error) {
     kind.undo?.(key);
     // Gone since the cache was filled: there is nothing left to decide about.
@@ -150,7 +154,7 @@ async function reconcile<T extends Reconcilable, Deps>(
  * True when something changed: the change itself brings the key back, with what it led to. Otherwise the draft is as it
  * was.
  */
-async function keepMetadata<T extends Reconcilable, Deps>(
+async function reconcileMetadata<T extends Reconcilable, Deps>(
   { resource, metadataSteps, depsFor }: KindController<T, Deps>,
   { clusterApi, ownWrites }: PassTools<T>,
   { stored, draft }: { readonly stored: T; readonly draft: T },
@@ -168,7 +172,7 @@ async function keepMetadata<T extends Reconcilable, Deps>(
   return true;
 }
 
-async function keepStatus<T extends Reconcilable, Deps>(
+async function reconcileStatus<T extends Reconcilable, Deps>(
   kind: KindController<T, Deps>,
   { clusterApi, clock, conditionEvents, ownWrites }: PassTools<T>,
   { stored, draft }: { readonly stored: T; readonly draft: Draft<T> },
@@ -188,7 +192,7 @@ async function keepStatus<T extends Reconcilable, Deps>(
     signal,
   );
   if (written !== stored) ownWrites.note(keyOf(written), written);
-  conditionEvents.tell(stored, result.changed);
+  conditionEvents.report(stored, result.changed);
   if (result.error !== undefined) throw new Error(`reconciling ${resource.kind}`, { cause: result.error });
   const said = summary ?? result.unsettled;
   const recheckMs = result.recheckMs ?? (said && recheckStalledMs(said, draft.status));
@@ -199,8 +203,8 @@ function findSummary<T extends Reconcilable, Deps>(
   { isReadyOfMember, summarize }: KindController<T, Deps>,
   stored: T,
   draft: Draft<T>,
-  unsettled: Saying | undefined,
-): Saying | undefined {
+  unsettled: ConditionText | undefined,
+): ConditionText | undefined {
   if (isReadyOfMember?.(draft) === true) return undefined;
   return summarizeDeletion(draft) ?? summarize?.(stored, draft, unsettled);
 }

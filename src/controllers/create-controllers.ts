@@ -8,7 +8,7 @@ import type { Random } from '../runtime/backoff.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { createEventRecorder } from '../runtime/record-event.ts';
 import type { WorkQueueCounts } from '../runtime/work-queue.ts';
-import type { AuthorityControl } from '../reconcilers/cluster/authority-exchange.ts';
+import type { AuthorityControl } from '../reconcilers/cluster/ca-rotation.ts';
 import { createCephClusterController, createCephDiskController } from './ceph.ts';
 import { createClusterController } from './cluster.ts';
 import { createClusterGroupController } from './cluster-group.ts';
@@ -59,7 +59,7 @@ export interface ControllersDeps {
   /** Ensures that a join token exists for this name, and returns its Secret. */
   readonly offerJoinToken: (memberName: string, signal: AbortSignal) => Promise<string>;
   /** Revokes the tokens with which this member's host could rejoin. */
-  readonly voidJoinTokens: (memberName: string, signal: AbortSignal) => Promise<void>;
+  readonly revokeJoinTokens: (memberName: string, signal: AbortSignal) => Promise<void>;
   /** The API server's CEL compiler, for the placement program. */
   readonly compileExpression: CompileExpression;
   readonly clusterId: string;
@@ -79,10 +79,10 @@ export interface Controllers {
   counts(): Readonly<Record<string, WorkQueueCounts>>;
 }
 
-/** All controllers of a term. Made anew for each, so that nothing assumed under another leader lives on. */
+/** All controllers of a term. Made again for each, so that nothing assumed under another leader lives on. */
 export function createControllers(deps: ControllersDeps): Controllers {
   const { clusterApi, informers, database, authority, memberName, clock, random, logger } = deps;
-  const { clusterId, offerJoinToken, voidJoinTokens } = deps;
+  const { clusterId, offerJoinToken, revokeJoinTokens } = deps;
   const events = createEventRecorder({
     clusterApi,
     component: controllerComponent,
@@ -105,7 +105,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
       world,
       {
         remove: (name, signal, manner) => database.remove(name, signal, manner),
-        ...{ offerJoinToken, voidJoinTokens },
+        ...{ offerJoinToken, revokeJoinTokens },
       },
       tools,
     ),

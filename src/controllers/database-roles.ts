@@ -92,15 +92,15 @@ export function createRoleController(
       return queue.counts;
     },
     async run(signal) {
-      const lookAnew = (): void => {
+      const recheck = (): void => {
         nodeList.forget();
         // A look weighs all members, and among hundreds many change at once: those share one.
         const gatherMs = 10 * Math.floor((world.database.nodes()?.length ?? 0) / 100);
         if (gatherMs === 0) queue.add(key);
         else queue.addAfter(key, gatherMs);
       };
-      lookAnew();
-      const wakers = subscribeToReasons(world, database, lookAnew);
+      recheck();
+      const wakers = subscribeToReasons(world, database, recheck);
       try {
         await queue.run(signal);
       } finally {

@@ -7,7 +7,7 @@ import { expandInstance } from '../api/instance/expand-instance.ts';
 import { controllerComponent, defaultNamespace } from '../api/names.ts';
 import { admitsNamespace, spansMembers } from '../api/network/network.ts';
 import { keyBeside, keyOf } from '../api/resource.ts';
-import { hasLeftItsAddresses, listPortWishes } from '../reconcilers/network/port-wishes.ts';
+import { hasLeftItsAddresses, listDesiredPorts } from '../reconcilers/network/desired-ports.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import { commit } from '../runtime/commit.ts';
 import type { InformerChange } from '../runtime/informer.ts';
@@ -20,7 +20,7 @@ import type { World } from './views/world.ts';
 
 type PortWriter = Pick<ClusterWriter, 'create' | 'delete' | 'mergePatch'>;
 
-/** Keeps a NetworkPort for each card that needs one. The keys are those of instances. */
+/** Keeps a NetworkPort for each NIC that needs one. The keys are those of instances. */
 export function createInstancePortsController(
   world: World,
   clusterApi: PortWriter,
@@ -31,7 +31,7 @@ export function createInstancePortsController(
   const name = 'instance-ports';
   const queue = createWorkQueue({
     ...{ name, workers: 8, deadlineMs: 60_000, clock, random, logger },
-    handle: (key, signal) => keepPorts(world, clusterApi, key, signal),
+    handle: (key, signal) => reconcilePorts(world, clusterApi, key, signal),
   });
   const keys = mergeKeys(
     ownKeys(instances, concernsPorts),
@@ -69,7 +69,7 @@ function concernsPorts(change: InformerChange<Instance>): boolean {
   return isReferenceChange(change) || !isDeepStrictEqual(before, after);
 }
 
-async function keepPorts(
+async function reconcilePorts(
   world: World,
   clusterApi: PortWriter,
   key: string,
@@ -77,28 +77,28 @@ async function keepPorts(
 ): Promise<undefined> {
   const { indexes, informers, references } = world;
   const instance = informers.instances.get(key);
-  const wishes =
+  const requests =
     instance &&
-    listPortWishes(instance, references.devicesOf(instance), (name) => informers.networks.get(name));
-  const missing = new Map(wishes?.map((port) => [port.metadata.name, port]));
+    listDesiredPorts(instance, references.devicesOf(instance), (name) => informers.networks.get(name));
+  const missing = new Map(requests?.map((port) => [port.metadata.name, port]));
   for (const stored of indexes.portsByInstance.of(key)) {
-    const wish = missing.get(stored.metadata.name);
+    const desired = missing.get(stored.metadata.name);
     missing.delete(stored.metadata.name);
-    if (wish === undefined && outlastsProfile(stored, instance, world)) continue;
-    // One of another network is made anew when this one is seen to be gone.
+    if (desired === undefined && outlastsProfile(stored, instance, world)) continue;
+    // One of another network is recreated when this one is seen to be gone.
     await ignoreRace(
-      wish?.spec.network === stored.spec.network
-        ? update(clusterApi, stored, wish, signal)
+      desired?.spec.network === stored.spec.network
+        ? update(clusterApi, stored, desired, signal)
         : clusterApi.delete(resource, stored.metadata, { uid: stored.metadata.uid ?? '' }, signal),
     );
   }
   // Its namespace may be on the way out too, and would refuse.
   if (instance?.metadata.deletionTimestamp !== undefined) return undefined;
-  for (const wish of missing.values()) await ignoreRace(clusterApi.create(resource, wish, signal));
+  for (const desired of missing.values()) await ignoreRace(clusterApi.create(resource, desired, signal));
   return undefined;
 }
 
-/** The card may be of a profile that is missing, and goes on running. What was granted to it cannot be judged anew. */
+/** The NIC may be of a profile that is missing, and goes on running. What was granted to it cannot be judged again. */
 function outlastsProfile(port: NetworkPort, instance: Instance | undefined, { informers }: World): boolean {
   if (instance === undefined) return false;
   const { namespace = defaultNamespace } = port.metadata;
@@ -120,9 +120,9 @@ function isOwner({ metadata }: Instance, port: NetworkPort): boolean {
   return port.metadata.ownerReferences?.[0]?.uid === metadata.uid;
 }
 
-function update(clusterApi: PortWriter, stored: NetworkPort, wish: NetworkPort, signal: AbortSignal) {
+function update(clusterApi: PortWriter, stored: NetworkPort, desired: NetworkPort, signal: AbortSignal) {
   const { labels: _labels, ...metadata } = stored.metadata;
-  const draft = { ...stored, metadata: { ...metadata, ...wish.metadata }, spec: wish.spec };
+  const draft = { ...stored, metadata: { ...metadata, ...desired.metadata }, spec: desired.spec };
   return commit(clusterApi, { resource, stored, draft, fieldManager: controllerComponent }, signal);
 }
 

@@ -10,7 +10,7 @@ import { isDeleting } from '../reconcilers/finalizers.ts';
 import { deletion, findQuietMs, type DeletionDeps } from '../reconcilers/instance/deletion.ts';
 import { findRootDisk, networksOf } from '../reconcilers/instance/devices.ts';
 import { finalizer, held, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
-import { findWish } from '../reconcilers/instance/move-wish.ts';
+import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
 import { move, retryMove, withMove, type MoveDeps } from '../reconcilers/instance/move.ts';
 import { takeOver, type TakeOverDeps } from '../reconcilers/instance/rename.ts';
 import { summarizeUnknown } from '../reconcilers/instance/unknown.ts';
@@ -22,7 +22,7 @@ import type { Informer } from '../runtime/informer.ts';
 import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listCarriedVolumes } from './views/carried-volumes.ts';
-import { onRoom } from './views/on-room.ts';
+import { onCapacity } from './views/on-capacity.ts';
 import { findSharedPool, listSharedVolumes } from './views/shared-storage.ts';
 import { isBeside, onAvailability, onChange, onRelief } from './views/wakers.ts';
 import type { World } from './views/world.ts';
@@ -95,7 +95,7 @@ export function createInstanceController(world: World, tools: ControllerTools): 
             networksOf(world.references.devicesOf(before)).length > 0,
           waits: isAddressRefused,
         }),
-        onRoom(world, clock),
+        onCapacity(world, clock),
       ],
     },
     tools,
@@ -173,7 +173,7 @@ function isBoundTo({ spec, status }: Instance, member: string): boolean {
 /** Nothing but a change elsewhere helps it on. */
 function isUnsettled({ metadata, spec, status }: Instance): boolean {
   if ((spec.placement?.member ?? status?.member) !== status?.member) return true;
-  if (findWish({ spec, status }) !== undefined) return true;
+  if (findDesiredMember({ spec, status }) !== undefined) return true;
   return status?.member === undefined || isDeleting(metadata) || isUnresolved(status);
 }
 

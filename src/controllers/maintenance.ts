@@ -5,7 +5,7 @@ import { controllerComponent } from '../api/names.ts';
 import { keyOf } from '../api/resource.ts';
 import { Round, type Entry } from '../reconcilers/maintenance/plan.ts';
 import { planMember } from '../reconcilers/maintenance/plan-member.ts';
-import { judgeHold, planRebalance, type RebalanceDeps } from '../reconcilers/maintenance/rebalance.ts';
+import { evaluateHold, planRebalance, type RebalanceDeps } from '../reconcilers/maintenance/rebalance.ts';
 import { planRelease } from '../reconcilers/maintenance/return.ts';
 import { commit } from '../runtime/commit.ts';
 import { burstKeys, mergeKeys, periodicKeys } from '../runtime/key-stream.ts';
@@ -51,7 +51,7 @@ export function createMaintenanceController(world: World, tools: ControllerTools
       (reason) => world.indexes.movingByReason.of(reason).length > 0,
     );
     const entries = enabled && !isMoving ? planRebalance(view) : [];
-    const { isDue, sinceMs } = judgeHold(
+    const { isDue, sinceMs } = evaluateHold(
       unbalancedSinceMs,
       entries.length > 0,
       clock.monotonicMs(),

@@ -35,7 +35,7 @@ type MemberDeps = DatabaseRoleDeps &
 
 export interface MemberControl extends Pick<DatabaseControl, 'remove'> {
   readonly offerJoinToken: JoinedDeps['offerToken'];
-  readonly voidJoinTokens: RemovalDeps['voidJoinTokens'];
+  readonly revokeJoinTokens: RemovalDeps['revokeJoinTokens'];
 }
 
 // A look costs a copy of the object, and writes only what changed.
@@ -67,7 +67,7 @@ export function createMemberController(
     offerToken: control.offerJoinToken,
     isInDatabase: (member) => database.nodes() && database.nodeOf(member) !== undefined,
     ...viewRemoval(world),
-    voidJoinTokens: control.voidJoinTokens,
+    revokeJoinTokens: control.revokeJoinTokens,
     removeFromDatabase: async (member, manner, signal) => {
       const isMember = database.nodes()?.some(({ name }) => name === member) ?? true;
       if (isMember) await control.remove(member, signal, manner);

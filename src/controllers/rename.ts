@@ -26,13 +26,13 @@ export function createRenameController(
     const step = planRename(former, heir);
     if (step === undefined) return;
     // Somebody has to make way, and will not look into the log of the leader.
-    const tellRefusal = (error: unknown): never => {
+    const reportRefusal = (error: unknown): never => {
       if (isApiError(error, 'AlreadyExists', 'Forbidden'))
         events.record(former, 'Warning', 'RenameBlocked', error.message);
       throw error;
     };
     if (step === 'finish' && heir !== undefined) {
-      await finish(clusterApi, former, heir.metadata.name, signal).catch(tellRefusal);
+      await finish(clusterApi, former, heir.metadata.name, signal).catch(reportRefusal);
       events.record(heir, 'Normal', 'Renamed', `has taken over the disk of ${former.metadata.name}`);
       return;
     }
@@ -42,7 +42,7 @@ export function createRenameController(
         : undefined;
     const draft = { ...former, status: { ...former.status, renamedTo } };
     const change = { resource, stored: former, draft, fieldManager: controllerComponent };
-    await commit(clusterApi, change, signal).catch(tellRefusal);
+    await commit(clusterApi, change, signal).catch(reportRefusal);
   }
 
   const queue = createWorkQueue({

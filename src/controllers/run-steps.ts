@@ -1,4 +1,4 @@
-import type { Saying } from '../api/conditions.ts';
+import type { ConditionText } from '../api/conditions.ts';
 import type { Condition, KubernetesObject } from '../api/meta.ts';
 import { reportCondition } from '../api/report-condition.ts';
 import { describeError } from '../base/describe-error.ts';
@@ -14,7 +14,7 @@ export interface StepsResult {
   /** The conditions whose status or reason changed. */
   readonly changed: readonly ConditionNews[];
   /** The outcome of the first unsettled step. Later steps did not run. */
-  readonly unsettled?: Saying;
+  readonly unsettled?: ConditionText;
   /** The error that a step threw. The draft should still be committed. */
   readonly error?: unknown;
 }
@@ -39,7 +39,7 @@ export async function runSteps<T extends HasConditions, Deps>(
   const changed: ConditionNews[] = [];
   const note = (
     { condition: type, isBookkeeping = false }: Step<T, Deps>,
-    saying: Saying,
+    saying: ConditionText,
     isTrouble: boolean,
   ) => {
     if (type === undefined) return;
@@ -56,7 +56,7 @@ export async function runSteps<T extends HasConditions, Deps>(
       if (outcome.kind === 'blocked') return { changed, unsettled: saying };
     } catch (error) {
       signal.throwIfAborted();
-      const saying: Saying = { status: 'Unknown', reason: 'Failed', message: describeError(error) };
+      const saying: ConditionText = { status: 'Unknown', reason: 'Failed', message: describeError(error) };
       note(step, saying, true);
       return { changed, unsettled: saying, error };
     }
@@ -68,7 +68,7 @@ export async function runSteps<T extends HasConditions, Deps>(
 export function say(
   draft: HasConditions,
   type: string,
-  saying: Saying,
+  saying: ConditionText,
   nowMs: number,
 ): Condition | undefined {
   const { status, metadata } = draft;
@@ -78,7 +78,7 @@ export function say(
   return before?.status === after.status && before.reason === after.reason ? undefined : after;
 }
 
-function sayingOf(outcome: Outcome, condition = ''): Saying {
+function sayingOf(outcome: Outcome, condition = ''): ConditionText {
   if (outcome.kind !== 'settled') {
     const { reason, message } = outcome;
     const isStalled = outcome.kind === 'blocked' && outcome.isStalled === true;

@@ -3,7 +3,7 @@ import { instances as resource } from '../api/generated/resources.ts';
 import { isUnheard } from '../api/healing/is-unheard.ts';
 import { controllerComponent } from '../api/names.ts';
 import type { Draft } from '../reconcilers/draft.ts';
-import { looksKnown, sayUnknown } from '../reconcilers/instance/unknown.ts';
+import { looksKnown, reportUnknown } from '../reconcilers/instance/unknown.ts';
 import { commit } from '../runtime/commit.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createWorkQueue } from '../runtime/work-queue.ts';
@@ -30,7 +30,7 @@ export function createUnknownInstancesController(
       const stored = instances.get(key);
       if (stored === undefined || !isDue(stored)) return undefined;
       const draft = structuredClone(stored) as Draft<Instance>; // one without a status is on no member, and never due
-      sayUnknown(draft, clock.now());
+      reportUnknown(draft, clock.now());
       await commit(clusterApi, { resource, stored, draft, fieldManager: controllerComponent }, signal);
       return undefined;
     },

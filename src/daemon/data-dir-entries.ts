@@ -1,15 +1,22 @@
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import path from 'node:path';
-import { acmeHooksFolder } from '../api/cluster/acme.ts';
-import { hostFolders } from '../hostagent/host-places.ts';
+import { acmeHooksDirectory } from '../api/cluster/acme.ts';
+import { hostDirectories } from '../hostagent/host-places.ts';
 import { listMemberFiles, type DataDir } from '../membership/files/data-dir.ts';
 
 /** What people put there, or want to keep; it is there before a member, and stays after it. */
-const peoplesEntries = ['import', acmeHooksFolder, 'audit', 'audit-policy.yaml', 'lost+found', 'musterd.log'];
+const peoplesEntries = [
+  'import',
+  acmeHooksDirectory,
+  'audit',
+  'audit-policy.yaml',
+  'lost+found',
+  'musterd.log',
+];
 
 /**
  * What must not be taken over. Images may wait in `import/` before there is a member, and the small files of an
- * attempt that was interrupted are written anew; a database, or what other programs put there, is not ours to touch.
+ * attempt that was interrupted are written again; a database, or what other programs put there, is not ours to touch.
  */
 export async function findForeignEntry(
   dataDir: DataDir,
@@ -20,7 +27,7 @@ export async function findForeignEntry(
     path.basename(file),
   );
   // What the host agent made outlives a member that is lost with its database, and finds its objects again.
-  const kept = mayHoldInstances ? [...peoplesEntries, ...hostFolders] : peoplesEntries;
+  const kept = mayHoldInstances ? [...peoplesEntries, ...hostDirectories] : peoplesEntries;
   const harmless = new Set([...kept, ...files, ...files.map((file) => `${file}.new`)]);
   return (await readdir(root)).find((name) => !harmless.has(name));
 }
@@ -37,7 +44,7 @@ export async function clearDataDir(dataDir: DataDir): Promise<readonly string[]>
     if (last.includes(entry)) continue;
     // Whoever made an instance or a pool has removed it; a directory that is still in these is somebody's.
     if (name === 'instances' || name === 'pools') await removeFilesAndSelf(entry);
-    else if (hostFolders.includes(name) || ownEntry.test(name))
+    else if (hostDirectories.includes(name) || ownEntry.test(name))
       await rm(entry, { recursive: true, force: true });
   }
   for (const file of last) await rm(file, { force: true });

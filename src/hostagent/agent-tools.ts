@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Condition, KubernetesObject } from '../api/meta.ts';
-import type { Saying } from '../api/conditions.ts';
+import type { ConditionText } from '../api/conditions.ts';
 import { reportCondition } from '../api/report-condition.ts';
 import type { Resource } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
@@ -47,7 +47,7 @@ export function say(
   draft: Reconcilable,
   status: NonNullable<Reconcilable['status']>,
   type: string,
-  saying: Saying,
+  saying: ConditionText,
   nowMs: number,
 ): void {
   reportCondition(draft.metadata, status, type, saying, nowMs);

@@ -13,7 +13,7 @@ import type { HostAgentDeps } from './host-agent-deps.ts';
 import { createLoops } from './loops/create-loops.ts';
 import { addInstance, addUnknown } from './loops/instance-loop.ts';
 
-// Each of them keeps a disk or a processor busy.
+// Each of them keeps a disk or a CPU busy.
 const longJobs = 4;
 const leftoversRetryMs = 10_000;
 
@@ -85,7 +85,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   ]);
   await Promise.all([jobs.ended(), importJobs.ended(), arrivals.ended(), fetches.ended()]);
   // Another member may have the address at once, and not only when this one has been silent for long enough.
-  await host.virtualAddress.sayNotReady();
+  await host.virtualAddress.describeNotReady();
 }
 
 /**

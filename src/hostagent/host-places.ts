@@ -46,7 +46,7 @@ export function describePlaces(dataDir: string): HostPlaces {
 
 const { imports: _peoples, ...own } = describePlaces('');
 /** Names of what the agent itself makes there, for who clears the data directory or takes one over. */
-export const hostFolders: readonly string[] = Object.values(own);
+export const hostDirectories: readonly string[] = Object.values(own);
 
 export async function makePlaces(dataDir: string): Promise<HostPlaces> {
   const places = describePlaces(dataDir);

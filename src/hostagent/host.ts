@@ -15,7 +15,7 @@ import { listDirectory } from './exec/list-directory.ts';
 import { createLxcDriver } from './instance/lxc/lxc-driver.ts';
 import { readInstanceHost } from './instance/instance-host.ts';
 import type { InstanceDriver } from './instance/driver.ts';
-import type { Tell } from './jobs.ts';
+import type { ReportProgress } from './jobs.ts';
 import type { Guard } from './lease/guard.ts';
 import { createProcessGuard } from './lease/process-guard.ts';
 import { createBridgeDriver } from './network/bridge/bridge-driver.ts';
@@ -34,7 +34,7 @@ import { createPoolFiles } from './storage/pool-files.ts';
 import { guardStorageDriver } from './storage/guard-driver.ts';
 import type { StorageDrivers } from './storage/locate-pool.ts';
 import { createZfsDriver } from './storage/zfs/zfs-driver.ts';
-import { fillFromFolder, type Filling } from './transfer/fill-from-folder.ts';
+import { fillFromDirectory, type Filling } from './transfer/fill-from-directory.ts';
 import type { VirtualAddressDriver } from './virtual-address/driver.ts';
 import { createKeepalivedDriver } from './virtual-address/keepalived-driver.ts';
 import { readOnce } from '../base/read-once.ts';
@@ -86,7 +86,7 @@ export interface Host {
   readonly readSettings?: (signal: AbortSignal) => Promise<HostSettings>;
   readonly places: HostPlaces;
   /** Absent where volumes have no files. */
-  readonly fill?: (filling: Filling, tell: Tell, signal: AbortSignal) => Promise<boolean>;
+  readonly fill?: (filling: Filling, report: ReportProgress, signal: AbortSignal) => Promise<boolean>;
   /** Absent where volumes have no owners. */
   readonly ids?: Pick<IdBook, 'hold' | 'release' | 'share'>;
 }
@@ -120,7 +120,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
       ),
     findInRegistry: createRegistryFinder({ commands, sessions, clock, directory: places.pulls }),
     ids,
-    fill: (...given) => fillFromFolder(trees, ...given),
+    fill: (...given) => fillFromDirectory(trees, ...given),
     guard: createProcessGuard({ commands, clock, directory: places.instances }),
     virtualAddress: createKeepalivedDriver({ commands, clock, directory: places.virtualAddress }),
     bgp: new BgpSpeaker(commands, clock, places),

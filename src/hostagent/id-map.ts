@@ -84,7 +84,7 @@ export function countIds(owner: number, group: number): number {
   return count > fewestIds && count <= mostIds && count % fewestIds === 0 ? count : fewestIds;
 }
 
-/** The ids of a volume whose folder belongs to this user: `count` of them, from the part that the user is in. */
+/** The ids of a volume whose directory belongs to this user: `count` of them, from the part that the user is in. */
 export function idsOfOwner(all: IdMap, owner: number, count = fewestIds): IdMap {
   const part = Math.floor((owner - all.base) / fewestIds);
   const isPart = part > 0 && part * fewestIds + count <= all.count;

@@ -1,7 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 
 /** Says how far a job is, in a few words for people. */
-export type Tell = (progress: string) => void;
+export type ReportProgress = (progress: string) => void;
 
 export interface JobRequest {
   /** The subject of the job, such as a volume. Each subject runs one job at a time. */
@@ -14,7 +14,7 @@ export interface JobRequest {
   readonly isForeign?: boolean;
 }
 
-export type Work = (tell: Tell, signal: AbortSignal) => Promise<void>;
+export type Work = (report: ReportProgress, signal: AbortSignal) => Promise<void>;
 
 /**
  * Background work that is too long for a reconcile, which holds a worker. A reconcile starts a job and reports its

@@ -66,7 +66,7 @@ export function createMemberPartAgent<T extends Parted<Part>, Part extends Membe
       record = await kind.records.get(name);
     } catch (cause) {
       if (stored === undefined) throw cause;
-      return sayFailed(tools, kind, stored, 'Errored', unreadable(stored, cause), signal);
+      return describeFailed(tools, kind, stored, 'Errored', unreadable(stored, cause), signal);
     }
     if (stored === undefined) return removeUnknown(tools, kind, name, record, signal);
     const own = record?.uid === stored.metadata.uid ? record : undefined;
@@ -130,16 +130,16 @@ async function keep<T extends Parted<Part>, Part extends MemberPart, Rec extends
   signal: AbortSignal,
 ): Promise<WorkResult> {
   try {
-    await tell(tools, kind, stored, await kind.create(stored, record, signal), signal);
+    await report(tools, kind, stored, await kind.create(stored, record, signal), signal);
     return { recheckMs: kind.resyncMsOf?.(stored) ?? resyncMs };
   } catch (error) {
     const isWaiting = isHostError(error, 'Unavailable');
-    return sayFailed(tools, kind, stored, isWaiting ? 'Unavailable' : 'Errored', error, signal);
+    return describeFailed(tools, kind, stored, isWaiting ? 'Unavailable' : 'Errored', error, signal);
   }
 }
 
 /** Throws the error on, so that it is tried again, unless it is one that only waits for something to come back. */
-async function sayFailed<T extends Parted<Part>, Part extends MemberPart>(
+async function describeFailed<T extends Parted<Part>, Part extends MemberPart>(
   tools: AgentTools,
   kind: { readonly resource: Resource<T> },
   stored: T,
@@ -156,7 +156,7 @@ async function sayFailed<T extends Parted<Part>, Part extends MemberPart>(
   const told = stored.status?.members?.find((part) => part.name === tools.memberName);
   if (told?.message !== message) tools.events.record(stored, 'Warning', 'Failed', message);
   const failed: MemberPart = { name: tools.memberName, state, message };
-  await tell(tools, kind, stored, failed as Part, signal); // every other field of a part is optional
+  await report(tools, kind, stored, failed as Part, signal); // every other field of a part is optional
   if (state === 'Unavailable') return { recheckMs: unavailableRecheckMs };
   throw error;
 }
@@ -174,10 +174,10 @@ async function remove<T extends Parted<Part>, Part extends MemberPart, Rec exten
       if ((await kind.isCarrying?.(record, signal)) === true) throw carrying();
       await tearDown(kind, stored.metadata.name, record, signal);
     }
-    await tell(tools, kind, stored, undefined, signal);
+    await report(tools, kind, stored, undefined, signal);
     return undefined;
   } catch (error) {
-    return sayFailed(tools, kind, stored, 'Deleting', error, signal);
+    return describeFailed(tools, kind, stored, 'Deleting', error, signal);
   }
 }
 
@@ -196,7 +196,7 @@ async function replace<T extends Parted<Part>, Part extends MemberPart, Rec exte
     if (isApiError(cause)) throw cause;
     const before = `an earlier one with the uid ${record?.uid ?? ''}, which the cluster no longer knows, is still on this host`;
     const error = new HostError('InUse', `creating ${kind.resource.kind} ${name}: ${before}`, { cause });
-    return sayFailed(tools, kind, stored, 'Errored', error, signal);
+    return describeFailed(tools, kind, stored, 'Errored', error, signal);
   }
 }
 
@@ -235,7 +235,7 @@ async function tearDown<Part extends MemberPart, Rec extends Recorded>(
   await records.remove(name);
 }
 
-async function tell<T extends Parted<Part>, Part extends MemberPart>(
+async function report<T extends Parted<Part>, Part extends MemberPart>(
   tools: AgentTools,
   { resource }: { readonly resource: Resource<T> },
   stored: T,

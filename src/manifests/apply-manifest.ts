@@ -5,7 +5,7 @@ import type { ObjectName, Resource } from '../api/resource.ts';
 import { isJsonObject } from '../base/json-object.ts';
 import { sha256Hex } from '../base/sha256-hex.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { isSameWish } from '../runtime/commit.ts';
+import { isSameRequest } from '../runtime/commit.ts';
 
 export const manifestFieldManager = 'muster-manifests';
 /** Which text of a seed was applied last. */
@@ -49,7 +49,7 @@ export async function applyManifest(
   if (policy === 'seed' && live !== undefined && isSown(desired, live)) return 'unchanged';
   const applied = await apply(clusterApi, { ...target, object: desired }, signal);
   if (live === undefined) return 'created';
-  return isSameWish(live, applied) ? 'unchanged' : 'changed';
+  return isSameRequest(live, applied) ? 'unchanged' : 'changed';
 }
 
 async function apply(
@@ -100,7 +100,7 @@ export function buildDesired({
 
 /**
  * The object without the fields that a conflict names, such as `.spec.driver`. Of a list only the whole can be left
- * out: half of it would be another wish.
+ * out: half of it would be another request.
  */
 export function dropFields(object: KubernetesObject, paths: readonly string[]): KubernetesObject {
   return paths.reduce((rest, path) => dropField(rest, path), object);

@@ -18,17 +18,17 @@ const limits = { maxAliases: 200, maxDepth: 100 };
 const mostDepth = 1_000;
 
 /** The remaining size budget of a set of files, in characters, with aliases expanded. */
-export interface Room {
+export interface BodyQuota {
   chars: number;
 }
 
 /** A few lines can name a tree of billions through aliases of aliases. */
-export function makeRoom(textChars: number): Room {
+export function ensureSpace(textChars: number): BodyQuota {
   return { chars: 4 * 1024 * 1024 + 2 * textChars };
 }
 
 /** Reads one file. One broken document makes the whole file broken: half a file is nobody's intention. */
-export function parseManifest(text: string, room = makeRoom(text.length)): ParsedManifest {
+export function parseManifest(text: string, capacity = ensureSpace(text.length)): ParsedManifest {
   let documents: unknown[];
   try {
     documents = loadAll(text, { schema, ...limits });
@@ -40,7 +40,7 @@ export function parseManifest(text: string, room = makeRoom(text.length)): Parse
   const objects: ManifestObject[] = [];
   for (const [index, document] of documents.entries()) {
     const line = starts[index] ?? 1;
-    if (!fitsInto(room, document, 0)) return { problem: 'it grows too large through its aliases', line };
+    if (!fitsInto(capacity, document, 0)) return { problem: 'it grows too large through its aliases', line };
     for (const value of expandList(document)) {
       const problem = findProblem(value);
       if (problem !== undefined) return { problem, line };
@@ -51,13 +51,13 @@ export function parseManifest(text: string, room = makeRoom(text.length)): Parse
   return { objects };
 }
 
-function fitsInto(room: Room, value: unknown, depth: number): boolean {
+function fitsInto(capacity: BodyQuota, value: unknown, depth: number): boolean {
   // By what it takes in memory rather than in the text: `{}` is not small there.
-  room.chars -= typeof value === 'object' ? 16 : 4 + (typeof value === 'string' ? value.length : 0);
-  if (room.chars < 0 || depth > mostDepth) return false;
+  capacity.chars -= typeof value === 'object' ? 16 : 4 + (typeof value === 'string' ? value.length : 0);
+  if (capacity.chars < 0 || depth > mostDepth) return false;
   if (typeof value !== 'object' || value === null) return true;
   const inside: readonly unknown[] = Array.isArray(value) ? value : Object.entries(value).flat();
-  return inside.every((item) => fitsInto(room, item, depth + 1));
+  return inside.every((item) => fitsInto(capacity, item, depth + 1));
 }
 
 /** A document that holds only comments is null; a List stands for its items. */

@@ -1,7 +1,7 @@
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Inventory } from './inventory.ts';
 import { compareByDependency, describeRef, formatRef, refOf, type ObjectRef } from './object-ref.ts';
-import { makeRoom, parseManifest, type ManifestObject, type Room } from './parse-manifest.ts';
+import { ensureSpace, parseManifest, type ManifestObject, type BodyQuota } from './parse-manifest.ts';
 import type { ManifestText } from './read-directory.ts';
 
 export interface DesiredObject {
@@ -47,10 +47,10 @@ export function planDirectory(
   const problems: FileProblem[] = [];
   const inventory = new Map<string, readonly ObjectRef[]>();
   const owners = new Map<string, string>();
-  const room = makeRoom(files.reduce((sum, file) => sum + ('text' in file ? file.text.length : 0), 0));
+  const capacity = ensureSpace(files.reduce((sum, file) => sum + ('text' in file ? file.text.length : 0), 0));
 
   for (const file of files) {
-    const { objects, problem } = readObjects(file, room);
+    const { objects, problem } = readObjects(file, capacity);
     if (problem !== undefined) {
       problems.push(problem);
       const kept = before.get(file.file) ?? [];
@@ -97,10 +97,10 @@ export function describeProblem({ file, line, problem }: FileProblem): string {
   return `${line === undefined ? file : `${file}:${line}`}: ${problem}`;
 }
 
-function readObjects(file: FileProblem | ManifestText | ParsedFile, room: Room) {
+function readObjects(file: FileProblem | ManifestText | ParsedFile, capacity: BodyQuota) {
   if ('objects' in file) return { objects: file.objects, problem: undefined };
   if ('problem' in file) return { objects: [], problem: file };
-  const parsed = parseManifest(file.text, room);
+  const parsed = parseManifest(file.text, capacity);
   if (parsed.problem === undefined) return { objects: parsed.objects, problem: undefined };
   const { problem, line } = parsed;
   return { objects: [], problem: { file: file.file, line, problem } };

@@ -1,4 +1,4 @@
-import { findCondition, type Saying } from '../api/conditions.ts';
+import { findCondition, type ConditionText } from '../api/conditions.ts';
 import type { Condition, KubernetesObject } from '../api/meta.ts';
 import { inUseFinalizer } from '../api/names.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from './finalizers.ts';
@@ -52,7 +52,7 @@ interface Summarized extends KubernetesObject {
 }
 
 /** `Ready` of what is being deleted, so that its row says what keeps it. Undefined where `inUse` has nothing to say. */
-export function summarizeDeletion({ metadata, status }: Summarized): Saying | undefined {
+export function summarizeDeletion({ metadata, status }: Summarized): ConditionText | undefined {
   const condition = findCondition(status, 'InUse');
   if (!isDeleting(metadata) || condition?.status !== 'True') return undefined;
   return { status: 'False', reason: condition.reason, message: condition.message };

@@ -181,7 +181,7 @@ class InnerAgent extends PlainAgent {
 }
 
 /**
- * Node's own reads the keys anew for each connection, and leaves Nagle's algorithm on: the end of a body would wait until its
+ * Node's own reads the keys again for each connection, and leaves Nagle's algorithm on: the end of a body would wait until its
  * beginning is acknowledged.
  */
 export class PromptAgent extends Agent {
@@ -193,7 +193,7 @@ export class PromptAgent extends Agent {
   }
 }
 
-/** Recognises the server in another way than by its authority, before a request is sent. */
+/** Recognises the server in another way than by its CA, before a request is sent. */
 class PinningAgent extends Agent {
   readonly #isServer: (certificate: X509Certificate) => boolean;
   #context: SecureContext | undefined;
@@ -210,7 +210,7 @@ class PinningAgent extends Agent {
   override createConnection(options: ConnectionOptions): Duplex {
     this.#context ??= createSecureContext(options);
     const stream = connectTls({ ...options, secureContext: this.#context }).setNoDelay();
-    // In the turn in which Node checks an authority. What was written leaves after it, so nothing may be awaited here.
+    // In the turn in which Node checks a CA. What was written leaves after it, so nothing may be awaited here.
     return stream.once('secureConnect', () => {
       const certificate = readPeerCertificate(stream);
       if (certificate === undefined || !this.#isServer(certificate))

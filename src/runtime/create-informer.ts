@@ -170,7 +170,7 @@ class Reflector<T extends KubernetesObject> implements Informer<T> {
     if (before !== undefined && isSame(before, after)) return;
     this.#shareTexts(after);
     this.#objects.set(key, after);
-    this.#tell(before === undefined ? { key, after } : { key, before, after });
+    this.#report(before === undefined ? { key, after } : { key, before, after });
   }
 
   /** Of metadata, most texts are the object's alone. */
@@ -180,10 +180,10 @@ class Reflector<T extends KubernetesObject> implements Informer<T> {
 
   #remove(key: string, last = this.#objects.get(key)): void {
     this.#objects.delete(key);
-    if (last !== undefined) this.#tell({ key, before: last });
+    if (last !== undefined) this.#report({ key, before: last });
   }
 
-  #tell(change: InformerChange<T>): void {
+  #report(change: InformerChange<T>): void {
     this.#listed = undefined;
     for (const changed of this.#subscribers) changed(change);
   }

@@ -87,11 +87,11 @@ interface TermChanges {
 
 function followTerms(leadership: TermView, signal: AbortSignal): TermChanges {
   const listeners = new Set<() => void>();
-  const tell = (): void => {
+  const report = (): void => {
     for (const listener of [...listeners]) listener();
   };
-  const unsubscribe = leadership.subscribe(tell);
-  signal.addEventListener('abort', tell, { once: true });
+  const unsubscribe = leadership.subscribe(report);
+  signal.addEventListener('abort', report, { once: true });
 
   return {
     changed() {
@@ -117,7 +117,7 @@ function followTerms(leadership: TermView, signal: AbortSignal): TermChanges {
     },
     close() {
       unsubscribe();
-      signal.removeEventListener('abort', tell);
+      signal.removeEventListener('abort', report);
       listeners.clear();
     },
   };

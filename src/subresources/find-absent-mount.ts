@@ -11,6 +11,6 @@ export function findAbsentMount(devices: readonly DeviceSpec[], work: FileWork):
     .find(({ path }) => isWithin(work.path, path) || (changesTree && isWithin(path, work.path)))?.path;
 }
 
-function isWithin(path: string, folder: string): boolean {
-  return posix.join(path, '/').startsWith(posix.join(folder, '/'));
+function isWithin(path: string, directory: string): boolean {
+  return posix.join(path, '/').startsWith(posix.join(directory, '/'));
 }

@@ -35,7 +35,7 @@ const forwardedHeader = 'muster-forwarded-by';
 /** Those of one connection alone, and those that say who asks, and from which page. */
 const ownHeaders =
   /^(?:authorization|connection|cookie|host|keep-alive|origin|transfer-encoding|upgrade|impersonate-.*|sec-fetch-.*)$/;
-/** How long a body is, and what comes with it, is said anew on the way to the other member. */
+/** How long a body is, and what comes with it, is said again on the way to the other member. */
 const framingHeaders = new Set(['content-length', 'expect', 'te', 'trailer']);
 
 /**

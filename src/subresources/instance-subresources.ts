@@ -15,7 +15,7 @@ import type { UsageReader } from './read-usage.ts';
 import { serveFiles } from './serve-files.ts';
 import { serveLog } from './serve-log.ts';
 import { SessionServer } from './serve-session.ts';
-import { SessionRoom } from './session-room.ts';
+import { SessionSlots } from './session-slots.ts';
 import { serveInstanceState, serveMemberState } from './serve-state.ts';
 
 export interface InstanceSubresourcesDeps {
@@ -32,8 +32,8 @@ type Serve = (asked: SubresourceRequest, driver: InstanceDriver) => Promise<void
 
 /** What the API serves from inside an instance, whichever member is asked. */
 export function createInstanceSubresources(deps: InstanceSubresourcesDeps): readonly StreamedSubresource[] {
-  const room = new SessionRoom();
-  const sessions = new SessionServer(deps.clock, room);
+  const capacity = new SessionSlots();
+  const sessions = new SessionServer(deps.clock, capacity);
   const subresource =
     (group: string, plural: string) =>
     (name: string, verbs: StreamedSubresource['verbs'], serve: Serve): StreamedSubresource => ({
@@ -49,8 +49,8 @@ export function createInstanceSubresources(deps: InstanceSubresourcesDeps): read
   const ports = recorded(deps, 'PortForward', 'forward ports', (asked, driver) =>
     sessions.ports(asked, driver),
   );
-  const files = recorded(deps, 'FileAccess', 'access files', within(room, serveFiles));
-  const log = within(room, (asked, driver) => serveLog(asked, driver, deps.clock));
+  const files = recorded(deps, 'FileAccess', 'access files', within(capacity, serveFiles));
+  const log = within(capacity, (asked, driver) => serveLog(asked, driver, deps.clock));
   const memberState: Serve = (asked) => serveMemberState(asked, deps.usage);
   const state: Serve = (asked) => serveInstanceState(asked, deps.usage);
   return [
@@ -81,9 +81,9 @@ function recorded({ events }: InstanceSubresourcesDeps, reason: string, action: 
   };
 }
 
-function within(room: SessionRoom, serve: Serve): Serve {
+function within(capacity: SessionSlots, serve: Serve): Serve {
   return async (asked, driver) => {
-    const leave = room.enter(asked.object as unknown as Instance); // the API server has validated it
+    const leave = capacity.enter(asked.object as unknown as Instance); // the API server has validated it
     try {
       await serve(asked, driver);
     } finally {

@@ -19,7 +19,7 @@ export async function openInstance<T>(
   if (isHeldStill({ status }) && when !== 'in any state')
     throw apiError('Conflict', `instance ${name} is being moved or renamed; try again when that is done`);
   const observed = await driver.observe(hostName, new AbortController().signal);
-  // One that was deleted and made anew has the name of the old one, which may still be here.
+  // One that was deleted and recreated has the name of the old one, which may still be here.
   if (observed === undefined || observed.uid !== uid) throw notRunning();
   if (when === 'only running' && observed.state !== 'Running') throw notRunning();
   if (observed.isFrozen && when !== 'in any state') {

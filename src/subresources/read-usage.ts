@@ -34,7 +34,7 @@ export interface UsageReader {
   /** Reads from any member. */
   readonly read: ReadUsage;
   readonly readSamples: ReadSamples;
-  /** This host's history, filled by `keepHistory`. */
+  /** This host's history, filled by `recordHistory`. */
   readonly history: UsageHistory;
 }
 
@@ -80,7 +80,7 @@ export function createUsageReader({ memberName, clock, find }: UsageDeps): Usage
 }
 
 /** Takes a sample every minute until the signal aborts. A look that fails leaves a gap. */
-export async function keepHistory(
+export async function recordHistory(
   { readOwn, history }: UsageReader,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
   signal: AbortSignal,

@@ -31,7 +31,7 @@ interface Filled {
   readonly isDisk: boolean;
 }
 
-/** How `muster adopt` has a member take a disk from a folder of its host. That can be any folder, so no role gives the right. */
+/** How `muster adopt` has a member take a disk from a directory of its host. That can be any directory, so no role gives the right. */
 export function createFillSubresources(deps: FillServerDeps): readonly StreamedSubresource[] {
   const beingFilled = new Set<string>();
   return [instances, storageVolumes].map(({ plural }) => ({
@@ -65,14 +65,14 @@ async function serve(
   if (beingFilled.has(filled.volume))
     throw apiError('Conflict', `another "muster adopt" is filling the disk of ${metadata.name}`);
   beingFilled.add(filled.volume);
-  const tell = (news: FillNews): boolean => asked.response.write(`${JSON.stringify(news)}\n`);
+  const report = (news: FillNews): boolean => asked.response.write(`${JSON.stringify(news)}\n`);
   asked.response.writeHead(200, { 'content-type': 'application/x-ndjson' }).flushHeaders();
   try {
-    tell({
-      isShared: await fill(host, { ...order, ...filled }, (progress) => tell({ progress }), asked.signal),
+    report({
+      isShared: await fill(host, { ...order, ...filled }, (progress) => report({ progress }), asked.signal),
     });
   } catch (error) {
-    tell({ error: describeError(error) });
+    report({ error: describeError(error) });
   } finally {
     beingFilled.delete(filled.volume);
     asked.response.end();
@@ -99,7 +99,7 @@ async function findFilled(
 async function fill(
   host: Host,
   order: Filled & FillOrder,
-  tell: (progress: string) => void,
+  report: (progress: string) => void,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { driver, pool } = await findVolumePool(host, order.volume);
@@ -108,14 +108,18 @@ async function fill(
   const rootfs = volumes.find(({ name }) => name === order.volume)?.rootfs;
   if (rootfs === undefined || host.fill === undefined)
     throw new Error(`pool ${pool.name} has no files for it`);
-  return host.fill({ ...order, rootfs }, tell, signal);
+  return host.fill({ ...order, rootfs }, report, signal);
 }
 
 function readOrder(query: URLSearchParams): FillOrder {
-  const [pid = '', base = '', folder = ''] = ['pid', 'base', 'folder'].map((key) => query.get(key) ?? '');
+  const [pid = '', base = '', directory = ''] = ['pid', 'base', 'folder'].map((key) => query.get(key) ?? '');
   const pass = (['changing', 'last', 'snapshot'] as const).find((word) => word === query.get('pass'));
-  if (pass !== undefined && /^\/[^\0]*$/.test(folder) && [pid, base].every((text) => /^\d{1,10}$/.test(text)))
-    return { pid: Number(pid), base: Number(base), folder, pass };
+  if (
+    pass !== undefined &&
+    /^\/[^\0]*$/.test(directory) &&
+    [pid, base].every((text) => /^\d{1,10}$/.test(text))
+  )
+    return { pid: Number(pid), base: Number(base), directory, pass };
   throw apiError(
     'BadRequest',
     'pid and base must be numbers, folder an absolute path, and pass one of snapshot, changing and last',

@@ -21,7 +21,7 @@ export async function serveLog(
   const isFollowed = isTrue(query.get('follow'));
   const lineCount = readCount(query, 'tailLines', 0);
   const mostBytes = readCount(query, 'limitBytes', 1);
-  const warning = judgeUnserved(query, isFollowed);
+  const warning = evaluateUnserved(query, isFollowed);
   const over = new AbortController();
   const signal = AbortSignal.any([asked.signal, over.signal]);
   const log = { isFollowed, ...(lineCount === undefined ? {} : { lineCount }) };
@@ -47,7 +47,7 @@ export async function serveLog(
 }
 
 /** Refuses what a console cannot give. Who follows is warned instead: k9s asks for a time whenever it connects again. */
-function judgeUnserved(query: URLSearchParams, isFollowed: boolean): string | undefined {
+function evaluateUnserved(query: URLSearchParams, isFollowed: boolean): string | undefined {
   if (isTrue(query.get('previous')))
     throw apiError('BadRequest', 'previous is not supported: an instance has one log for all its runs');
   const since = ['sinceSeconds', 'sinceTime'].find((name) => query.has(name));

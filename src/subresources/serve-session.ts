@@ -14,8 +14,8 @@ import type { Session } from '../hostagent/exec/session.ts';
 import type { InstanceDriver, InstanceProgram } from '../hostagent/instance/driver.ts';
 import { openInstance } from './open-instance.ts';
 import { readId } from './read-id.ts';
-import type { SessionRoom } from './session-room.ts';
-import { ShellKeeper } from './shell-keeper.ts';
+import type { SessionSlots } from './session-slots.ts';
+import { ShellRegistry } from './shell-registry.ts';
 
 const openMs = 10_000;
 const portProtocols = { spdy: 'portforward.k8s.io', websocket: 'SPDY/3.1+portforward.k8s.io' } as const;
@@ -27,13 +27,13 @@ export type OpenSession = (hostName: string, signal: AbortSignal) => Promise<Ses
 /** Serves sessions in the instances of this host, each for as long as its client stays. */
 export class SessionServer {
   readonly #clock: Clock;
-  readonly #room: SessionRoom;
-  readonly #keeper: ShellKeeper;
+  readonly #slots: SessionSlots;
+  readonly #shells: ShellRegistry;
 
-  constructor(clock: Clock, room: SessionRoom) {
+  constructor(clock: Clock, capacity: SessionSlots) {
     this.#clock = clock;
-    this.#room = room;
-    this.#keeper = new ShellKeeper(clock, room);
+    this.#slots = capacity;
+    this.#shells = new ShellRegistry(clock, capacity);
   }
 
   exec(asked: SubresourceRequest, driver: InstanceDriver): Promise<void> {
@@ -63,7 +63,7 @@ export class SessionServer {
     };
     signal.addEventListener('abort', cut, { once: true });
     await servePorts(connection, this.#clock, async (port, over) => {
-      const leave = this.#room.enter(instance);
+      const leave = this.#slots.enter(instance);
       over.addEventListener('abort', leave, { once: true });
       const session = await this.#open(driver, instance, over, (name, either) =>
         driver.connect(name, port, either),
@@ -82,7 +82,7 @@ export class SessionServer {
     const response = requireUpgrade(asked);
     const protocol = chooseProtocol(request, channelProtocols);
     const instance = asked.object as unknown as Instance; // the API server has validated it
-    const leave = this.#room.enter(instance);
+    const leave = this.#slots.enter(instance);
     // What runs ends with its client, also where the client ends in order.
     const over = new AbortController();
     try {
@@ -106,7 +106,7 @@ export class SessionServer {
       );
     const protocol = chooseProtocol(request, channelProtocols);
     const instance = asked.object as unknown as Instance; // the API server has validated it
-    return this.#keeper.join(asked, id, {
+    return this.#shells.join(asked, id, {
       open: (signal) => this.#open(driver, instance, signal, open),
       serve: (program, signal, finish) =>
         serveChannels({ request, response, query, clock: this.#clock, finish }, protocol, program, signal),

@@ -5,7 +5,7 @@ import { instances, snapshots, storageVolumes } from '../api/generated/resources
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { linkOfUser } from '../api/link/link.ts';
-import { findLiveReport, findLiveWish } from '../api/link/live-transfer.ts';
+import { findLiveReport, findLiveRequest } from '../api/link/live-transfer.ts';
 import { musterGroup } from '../api/meta.ts';
 import { membersGroup } from '../api/names.ts';
 import { readLiveLimits, type LiveLimits } from '../api/placement/live-move.ts';
@@ -166,7 +166,7 @@ function findMove({ status }: Instance, { query, user }: SubresourceRequest): Te
 
 /** Another cluster does not choose how long a machine stands still here. */
 function findOffer(instance: Instance, link: string): Terms | undefined {
-  const { step, cluster } = findLiveWish(instance) ?? {};
+  const { step, cluster } = findLiveRequest(instance) ?? {};
   const report = findLiveReport(instance, instance.spec.hold);
   const isMeant = step === 'Send' && cluster === link && report?.state === 'Offered';
   return isMeant ? { limits: readLiveLimits(report), run: report.run } : undefined;

@@ -166,9 +166,9 @@ describe('the web page: signing in, and rights', function () {
   flow('begins in the namespace of a tenant’s kubeconfig', '', stranger, async (visit) => {
     await cluster().kubectl(['create', 'namespace', 'blue']);
     using undo = new DisposableStack();
-    const folder = mkdtempSync(path.join(tmpdir(), 'muster-tenant-'));
-    undo.defer(() => rmSync(folder, { recursive: true }));
-    const file = path.join(folder, 'kubeconfig');
+    const directory = mkdtempSync(path.join(tmpdir(), 'muster-tenant-'));
+    undo.defer(() => rmSync(directory, { recursive: true }));
+    const file = path.join(directory, 'kubeconfig');
     writeFileSync(file, await runMuster(cluster(), ['auth', 'add', 'ann']));
     await runMuster(cluster(), ['auth', 'grant', 'ann', 'manager', '-n', 'blue']);
     const signInAsAnn = async (): Promise<void> => {

@@ -63,7 +63,7 @@ describe('the web page: hostile texts', function () {
       ...{ type: 'Warning', reason: 'Half', lastTimestamp: '2999-01-01T00:00:00Z' },
       involvedObject: { apiVersion: instances.apiVersion, kind: 'Instance', namespace: 'default', name: 'x' },
     });
-    // kubectl would mend it.
+    // kubectl would fix it.
     const status = await visit.page.evaluate(String.raw`fetch('/api/v1/namespaces/default/events/half', {
       method: 'PATCH', headers: { 'content-type': 'application/merge-patch+json' },
       body: '{"involvedObject": {"name": "half\\ud800"}}',

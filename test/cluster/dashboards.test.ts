@@ -4,7 +4,7 @@ import { chmod, readFile, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { WebSocket } from 'ws';
 
-import { describeTestFolder } from '../../scripts/lab/checkout.ts';
+import { describeTestDirectory } from '../../scripts/lab/checkout.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { createTestClient, type TestClient } from '../support/apiserver/api-client.ts';
 import { createTenant, type Tenant } from '../support/apiserver/tenant.ts';
@@ -37,7 +37,7 @@ const reads: readonly (readonly [string, RegExp])[] = [
 /** The programs themselves are not run: these are their requests, written down by hand. */
 describe('cluster: what k9s, Headlamp and Grafana ask for', function () {
   this.timeout(clusterTimeoutMs);
-  const smallDisk = describeTestFolder('small-disk');
+  const smallDisk = describeTestDirectory('small-disk');
   let unmount: () => Promise<void>;
   // Before the members, each of which has mounts of its own.
   before(async () => {

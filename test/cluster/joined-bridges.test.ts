@@ -192,11 +192,11 @@ describe('cluster: bridges that span the members', function () {
   });
 
   it('unplugs it there when its spec hides the card behind a missing profile', async () => {
-    const hasCard = async () => (await foe.runOurs('ip', 'link', 'show', 'eth0')).code === 0;
-    assert.equal(await hasCard(), true);
+    const hasNic = async () => (await foe.runOurs('ip', 'link', 'show', 'eth0')).code === 0;
+    assert.equal(await hasNic(), true);
     const patch = JSON.stringify({ spec: { profiles: ['missing'], devices: { eth0: null } } });
     await cluster().kubectl(['-n', 'red', 'patch', 'instance', 'foe', '--type=merge', '-p', patch]);
-    await eventually('its end', 30_000, async () => assert.equal(await hasCard(), false));
+    await eventually('its end', 30_000, async () => assert.equal(await hasNic(), false));
   });
 
   it('carries on while no musterd runs on a member, and mends a tunnel that was deleted meanwhile', async () => {

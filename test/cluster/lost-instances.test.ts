@@ -12,13 +12,13 @@ import { findCondition } from '../../src/api/conditions.ts';
 import type { MemberStatusStray } from '../../src/api/generated/member.ts';
 import { instances, members } from '../../src/api/generated/resources.ts';
 import { assumeNoStraysAnnotation, discardAnnotation } from '../../src/api/names.ts';
-import { hostFolders } from '../../src/hostagent/host-places.ts';
+import { hostDirectories } from '../../src/hostagent/host-places.ts';
 import { clusterTimeoutMs, useTestCluster, writeContexts } from '../support/cluster.ts';
 import { waitUntilDatabaseIsClosed } from '../support/consensus/wait-for-database.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, buildInstance, readContainers, waitUntilReady } from '../support/workloads/instances.ts';
 
-const ofHost = ['import', ...hostFolders];
+const ofHost = ['import', ...hostDirectories];
 
 describe('cluster: instances whose objects are lost', function () {
   this.timeout(2 * clusterTimeoutMs);

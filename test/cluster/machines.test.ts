@@ -163,8 +163,8 @@ ip address del $other/32 dev eth0`;
     const memory = await sh('grep MemTotal /proc/meminfo');
     await patch({ resources: { cpus: 2, memory: '512MiB' }, devices: root('11GiB') });
     // Under emulation Debian 13's kernel keeps no room for more CPUs: it can only show that it was offered one.
-    const hasRoom = (await sh('cat /sys/devices/system/cpu/possible')) !== '0';
-    const gotCpu = hasRoom
+    const hasCapacity = (await sh('cat /sys/devices/system/cpu/possible')) !== '0';
+    const gotCpu = hasCapacity
       ? 'grep -q 0-1 /sys/devices/system/cpu/online'
       : 'dmesg | grep -q "Unable to map lapic"';
     await sh(`until ${gotCpu} && ! grep -q '${memory}' /proc/meminfo &&

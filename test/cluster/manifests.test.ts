@@ -14,7 +14,7 @@ import {
   waitUntilReady,
 } from '../support/workloads/instances.ts';
 
-const folder = 'manifests';
+const dir = 'manifests';
 const web = buildInstance('web-1', { running: true });
 
 describe('cluster: a directory of manifests', function () {
@@ -24,15 +24,14 @@ describe('cluster: a directory of manifests', function () {
     subnet: 17,
     members: 3,
     // Not on the member that leads: what is applied goes through the API like anybody's.
-    runArguments: ({ name }, directory) =>
-      name === 'n2' ? ['--manifests', path.join(directory, folder)] : [],
+    runArguments: ({ name }, directory) => (name === 'n2' ? ['--manifests', path.join(directory, dir)] : []),
     async prepare(cluster) {
-      await mkdir(path.join(cluster.directory, folder));
+      await mkdir(path.join(cluster.directory, dir));
       await applyImage(cluster);
     },
   });
 
-  const pathOf = (file: string): string => path.join(open().directory, folder, file);
+  const pathOf = (file: string): string => path.join(open().directory, dir, file);
 
   /** As editors do it: a new file takes the place of the old one. */
   async function writeText(file: string, text: string): Promise<void> {
@@ -107,7 +106,7 @@ describe('cluster: a directory of manifests', function () {
 
   it('tells of an object that the API refuses, and applies its neighbours', async () => {
     await write('mixed.yaml', [
-      { ...buildInstance('bad'), spec: { image: 'busybox', devices: { card: { type: 'infiniband' } } } },
+      { ...buildInstance('bad'), spec: { image: 'busybox', devices: { nic: { type: 'infiniband' } } } },
       buildInstance('good'),
     ]);
     await waitForWarning(/^mixed\.yaml:1: Instance default\/bad: .*"infiniband": not supported/);

@@ -19,7 +19,7 @@ describe('cluster: refusals', function () {
   const settings = (spec: object) => buildObject('Cluster', 'cluster', spec);
   const instance = (spec: object) => buildInstance('wrong', spec);
   const rootDisk = (pool: string) => ({ root: { type: 'disk', disk: { path: '/', pool } } });
-  const card = (network: string) => ({ eth0: { type: 'nic', nic: { network } } });
+  const nic = (network: string) => ({ eth0: { type: 'nic', nic: { network } } });
 
   const refused = [
     { name: 'an unknown field', document: instance({ imgae: 'x' }), want: /unknown field "spec.imgae"/ },
@@ -52,7 +52,7 @@ describe('cluster: refusals', function () {
     },
     {
       name: 'a PCI device',
-      document: instance({ devices: { card: { type: 'infiniband' } } }),
+      document: instance({ devices: { nic: { type: 'infiniband' } } }),
       want: /"infiniband": not supported by this release; supported: "none"/,
     },
     {
@@ -73,7 +73,7 @@ describe('cluster: refusals', function () {
   const unresolved = [
     { name: 'an image', spec: { image: 'nope' }, want: /image "nope" does not exist/ },
     { name: 'a pool', spec: { devices: rootDisk('nowhere') }, want: /"nowhere" does not exist/ },
-    { name: 'a network', spec: { devices: card('wire') }, want: /"wire" does not exist/ },
+    { name: 'a network', spec: { devices: nic('wire') }, want: /"wire" does not exist/ },
     { name: 'a member', spec: { placement: { member: 'n9' } }, want: /"?n9"? / },
     { name: 'a profile', spec: { profiles: ['grand'] }, want: /profile "grand" does not exist/ },
   ];

@@ -116,9 +116,9 @@ describe('cluster: shells in an instance, through another member', function () {
   });
 
   it('copies files both ways, and trees', async () => {
-    const folder = path.join(cluster().directory, 'files');
-    await mkdir(path.join(folder, 'tree', 'below'), { recursive: true });
-    await writeFile(path.join(folder, 'tree', 'below', 'letter'), 'dear', { mode: 0o600 });
+    const directory = path.join(cluster().directory, 'files');
+    await mkdir(path.join(directory, 'tree', 'below'), { recursive: true });
+    await writeFile(path.join(directory, 'tree', 'below', 'letter'), 'dear', { mode: 0o600 });
     const muster = async (line: string, input = '') => {
       const { stdout, stderr, code } = await start(...line.split(' ')).done(input);
       assert.deepEqual([stderr, code], ['', 0], line);
@@ -131,19 +131,19 @@ describe('cluster: shells in an instance, through another member', function () {
     await muster('file push - far/tmp/settings --uid 33 --gid 34 --mode 640', 'old');
     await muster('file push - far/tmp/settings --gid 35', 'new');
     assert.equal(await muster('exec far -- stat -c %u:%g:%a /tmp/settings'), '33:35:640\n');
-    await muster(`file push --recursive --uid 7 ${folder}/tree far/srv`);
+    await muster(`file push --recursive --uid 7 ${directory}/tree far/srv`);
     assert.equal(await muster('exec far -- stat -c %u:%a /srv/tree/below/letter'), '7:600\n');
     assert.match(
       await muster('file list far/srv'),
       /^TYPE .*\ndirectory +0755 +7:7 .* tree\nfile +0600 +0:0 +4 .* word\n$/,
     );
-    await mkdir(path.join(folder, 'back'));
+    await mkdir(path.join(directory, 'back'));
     await muster('exec far -- chmod 6700 /srv/tree/below/letter');
-    await muster(`file pull --recursive far/srv/tree ${folder}/back`);
-    assert.equal((await stat(path.join(folder, 'back/tree/below/letter'))).mode & 0o7777, 0o700);
-    assert.equal(await readFile(path.join(folder, 'back', 'tree', 'below', 'letter'), 'utf8'), 'dear');
+    await muster(`file pull --recursive far/srv/tree ${directory}/back`);
+    assert.equal((await stat(path.join(directory, 'back/tree/below/letter'))).mode & 0o7777, 0o700);
+    assert.equal(await readFile(path.join(directory, 'back', 'tree', 'below', 'letter'), 'utf8'), 'dear');
     await muster('file delete --recursive far/srv/tree');
-    const { stderr, code } = await start('file', 'pull', 'far/srv/tree/below/letter', folder).done();
+    const { stderr, code } = await start('file', 'pull', 'far/srv/tree/below/letter', directory).done();
     assert.deepEqual([stderr, code], ['muster: get /srv/tree/below/letter: no such file or directory\n', 1]);
   });
 

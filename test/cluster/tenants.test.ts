@@ -77,7 +77,7 @@ describe('cluster: two tenants', function () {
   it('sends an image of its own, and asks the doctor, without seeing the members', async () => {
     const { address, dataDirectory } = cluster().lab.member(1);
     const muster = musterAs(cluster().directory, `https://${address}`, owners.blue.tls);
-    // Packed anew, so that no other namespace has this content.
+    // Packed again, so that no other namespace has this content.
     const file = path.join(cluster().directory, 'own.tar.gz');
     execFileSync('sh', [
       '-ec',
@@ -209,12 +209,12 @@ async function giveAllRights(cluster: TestCluster, { namespace, user }: Tenant):
   });
 }
 
-/** Each namespace has a folder of its own that it imports from. */
+/** Each namespace has a directory of its own that it imports from. */
 async function provideImage(cluster: TestCluster, namespace: string): Promise<void> {
-  const importFolder = path.join(cluster.lab.member(1).dataDirectory, 'import');
-  await mkdir(path.join(importFolder, namespace), { recursive: true });
+  const importDirectory = path.join(cluster.lab.member(1).dataDirectory, 'import');
+  await mkdir(path.join(importDirectory, namespace), { recursive: true });
   const file = 'busybox.tar.xz';
-  await copyFile(path.join(importFolder, 'default', file), path.join(importFolder, namespace, file));
+  await copyFile(path.join(importDirectory, 'default', file), path.join(importDirectory, namespace, file));
 }
 
 async function startContainer(cluster: TestCluster, tenant: Tenant): Promise<Owner> {

@@ -29,7 +29,7 @@ interface Refusal extends Pick<Case, 'act' | 'name' | 'path'> {
   /** What people are told. */
   readonly message: RegExp;
   /** A patch that makes it possible. */
-  readonly mend: object;
+  readonly repair: object;
 }
 
 const base = '/apis/muster.dev/v1alpha1';
@@ -246,21 +246,21 @@ describe('cluster: who waits for an object', function () {
       path: shop,
       act: patch(shop, { spec: { profiles: ['default', 'nope'] } }),
       message: /profile "nope" does not exist/,
-      mend: { spec: { profiles: ['default'] } },
+      repair: { spec: { profiles: ['default'] } },
     },
     {
       name: 'an instance whose image nobody has',
       path: '/namespaces/default/instances/lost',
       act: apply(buildInstance('lost', { image: 'nope' })),
       message: /image "nope" does not exist/,
-      mend: { spec: { image: 'busybox' } },
+      repair: { spec: { image: 'busybox' } },
     },
     {
       name: 'an image whose file nobody has',
       path: '/namespaces/default/images/nothing',
       act: apply(build('Image', 'nothing', { source: { file: 'nothing.tar', member: 'n1' } })),
       message: /nothing.tar/,
-      mend: { spec: { source: { file: 'busybox.tar.xz' } } },
+      repair: { spec: { source: { file: 'busybox.tar.xz' } } },
     },
     {
       name: 'a network that would take the members’ own addresses',
@@ -270,14 +270,14 @@ describe('cluster: who waits for an object', function () {
         return cluster().apply(build('Network', 'near', { type: 'bridge', ipv4: { address } }));
       },
       message: /the subnet/,
-      mend: { spec: { ipv4: { address: '10.64.5.1/24' } } },
+      repair: { spec: { ipv4: { address: '10.64.5.1/24' } } },
     },
     {
       name: 'a fence device of a member that nobody has',
       path: '/fencedevices/bmc',
       act: applyFenceDevice('bmc', 'nope'),
       message: /member "nope" does not exist/,
-      mend: { spec: { member: 'n1' } },
+      repair: { spec: { member: 'n1' } },
     },
     {
       name: 'a pool that cannot be made',
@@ -286,7 +286,7 @@ describe('cluster: who waits for an object', function () {
         build('StoragePool', 'bad', { driver: 'dir', members: [{ name: 'n1', source: '/proc/nothing' }] }),
       ),
       message: /n1: .*\/proc\/nothing/,
-      mend: { spec: { members: [] } },
+      repair: { spec: { members: [] } },
     },
   ];
 
@@ -311,10 +311,10 @@ describe('cluster: who waits for an object', function () {
       await Promise.allSettled(told.values());
     });
 
-    for (const { name, message, path: target, mend } of refusals) {
+    for (const { name, message, path: target, repair } of refusals) {
       it(`is told so, and when it is mended: ${name}`, async () => {
         assert.match((await told.get(name)) ?? '', message);
-        await arrive({ path: target, act: patch(target, mend) });
+        await arrive({ path: target, act: patch(target, repair) });
       });
     }
   });

@@ -14,31 +14,31 @@ const versions = ['kubectl-1.27', 'kubectl-1.30', 'kubectl-1.32', 'kubectl'];
 /** Clients that somebody else wrote, as people have them installed. */
 describe('foreign clients', function () {
   this.timeout(90_000);
-  let folder = '';
+  let directory = '';
   let server: TestApiServer;
 
   before(async () => {
     server = await startTestApiServer();
-    folder = mkdtempSync(join(tmpdir(), 'muster-foreign-'));
+    directory = mkdtempSync(join(tmpdir(), 'muster-foreign-'));
   });
   after(async () => {
     await server.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   for (const version of versions) {
     it(`${version} creates, applies, explains, waits and deletes`, () =>
       useEveryCommand(
-        createKubectl(folder, server.url, server.adminTls, version),
+        createKubectl(directory, server.url, server.adminTls, version),
         version.replace('.', '-'),
       ));
   }
 
   it('helm installs, upgrades, rolls back and uninstalls', async () => {
-    const chart = writeChart(folder);
-    const kubeconfig = writeKubeconfig(folder, server.url, server.adminTls);
-    const helm = createClient('helm-3.17', folder, ['--kubeconfig', kubeconfig]);
-    const kubectl = createKubectl(folder, server.url, server.adminTls);
+    const chart = writeChart(directory);
+    const kubeconfig = writeKubeconfig(directory, server.url, server.adminTls);
+    const helm = createClient('helm-3.17', directory, ['--kubeconfig', kubeconfig]);
+    const kubectl = createKubectl(directory, server.url, server.adminTls);
     const isRunning = () =>
       succeed(kubectl, ['get', 'instance', 'shop-web', '-o', 'jsonpath={.spec.running}']);
     assert.match(await succeed(helm, ['install', 'shop', chart]), /STATUS: deployed/);
@@ -55,7 +55,7 @@ describe('foreign clients', function () {
   });
 
   it("Debian's Python client lists, creates, patches, watches and deletes", async () => {
-    const kubeconfig = writeKubeconfig(folder, server.url, server.adminTls);
+    const kubeconfig = writeKubeconfig(directory, server.url, server.adminTls);
     const { stdout } = await run('/usr/bin/python3', ['-c', pythonProgram, kubeconfig], { timeout: 60_000 });
     assert.deepEqual(stdout.trim().split('\n'), [
       'created python 1',
@@ -68,8 +68,8 @@ describe('foreign clients', function () {
   });
 });
 
-function writeChart(folder: string): string {
-  const chart = join(folder, 'chart');
+function writeChart(directory: string): string {
+  const chart = join(directory, 'chart');
   mkdirSync(join(chart, 'templates'), { recursive: true });
   writeFileSync(join(chart, 'Chart.yaml'), 'apiVersion: v2\nname: shop\nversion: 0.1.0\n');
   writeFileSync(join(chart, 'values.yaml'), 'running: true\n');

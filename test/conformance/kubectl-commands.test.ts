@@ -43,21 +43,21 @@ function readPort(proxy: ChildProcess): Promise<string> {
 /** What people type that no other test types. */
 describe('commands of kubectl', function () {
   this.timeout(60_000);
-  let folder = '';
+  let directory = '';
   let server: TestApiServer;
   let kubectl: Kubectl;
 
   before(async () => {
     server = await startTestApiServer();
-    folder = mkdtempSync(join(tmpdir(), 'muster-commands-'));
-    kubectl = createKubectl(folder, server.url, server.adminTls);
+    directory = mkdtempSync(join(tmpdir(), 'muster-commands-'));
+    kubectl = createKubectl(directory, server.url, server.adminTls);
     await ask('apply -f -', widgets);
     await ask('wait --for=condition=Established crd/widgets.example.com --timeout=10s');
     await ask('apply -f -', widget);
   });
   after(async () => {
     await server.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   async function ask(command: string, input?: string, env?: Record<string, string>): Promise<string> {
@@ -67,7 +67,7 @@ describe('commands of kubectl', function () {
   }
 
   it('apply -k builds and applies a kustomization', async () => {
-    const base = join(folder, 'base');
+    const base = join(directory, 'base');
     mkdirSync(base);
     writeFileSync(join(base, 'one.yaml'), configMap('kustomized', '1'));
     writeFileSync(join(base, 'kustomization.yaml'), 'resources: [one.yaml]\nnamePrefix: team-\n');

@@ -15,8 +15,8 @@ before(() => guest.run(`modprobe -a loop dm-mod; echo '${frugal}' >/etc/lvm/lvml
 const open = describeKilledWorlds(guest, {
   driver: 'lvm',
   changes: /setsid|losetup|truncate|e2image/,
-  takeStock: (listFolders) =>
-    guest.run(`lvs -o lv_tags,lv_size,lv_attr -O lv_tags; losetup -O BACK-FILE; ${listFolders}`),
+  takeStock: (listDirectories) =>
+    guest.run(`lvs -o lv_tags,lv_size,lv_attr -O lv_tags; losetup -O BACK-FILE; ${listDirectories}`),
 });
 
 describeKilledSteps('thin lvm', open('thin'));

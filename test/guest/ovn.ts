@@ -7,8 +7,8 @@ import { connectToLeader } from '../../src/controllers/ovn/ovsdb-connection.ts';
 import type { CommandRunner } from '../../src/hostagent/exec/command.ts';
 import { buildNetworkSpec } from '../../src/hostagent/network/build-network-spec.ts';
 import { createOvnDriver } from '../../src/hostagent/network/ovn/ovn-driver.ts';
-import { keepTlsFiles } from '../../src/hostagent/ovn/credentials.ts';
-import { keepDatabases } from '../../src/hostagent/ovn/databases.ts';
+import { ensureTlsFiles } from '../../src/hostagent/ovn/credentials.ts';
+import { reconcileDatabases } from '../../src/hostagent/ovn/databases.ts';
 import { OvnHost } from '../../src/hostagent/ovn/ovn-host.ts';
 import { ovnSigner } from '../../src/membership/pki/ovn-signer.ts';
 import { renderCluster } from '../../src/reconcilers/ovn/render-cluster.ts';
@@ -16,7 +16,7 @@ import { buildMember, buildNetwork, neverAborted as signal } from '../support/bu
 import { eventually } from '../support/eventually.ts';
 import { useGuestHost } from '../support/guest/guest-host.ts';
 
-// Needs two processors: run it by its file in test/long/.
+// Needs two CPUs: run it by its file in test/long/.
 const guest = useGuestHost();
 const uplink = { ipv4Gateway: '198.51.100.1/24', ovnRanges: ['198.51.100.9-198.51.100.9'] };
 const fabric = buildNetwork('fabric', {
@@ -44,12 +44,12 @@ function openHost(number: 1 | 2) {
     directory: `/tmp/h${number}/networks`,
     portsDirectory: `/tmp/h${number}/ports`,
   });
-  const card = { id: `mv00000000000${number}`, hwaddr: `02:00:00:00:00:0${number}`, isUnfiltered: false };
+  const nic = { id: `mv00000000000${number}`, hwaddr: `02:00:00:00:00:0${number}`, isUnfiltered: false };
   return {
     number,
     ovn,
     driver,
-    card,
+    nic,
     name: `h${number}`,
     run: (script: string) => guest.run(`${enter.join(' ')} sh -ec '${script}'`),
   };
@@ -64,10 +64,10 @@ describe('OVN with the datapath of the kernel', function () {
 
   async function keep({ name, number, ovn }: (typeof hosts)[number]) {
     await ovn.prepare();
-    const tls = await keepTlsFiles(ovn.tools.directory, credentials);
+    const tls = await ensureTlsFiles(ovn.tools.directory, credentials);
     const southbound = [formatRemote('192.0.2.2', ovnDatabases.southbound.port)];
     const uplinks = number === 2 ? [{ name: 'world', parent: 'eth1' }] : [];
-    const wish = {
+    const desired = {
       memberName: name,
       id: 'one',
       southbound,
@@ -76,7 +76,7 @@ describe('OVN with the datapath of the kernel', function () {
       tunnelAddress: `192.0.2.${number}`,
       tunnelAddresses: addresses,
     };
-    const report = await ovn.keep(wish, signal);
+    const report = await ovn.keep(desired, signal);
     members.set(name, buildMember(name, { status: { ovn: report } }));
     return { report, tls };
   }
@@ -107,9 +107,9 @@ describe('OVN with the datapath of the kernel', function () {
     const { report, tls } = await keep(hosts[0]);
     assert.equal(report.datapath, 'Kernel');
     const own = { member: 'h2', address: '192.0.2.2', since: 'now', isFounder: true };
-    const wish = { id: 'one', own, tls, addresses: [own.address], retired: [] };
+    const desired = { id: 'one', own, tls, addresses: [own.address], retired: [] };
     await eventually('databases', 60_000, async () =>
-      assert(await keepDatabases(hosts[0].ovn.tools, wish, signal)),
+      assert(await reconcileDatabases(hosts[0].ovn.tools, desired, signal)),
     );
     assert.deepEqual((await keep(hosts[0])).report.uplinks, ['world']);
   });
@@ -123,7 +123,7 @@ describe('OVN with the datapath of the kernel', function () {
   });
 
   it('carries TCP between them, and to the world', async () => {
-    const ports = hosts.map(({ name, number, card: { id, hwaddr } }): NetworkPort => ({
+    const ports = hosts.map(({ name, number, nic: { id, hwaddr } }): NetworkPort => ({
       ...{ apiVersion: '', kind: '', metadata: { name: id, namespace: 'default' } },
       spec: { network: 'fabric', instance: `c${number}`, device: 'eth0', member: name, hwaddr },
       status: { hwaddr, ipv4Address: `10.1.0.1${number}` },
@@ -136,13 +136,13 @@ describe('OVN with the datapath of the kernel', function () {
     const { schema, port } = ovnDatabases.northbound;
     using connection = await connectToLeader([formatRemote('192.0.2.2', port)], schema, credentials, signal);
     assert.deepEqual([...(await writeRows(connection, 'c', rows))], []);
-    for (const { card, driver, number, run } of hosts) {
+    for (const { nic, driver, number, run } of hosts) {
       for (const piece of driver.render(spec))
         await driver.apply(spec, { action: 'putPiece', piece, network: spec }, signal);
-      await driver.apply(spec, { action: 'putHost', host: card, network: spec }, signal);
-      const file = `/tmp/h${number}/ports/${card.id}`;
+      await driver.apply(spec, { action: 'putHost', host: nic, network: spec }, signal);
+      const file = `/tmp/h${number}/ports/${nic.id}`;
       run(
-        `ip link add ${card.id} mtu 1442 type veth peer name eth0 address ${card.hwaddr} mtu 1442 netns c${number}; nft -f ${file}; sh ${file}.up`,
+        `ip link add ${nic.id} mtu 1442 type veth peer name eth0 address ${nic.hwaddr} mtu 1442 netns c${number}; nft -f ${file}; sh ${file}.up`,
       );
       guest.run(
         `ip -n c${number} link set eth0 up; ip -n c${number} addr add 10.1.0.1${number}/24 dev eth0; ip -n c${number} route add default via 10.1.0.1`,
@@ -158,8 +158,8 @@ describe('OVN with the datapath of the kernel', function () {
   });
 
   it('leaves the host its own switch, and nothing else', async () => {
-    for (const { card, driver, ovn, run } of hosts.toReversed()) {
-      run(`ip link delete ${card.id}`);
+    for (const { nic, driver, ovn, run } of hosts.toReversed()) {
+      run(`ip link delete ${nic.id}`);
       await driver.apply(spec, { action: 'deleteNetwork' }, signal);
       await ovn.remove(signal);
       assert.doesNotMatch(run('ip link; nft list ruleset'), /muster|genev| m[ou]\w{12}:|PROMISC/);

@@ -10,9 +10,9 @@ before(() => installZfs(guest));
 const open = describeKilledWorlds(guest, {
   driver: 'zfs',
   changes: /\b(zfs|zpool) (create|clone|snapshot|set|promote|destroy|send|receive|online)|^(sh|rm) .*\.img/s,
-  takeStock: (listFolders) =>
+  takeStock: (listDirectories) =>
     guest
-      .run(`zfs list -H -t all -o type,muster:name,refquota,volsize; ${listFolders}`)
+      .run(`zfs list -H -t all -o type,muster:name,refquota,volsize; ${listDirectories}`)
       // Which disk has the snapshot of a clone depends on what was deleted before.
       .replaceAll(/^snapshot.*/gm, 'snapshot')
       .split('\n')

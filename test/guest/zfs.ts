@@ -107,14 +107,14 @@ function describeZvols(): void {
 
 function describeTransfers(): void {
   const [here, there] = [() => open('here'), () => open('there')];
-  const folder = () => open('folder', {}, guest.host.storage.dir);
+  const directory = () => open('folder', {}, guest.host.storage.dir);
   before(async () => {
-    for (const end of [here, there, folder]) await end().apply(createPool);
+    for (const end of [here, there, directory]) await end().apply(createPool);
   });
   describeMachineDisk('zfs', here);
   describeTransfer('zfs to zfs', here, there);
-  describeTransfer('zfs to dir', here, folder);
-  describeTransfer('dir to zfs', folder, there);
+  describeTransfer('zfs to dir', here, directory);
+  describeTransfer('dir to zfs', directory, there);
   describeWholeDisk('zfs', here, there);
 
   it('renews a copy by what has changed since a snapshot that is gone', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc, { type Arbitrary } from 'fast-check';
 import type { Attack } from './attack.ts';
-import { judgeAnswer } from './judge.ts';
+import { evaluateAnswer } from './evaluate.ts';
 import { exchangeBytes, parseAnswers } from './raw-exchange.ts';
 import { loginNames, type LoginName, type Target } from './target.ts';
 import { oddText, pathname, query } from './targets.ts';
@@ -116,7 +116,7 @@ export function createHttp1Attack({ port, logins }: Target): Attack<Conversation
       const answer = await exchangeBytes(port, logins[login], bytes.subarray(0, bytes.length - missing));
       const answers = parseAnswers(answer).filter(({ code }) => code !== 100);
       assert(answers.length <= requests.length + 1, 'more answers than questions');
-      for (const one of answers) judgeAnswer(one);
+      for (const one of answers) evaluateAnswer(one);
     },
   };
 }

@@ -110,7 +110,7 @@ interface Hello {
   readonly damage?: Damage | undefined;
 }
 
-/** The first bytes of TLS, which the front door reads by itself: RFC 8446, sections 4.1.2 and 5.1. */
+/** The first bytes of TLS, which the member listener reads by itself: RFC 8446, sections 4.1.2 and 5.1. */
 const hello = Buffer.concat([
   Buffer.from('16030100', 'hex'),
   Buffer.from([4 + 43 + 22]),

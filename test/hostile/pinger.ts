@@ -5,7 +5,7 @@ import { parentPort, Worker, workerData } from 'node:worker_threads';
 
 /** What is seen of a member from outside while others attack it. */
 export interface Pinger {
-  /** The worst since the last call; begins anew. */
+  /** The worst since the last call; begins again. */
   read(): Seen;
   /** Resolves when the member has answered once more. */
   settled(): Promise<void>;

@@ -1,6 +1,6 @@
 import { connect, type ConnectionOptions } from 'node:tls';
 import type { ClientTls } from '../support/apiserver/api-client.ts';
-import type { Answer } from './judge.ts';
+import type { Answer } from './evaluate.ts';
 
 const patienceMs = 10_000;
 

@@ -8,7 +8,7 @@ import { createTestClient, type ClientTls, type TestClient } from '../support/ap
 import { DaemonCluster } from '../support/members/daemon-cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { MemberProcesses } from '../support/members/member-processes.ts';
-import { judgeAnswer } from './judge.ts';
+import { evaluateAnswer } from './evaluate.ts';
 import { startPinger, type Pinger } from './pinger.ts';
 import { createSamples, owner, tenantNamespace, type Sample } from './samples.ts';
 
@@ -143,7 +143,7 @@ export async function startTarget(): Promise<Target> {
       const options = { dispatcher: agents[login], method, headers, body: body?.bytes ?? null };
       const answer = await request(`https://${address}${path}`, options);
       const contentType = String(answer.headers['content-type'] ?? '');
-      judgeAnswer({ code: answer.statusCode, contentType, text: await answer.body.text() });
+      evaluateAnswer({ code: answer.statusCode, contentType, text: await answer.body.text() });
       return answer.statusCode;
     },
     joinToken: await cluster.token(name, joinerName),

@@ -4,7 +4,7 @@ import { ensureMemberNetwork } from '../../scripts/lab/host-network.ts';
 import { instances, members } from '../../src/api/generated/resources.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
 import { useTestCluster } from '../support/cluster.ts';
-import { readCard, useAdopt } from '../support/old-hosts/adopt-prompt.ts';
+import { readNic, useAdopt } from '../support/old-hosts/adopt-prompt.ts';
 import { furnish } from '../support/old-hosts/furnish.ts';
 import { startLxdCluster, type LxdCluster } from '../support/old-hosts/lxd-cluster.ts';
 import type { OldDaemon } from '../support/old-hosts/old-daemon.ts';
@@ -20,14 +20,14 @@ describe('long: a cluster of LXD becomes one of Muster', function () {
   const daemon = (number: number): OldDaemon =>
     held.old?.daemons[number - 1] ?? assert.fail('it has not started');
   const on = (number: number) => useAdopt(cluster, () => daemon(number));
-  const cards = new Map<number, { mac: string; address: string }>();
+  const nics = new Map<number, { mac: string; address: string }>();
   const readPage = async (number: number): Promise<string> =>
     (
       await cluster().onHost(daemon(number).host, [
         'busybox',
         'wget',
         '-qO-',
-        `http://${cards.get(number)?.address ?? ''}/`,
+        `http://${nics.get(number)?.address ?? ''}/`,
       ])
     ).stdout.trim();
 
@@ -50,7 +50,7 @@ describe('long: a cluster of LXD becomes one of Muster', function () {
         `web${number}`,
         `echo page ${number} > /www/index.html; echo '::respawn:/bin/httpd -f -h /www' >> /etc/inittab; kill -HUP 1`,
       );
-      cards.set(number, await readCard((script) => insideOld(`web${number}`, script)));
+      nics.set(number, await readNic((script) => insideOld(`web${number}`, script)));
     }
   });
 
@@ -74,7 +74,7 @@ describe('long: a cluster of LXD becomes one of Muster', function () {
         await on(number).adopt('take --all');
       };
       await Promise.all([watching, take().finally(() => over.abort())]);
-      assert.deepEqual(await readCard((script) => inside(`web${number}`, script)), cards.get(number));
+      assert.deepEqual(await readNic((script) => inside(`web${number}`, script)), nics.get(number));
       assert.equal(await readPage(number), `page ${number}`);
       assert.equal((await cluster().get(instances, `web${number}`)).status?.member, `n${number}`);
     });
@@ -85,7 +85,7 @@ describe('long: a cluster of LXD becomes one of Muster', function () {
     for (const number of numbers) await on(number).adopt('confirm --all');
     await held.old?.[Symbol.asyncDispose]();
     for (const number of numbers) {
-      assert.deepEqual(await readCard((script) => inside(`web${number}`, script)), cards.get(number));
+      assert.deepEqual(await readNic((script) => inside(`web${number}`, script)), nics.get(number));
       assert.equal(await readPage(number), `page ${number}`);
     }
     assert.deepEqual((await cluster().get(members, 'n2')).spec.groups, ['default', 'front']);

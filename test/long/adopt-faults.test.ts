@@ -186,8 +186,8 @@ describe('long: adoptions that are not the plain case', function () {
     );
     await disk.write('a sector', 1024 ** 2);
     await adopt('take --all');
-    const folder = (await cluster().get(storageVolumes, 'raw')).status?.path ?? '';
-    await runCommand('cmp', [path.join(folder, 'root.img'), `/proc/${process.pid}/fd/${disk.fd}`]);
+    const directory = (await cluster().get(storageVolumes, 'raw')).status?.path ?? '';
+    await runCommand('cmp', [path.join(directory, 'root.img'), `/proc/${process.pid}/fd/${disk.fd}`]);
   });
 
   it('copies from another host by its address, and only from the one that was meant', async () => {

@@ -6,7 +6,7 @@ import { runCommand } from '../../scripts/lab/run-command.ts';
 import { images, instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
 import { useTestCluster } from '../support/cluster.ts';
-import { readCard, useAdopt } from '../support/old-hosts/adopt-prompt.ts';
+import { readNic, useAdopt } from '../support/old-hosts/adopt-prompt.ts';
 import { furnish, mountBtrfs } from '../support/old-hosts/furnish.ts';
 import { startOldDaemon, type OldDaemon } from '../support/old-hosts/old-daemon.ts';
 
@@ -31,11 +31,11 @@ for (const kind of ['lxd', 'incus'] as const) {
       ['DB', 'db'],
       ['cache', 'cache'],
     ] as const;
-    const cards = new Map<string, { mac: string; address: string }>();
+    const nics = new Map<string, { mac: string; address: string }>();
     const seen = { files: '' };
     const stateOfOld = (name: string): Promise<string> => lxc(`list ^${name}$ -c s -f csv`);
-    const assertSameCard = async (name: string): Promise<void> =>
-      assert.deepEqual(await readCard((script) => inside(name, script)), cards.get(name));
+    const assertSameNic = async (name: string): Promise<void> =>
+      assert.deepEqual(await readNic((script) => inside(name, script)), nics.get(name));
 
     before(async () => {
       await mountBtrfs(btrfs());
@@ -53,7 +53,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       await lxc('storage volume attach fast My_Data DB data /data');
       await lxc('init busybox cache -c limits.kernel.nofile=512');
       await lxc('start web DB cache');
-      for (const [was, name] of names) cards.set(name, await readCard((script) => insideOld(was, script)));
+      for (const [was, name] of names) nics.set(name, await readNic((script) => insideOld(was, script)));
       await insideOld('web', `${makeFiles}; echo early > /srv/state`);
       seen.files = await insideOld('web', listFiles);
       await insideOld(
@@ -98,7 +98,7 @@ for (const kind of ['lxd', 'incus'] as const) {
 
     it('takes one with its files, settings and addresses, while the others reach it', async () => {
       assert.match(await adopt('take web'), /web: (already )?adopted/);
-      await assertSameCard('web');
+      await assertSameNic('web');
       assert.equal(await inside('web', listFiles), seen.files);
       assert.equal(await inside('web', 'cat /srv/state; echo $COLOUR'), 'late\nblue');
       assert.match(
@@ -114,7 +114,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       await inside('web', 'echo ours > /srv/state');
       await adopt('undo web');
       assert.equal((await cluster().get(instances, 'web')).status?.state, 'Stopped');
-      assert.deepEqual(await readCard((script) => insideOld('web', script)), cards.get('web'));
+      assert.deepEqual(await readNic((script) => insideOld('web', script)), nics.get('web'));
       assert.equal(await insideOld('web', 'cat /srv/state'), 'late');
       assert.doesNotMatch(await lxc('config show web'), /muster|autostart/);
       assert.equal(await muster('file pull web/srv/state -'), 'ours');
@@ -133,7 +133,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       assert((await usedBytes()) - before < (bigMegabytes / 5) * 1024 ** 2);
       assert.equal(await inside('db', 'md5sum /big /data/table'), sum);
       assert.equal(await inside('db', 'cat /data/row; stat -c %u:%g /data/row'), 'late\n70:70');
-      await assertSameCard('db');
+      await assertSameNic('db');
     });
 
     it('keeps the bridge with the old side while something runs on it', () =>
@@ -149,7 +149,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       await lxc('pause cache');
       await adopt('take --all --accept-losses');
       assert.equal(await inside('web', 'cat /srv/state; ls /srv/odd/twin 2>&- || true'), 'last');
-      for (const [, name] of names) await assertSameCard(name);
+      for (const [, name] of names) await assertSameNic(name);
       assert.equal(
         (await cluster().get(images, 'busybox')).status?.digest?.slice(7, 19),
         await lxc('image list busybox -c f -f csv'),
@@ -179,7 +179,7 @@ for (const kind of ['lxd', 'incus'] as const) {
     it('takes the bridge over, and gives it back, with the same addresses', async () => {
       for (const flag of ['', ' --undo', '']) {
         await adopt(`network ${bridge}${flag}`);
-        for (const [, name] of names) await assertSameCard(name);
+        for (const [, name] of names) await assertSameNic(name);
         assert.equal(await lxc(`network get ${bridge} ipv4.address`), flag === '' ? 'none' : '10.200.0.1/24');
       }
       await refused('undo web', /--undo" first/);
@@ -192,15 +192,15 @@ for (const kind of ['lxd', 'incus'] as const) {
       assert.equal(await lxc('file pull web/srv/state -'), 'last');
       await old().stop();
       await muster('restart db');
-      await assertSameCard('db');
+      await assertSameNic('db');
       await inside('db', 'ping -c1 -W5 web');
     });
 
     it('leaves instances that are copied and renamed like any other', async () => {
       await muster('copy web twin');
       await muster('start twin');
-      const { mac, address } = await readCard((script) => inside('twin', script));
-      assert(mac !== cards.get('web')?.mac && address !== cards.get('web')?.address);
+      const { mac, address } = await readNic((script) => inside('twin', script));
+      assert(mac !== nics.get('web')?.mac && address !== nics.get('web')?.address);
       await muster('rename cache store');
       await cluster().kubectl([
         'patch',
@@ -210,7 +210,7 @@ for (const kind of ['lxd', 'incus'] as const) {
         '{"spec":{"renamedFrom":null}}',
       ]);
       await muster('restart store');
-      assert.deepEqual(await readCard((script) => inside('store', script)), cards.get('cache'));
+      assert.deepEqual(await readNic((script) => inside('store', script)), nics.get('cache'));
     });
   });
 }

@@ -64,12 +64,12 @@ const cases: readonly (readonly [Readonly<Record<string, number>>, string?])[] =
 
 describe('long: alerts and dashboard, by promtool', function () {
   this.timeout(300_000);
-  let folder = '';
-  before(async () => (folder = await mkdtemp(path.join(tmpdir(), 'muster-alerts-'))));
-  after(() => rm(folder, { recursive: true }));
+  let directory = '';
+  before(async () => (directory = await mkdtemp(path.join(tmpdir(), 'muster-alerts-'))));
+  after(() => rm(directory, { recursive: true }));
 
   async function promtool(words: readonly string[], content: object): Promise<void> {
-    const file = path.join(folder, 'given.yaml');
+    const file = path.join(directory, 'given.yaml');
     await writeFile(file, JSON.stringify(content));
     const { code, stdout, stderr } = await tryCommand('promtool', [...words, file], { timeoutMs: 280_000 });
     assert.equal(code, 0, stdout + stderr);

@@ -21,7 +21,7 @@ describe('long: a member of another architecture', function () {
   this.timeout(3 * waitMs);
   let tree = '';
   let formats: string | undefined;
-  // Before the cluster's folder is removed.
+  // Before the cluster's directory is removed.
   after(async () => {
     if (formats === undefined) return;
     await writeFile(path.join(formats, 'muster-aarch64'), '-1');
@@ -94,10 +94,13 @@ describe('long: a member of another architecture', function () {
 });
 
 /** To start programs for aarch64 with QEMU, by the rule that its package brings. */
-async function teachKernel(folder: string): Promise<string> {
+async function teachKernel(directory: string): Promise<string> {
   const rule = await readFile('/usr/lib/binfmt.d/qemu-aarch64.conf', 'utf8');
-  await mkdir(folder);
-  await runCommand('mount', ['-t', 'binfmt_misc', 'none', folder]);
-  await writeFile(path.join(folder, 'register'), rule.trim().replace(':qemu-aarch64:', ':muster-aarch64:'));
-  return folder;
+  await mkdir(directory);
+  await runCommand('mount', ['-t', 'binfmt_misc', 'none', directory]);
+  await writeFile(
+    path.join(directory, 'register'),
+    rule.trim().replace(':qemu-aarch64:', ':muster-aarch64:'),
+  );
+  return directory;
 }

@@ -27,7 +27,7 @@ describe('long: the kernel as the client of Ceph, on a host that QEMU emulates',
     const ceph = stack.adopt(await startCeph({ name: 'rbd', address: `${network}.1`, osds: 1 }), (one) =>
       one.remove(),
     );
-    // The tool `ceph` is slow to start without a real processor, so the pool is made here.
+    // The tool `ceph` is slow to start without a real CPU, so the pool is made here.
     await ceph.run('ceph', 'osd', 'pool', 'create', 'disks');
     await ceph.run('rbd', 'namespace', 'create', 'disks/muster-p1');
     await ceph.addUser('disks', describeCapsInOsdPool('disks'));

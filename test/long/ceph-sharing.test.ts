@@ -86,10 +86,10 @@ describe('long: sharing a Ceph', () => {
 
     it('is attached again by a member that has lost its client, and has another name by now', async () => {
       const { driver, host, pool } = on('m1');
-      const folder = join(host.places.records, 'rbd');
+      const directory = join(host.places.records, 'rbd');
       const pidFile =
-        (await readdir(folder)).find((file) => file.endsWith('.pid')) ?? assert.fail('no client');
-      process.kill(Number(await readFile(join(folder, pidFile), 'utf8')), 'SIGKILL');
+        (await readdir(directory)).find((file) => file.endsWith('.pid')) ?? assert.fail('no client');
+      process.kill(Number(await readFile(join(directory, pidFile), 'utf8')), 'SIGKILL');
       await eventually('severed disk', 10_000, async () =>
         assert((await on('m1').observe()).volumes[0]?.isSevered),
       );

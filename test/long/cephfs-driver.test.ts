@@ -3,7 +3,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findProcessesOf, sendSignal, waitUntilGone } from '../../scripts/lab/processes.ts';
 import { useCephHosts } from '../support/ceph/ceph-hosts.ts';
-import { describeCapsInFolder } from '../support/ceph/ceph-users.ts';
+import { describeCapsInDirectory } from '../support/ceph/ceph-users.ts';
 import { testFileSystem } from '../support/ceph/ceph.ts';
 import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
 
@@ -70,9 +70,9 @@ describe('long: the driver cephfs', () => {
 
     it('keeps the files of a volume whose restore fails halfway, also the second time', async () => {
       const restore = { action: 'restoreSnapshot', volume: name, snapshot: 'first' } as const;
-      const folder = join(await on().find(name), '..');
+      const directory = join(await on().find(name), '..');
       await on().apply({ ...restore, action: 'createSnapshot' });
-      await writeFile(join(folder, 'rootfs/letter'), 'newer');
+      await writeFile(join(directory, 'rootfs/letter'), 'newer');
       // The shell is killed when it is about to put the files of the draft in place.
       const trap = 'mv() { case $3 in */.new-*/rootfs) kill -KILL $$ ;; esac; command mv "$@"; }\n';
       const driver = await on().openDriver({
@@ -83,18 +83,18 @@ describe('long: the driver cephfs', () => {
       });
       for (const time of ['first', 'second']) {
         await assert.rejects(driver.apply(on().pool, restore, signal), /SIGKILL/);
-        assert.equal(await readFile(join(folder, 'former/letter'), 'utf8'), 'newer', time);
+        assert.equal(await readFile(join(directory, 'former/letter'), 'utf8'), 'newer', time);
       }
       await on().apply(restore);
       assert.deepEqual(
-        [await readdir(folder), await readFile(join(folder, 'rootfs/letter'), 'utf8')],
+        [await readdir(directory), await readFile(join(directory, 'rootfs/letter'), 'utf8')],
         [['rootfs'], 'of m1'],
       );
     });
 
     it('takes no rights outside the folder that the pool is in', async () => {
       await mkdir(join(await on().find(name), '../../../../granted'));
-      await open().ceph.addUser('narrow', describeCapsInFolder(testFileSystem, '/granted'));
+      await open().ceph.addUser('narrow', describeCapsInDirectory(testFileSystem, '/granted'));
       const at = (path: string) => describePool('narrow', { cephfs: { user: 'narrow', path } })();
       await assert.rejects(at('/narrow').apply({ action: 'createPool' }), /not permitted|denied/);
       await at('/granted/narrow').apply(

@@ -61,7 +61,7 @@ describe('long: a volume on CephFS', () => {
   });
 
   it('holds no more than its size, and no snapshots of a tenant', async () => {
-    // Ceph adds up what a folder holds every few seconds.
+    // Ceph adds up what a directory holds every few seconds.
     const fill =
       'for n in $(seq 30); do dd if=/dev/zero of=/data/large$n bs=4M count=1 conv=fsync 2>&1 || break; sleep 1; done';
     assert.match(await b.sh(`${fill}; rm /data/large*`), /quota exceeded/);

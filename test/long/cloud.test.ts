@@ -46,7 +46,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     assert.equal(code, step.exitCode ?? 0, `${step.command}\n${stdout}${stderr}`);
     return stdout;
   }
-  /** Slowly: a look starts two programs, and the hosts have two processors between them. */
+  /** Slowly: a look starts two programs, and the hosts have two CPUs between them. */
   const waitFor = <T>(what: string, look: () => Promise<T>) =>
     eventually(what, waitMs, () =>
       look().catch(async (error: unknown) => {

@@ -116,10 +116,10 @@ describe('long: muster cluster upgrade, on hosts with systemd', function () {
   });
 
   it(`runs every command of ${page}`, async () => {
-    // The reader's folder has the same name inside as outside.
-    await n1.run(`mkdir -p ${path.dirname(lab.sharedFolder)}; ln -s /mnt ${lab.sharedFolder}`);
+    // The reader's directory has the same name inside as outside.
+    await n1.run(`mkdir -p ${path.dirname(lab.sharedDirectory)}; ln -s /mnt ${lab.sharedDirectory}`);
     const places = new Map([['here', { launcher: n1.enter(), variables: {} }]]);
-    const terminal = { directory: path.join(lab.sharedFolder, 'reader'), env: process.env, places };
+    const terminal = { directory: path.join(lab.sharedDirectory, 'reader'), env: process.env, places };
     await runPage(parsePage(page, await readFile(path.join(root, page), 'utf8')), terminal);
   });
 });

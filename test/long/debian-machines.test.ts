@@ -22,7 +22,7 @@ const longestMs = 60 * 60_000;
 
 async function waitForCloudInit(cluster: TestCluster): Promise<void> {
   await eventually('cloud-init has finished', 4 * bootMs, async () => {
-    // Asked more often, the member takes the processor from the guest.
+    // Asked more often, the member takes the CPU from the guest.
     await delay(2_000);
     const { status } = await cluster.get(instances, 'vm');
     assert.match(findCondition(status, 'Ready')?.reason ?? '', /^(Ready|CloudInitFailed)$/);

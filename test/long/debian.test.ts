@@ -168,7 +168,7 @@ describe('long: a Debian container with systemd', function () {
 async function serveRepository(directory: string, address: string): Promise<Server> {
   const tree = path.join(directory, 'greet');
   const control = 'Package: greet\nVersion: 1\nArchitecture: all\nMaintainer: nobody\nDescription: greets\n';
-  for (const folder of ['DEBIAN', 'usr/bin']) await mkdir(path.join(tree, folder), { recursive: true });
+  for (const dir of ['DEBIAN', 'usr/bin']) await mkdir(path.join(tree, dir), { recursive: true });
   await writeFile(path.join(tree, 'DEBIAN/control'), control);
   await writeFile(path.join(tree, 'usr/bin/greet'), '#!/bin/sh\necho hello\n', { mode: 0o755 });
   await runCommand('dpkg-deb', ['--build', tree]);

@@ -123,7 +123,7 @@ describe('long: programs that deploy and wait', function () {
       const seen = new Set<string>();
       await eventually('healthy instance', 40_000, async () => {
         const { body } = await api.send('GET', target, undefined, headers);
-        const health = await judgeAsArgo(body);
+        const health = await evaluateAsArgo(body);
         seen.add(health);
         assert.equal(health, 'Healthy', JSON.stringify(body.status));
       });
@@ -131,7 +131,10 @@ describe('long: programs that deploy and wait', function () {
       assert.deepEqual([...seen], ['Progressing', 'Healthy']);
       await api.send('PATCH', sync, buildInstance('argo', { profiles: ['nope'] }), apply);
       await eventually('degraded instance', 30_000, async () => {
-        assert.equal(await judgeAsArgo((await api.send('GET', target, undefined, headers)).body), 'Degraded');
+        assert.equal(
+          await evaluateAsArgo((await api.send('GET', target, undefined, headers)).body),
+          'Degraded',
+        );
       });
       // Its way to prune: what the object owns goes first.
       await api.send('DELETE', target, { propagationPolicy: 'Foreground' }, headers);
@@ -156,7 +159,7 @@ describe('long: programs that deploy and wait', function () {
       ) as TestBody; // a list
       assert(items.some(({ kind }) => kind === 'ImageRemote'));
       for (const item of items) {
-        const seen = [item.kind, readWaitStatus(item as unknown as Watched), await judgeAsArgo(item)]; // every kind has these fields
+        const seen = [item.kind, readWaitStatus(item as unknown as Watched), await evaluateAsArgo(item)]; // every kind has these fields
         assert.deepEqual(seen, [item.kind, 'Current', 'Healthy']);
       }
     });
@@ -195,7 +198,7 @@ async function findDrift(api: TestClient, objects: Readonly<Record<string, objec
 }
 
 /** Runs the health check of clients/argocd-cm.yaml, as Argo CD does: with the object in `obj`. */
-async function judgeAsArgo(object: TestBody): Promise<string> {
+async function evaluateAsArgo(object: TestBody): Promise<string> {
   const config = load(await readFile(path.join(root, 'clients/argocd-cm.yaml'), 'utf8')) as TestBody; // a ConfigMap
   const rules = load(config.data['resource.customizations'] ?? '') as Record<
     string,

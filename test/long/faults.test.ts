@@ -43,9 +43,9 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
     until(resource, name, 'False', message);
   const untilReady = (resource: Resource<Reconcilable>, name: string) => until(resource, name, 'True', /^/);
   /** Between two tries, that is. */
-  const assertHolds = (folder: string, want: readonly string[]) =>
-    eventually(`tidy ${folder}`, waitMs, async () => {
-      assert.deepEqual(await readdir(folder), want);
+  const assertHolds = (directory: string, want: readonly string[]) =>
+    eventually(`tidy ${directory}`, waitMs, async () => {
+      assert.deepEqual(await readdir(directory), want);
     });
   const assertNotMade = (name: string): void => {
     const entries = [
@@ -88,17 +88,17 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
     const there = (...command: readonly string[]) =>
       runCommand('nsenter', ['-t', `${pid}`, '-m', ...command]);
     const tool = (await runCommand('sh', ['-c', 'realpath "$(command -v mkfs.btrfs)"'])).trim();
-    const [folder, cover] = [path.dirname(tool), path.join(open().directory, 'cover')];
+    const [directory, cover] = [path.dirname(tool), path.join(open().directory, 'cover')];
     mkdirSync(cover);
     await there('mount', '-t', 'tmpfs', 'tmpfs', cover);
     // Such a node hides the file of its name in the layer below.
     await there('mknod', path.join(cover, path.basename(tool)), 'c', '0', '0');
-    await there('mount', '-t', 'overlay', '-o', `lowerdir=${cover}:${folder}`, 'overlay', folder);
+    await there('mount', '-t', 'overlay', '-o', `lowerdir=${cover}:${directory}`, 'overlay', directory);
     const before = readdirSync(at(2, 'pools'));
     await apply(storagePools, 'fast', { driver: 'btrfs', size: '256MiB' });
     await untilTold(storagePools, 'fast', /n2: .*mkfs\.btrfs.*not found/);
     await assertHolds(at(2, 'pools'), before);
-    await there('umount', '--lazy', folder, cover);
+    await there('umount', '--lazy', directory, cover);
     await untilReady(storagePools, 'fast');
     await open().kubectl(['delete', 'storagepool/fast']);
   });

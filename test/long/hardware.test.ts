@@ -44,7 +44,7 @@ describe('long: a host with hardware, emulated by QEMU', function () {
   before(async () => {
     work = await mkdtemp(join(root, 'build', 'hardware-'));
     await buildBusyboxImage(join(work, 'busybox.tar.xz'));
-    // Stripping types is slow without a real processor.
+    // Stripping types is slow without a real CPU.
     await build({
       entryPoints: [join(root, 'test/support/host/hardware-cases.ts')],
       outfile: join(work, 'cases.mjs'),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 
-import { describeTestFolder } from '../../scripts/lab/checkout.ts';
+import { describeTestDirectory } from '../../scripts/lab/checkout.ts';
 import { buildPackages } from '../../scripts/package/build-packages.ts';
 import { root } from '../../scripts/root.ts';
 import { BareHosts } from '../support/bare-hosts/bare-hosts.ts';
@@ -36,7 +36,7 @@ describe('long: the package stops instances when the host shuts down', function 
   this.bail(true); // each test continues with the host of the one before
   const lab = new BareHosts('shutdown', 229);
   const host = lab.host(1);
-  const work = describeTestFolder('shutdown-packages');
+  const work = describeTestDirectory('shutdown-packages');
   let file: string;
 
   const waitForInstances = (): Promise<void> =>

@@ -15,7 +15,7 @@ import { BareHosts } from '../support/bare-hosts/bare-hosts.ts';
 import { runSection } from '../support/docs/run-section.ts';
 import { eventually } from '../support/eventually.ts';
 import { maasKey, startMaas, type MaasMachine, type TestMaas } from '../support/servers/maas-server.ts';
-import { serveFolder, type ServedFolder } from '../support/servers/serve-folder.ts';
+import { serveDirectory, type ServedDirectory } from '../support/servers/serve-directory.ts';
 
 const target = { suite: 'trixie', architecture: 'amd64' } as const;
 // The disks and the network of a test host are the machine's business.
@@ -31,7 +31,7 @@ const seedScript = `
 describe('long: hosts from MAAS', function () {
   this.timeout(20 * 60_000);
   const hosts = new BareHosts('maas', 241);
-  const reader = path.join(hosts.sharedFolder, '..', 'reader');
+  const reader = path.join(hosts.sharedDirectory, '..', 'reader');
   const kubeconfig = path.join(reader, 'rack.kubeconfig');
   const machines: readonly MaasMachine[] = [
     { id: 'other', zone: 'west', tags: [], status: 'Ready' },
@@ -42,7 +42,7 @@ describe('long: hosts from MAAS', function () {
   const booted: { readonly id: string; readonly host: BareHost }[] = [];
   const started = new AsyncDisposableStack();
   let maas: TestMaas;
-  let served: ServedFolder;
+  let served: ServedDirectory;
   let bundle = '';
 
   const env = { ...process.env, KUBECONFIG: kubeconfig };
@@ -66,7 +66,7 @@ describe('long: hosts from MAAS', function () {
   before(async () => {
     await hosts.create(0, { packages: ['cloud-init'] });
     started.defer(() => hosts.remove());
-    const [folder, keys] = [path.join(reader, '..', 'served'), path.join(reader, '..', 'keys')];
+    const [directory, keys] = [path.join(reader, '..', 'served'), path.join(reader, '..', 'keys')];
     for (const made of [reader, keys]) await mkdir(made, { mode: 0o700 });
     const gpgEnv = { ...process.env, GNUPGHOME: keys };
     started.defer(async () => {
@@ -77,11 +77,11 @@ describe('long: hosts from MAAS', function () {
       ['--batch', '--passphrase=', '--quick-generate-key', 'test@example.com', 'ed25519'],
       { env: gpgEnv },
     );
-    const packages = await buildPackages(target, undefined, folder);
-    await writeRepository([packages.muster], { folder, key: 'test@example.com', env: gpgEnv });
-    await copyFile(path.join(folder, 'muster.gpg'), path.join(reader, 'muster.gpg'));
+    const packages = await buildPackages(target, undefined, directory);
+    await writeRepository([packages.muster], { directory, key: 'test@example.com', env: gpgEnv });
+    await copyFile(path.join(directory, 'muster.gpg'), path.join(reader, 'muster.gpg'));
     await writeFile(path.join(reader, 'maas.key'), `${maasKey}\n`);
-    served = started.use(await serveFolder(folder, hosts.machineAddress));
+    served = started.use(await serveDirectory(directory, hosts.machineAddress));
     bundle = await served.locate(await writeBundle(packages, target, { isSmall: true }));
     const release = async ({ id }: MaasMachine) => booted.findLast((one) => one.id === id)?.host.powerOff();
     maas = started.use(await startMaas({ machines, deploy, release }));

@@ -13,7 +13,7 @@ import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { runSection } from '../support/docs/run-section.ts';
 import { provideCloudImage } from '../support/images/cloud-image.ts';
-import { serveFolder } from '../support/servers/serve-folder.ts';
+import { serveDirectory } from '../support/servers/serve-directory.ts';
 import { applyImage } from '../support/workloads/instances.ts';
 
 describe('long: hosts that are virtual machines', function () {
@@ -47,7 +47,7 @@ describe('long: hosts that are virtual machines', function () {
       undefined,
       directory,
     );
-    await using served = await serveFolder(directory, `${describeNetwork(lab.spec)}.1`);
+    await using served = await serveDirectory(directory, `${describeNetwork(lab.spec)}.1`);
     await runSection(
       'docs/how-to/make-hosts.md',
       'A cluster of virtual machines on one machine',

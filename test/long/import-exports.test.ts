@@ -47,7 +47,8 @@ describe('long: what LXD and Incus export', function () {
         );
         await old('storage volume attach tree data Web /srv');
         const volume = onDisk('pool/custom/default_data');
-        for (const folder of [onDisk('pool/containers/Web/rootfs'), volume]) await writeOddFiles(folder);
+        for (const directory of [onDisk('pool/containers/Web/rootfs'), volume])
+          await writeOddFiles(directory);
         odd = await describeOddFiles(volume);
         await old('start Web');
         await write('first');

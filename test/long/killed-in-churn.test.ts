@@ -16,7 +16,13 @@ import { eventually } from '../support/eventually.ts';
 import { readCgroupFile } from '../support/host/cgroup-file.ts';
 import { assertHostsAre, readHostState, type HostState } from '../support/observers/host-state.ts';
 import { applyImage, assertAnswers } from '../support/workloads/instances.ts';
-import { addWish, changeWish, deleteWish, type Request, type Wish } from './churn/wishes.ts';
+import {
+  addRequest,
+  changeRequest,
+  deleteRequest,
+  type Request,
+  type DesiredAddress,
+} from './churn/requests.ts';
 
 const seed = Number(process.env['MUSTER_TEST_SEED'] ?? randomInt(2 ** 31));
 const kills = Number(process.env['MUSTER_TEST_KILLS'] ?? 100);
@@ -30,8 +36,8 @@ describe(`long: musterd killed ${kills} times during a churn (MUSTER_TEST_SEED=$
   this.timeout(60 * 60_000);
   const open = useTestCluster({ name: 'killed', subnet: 140, members: 1, prepare: applyImage });
   const member = () => open().lab.member(1);
-  const wishes: Wish[] = [];
-  const listAlive = () => wishes.filter(({ isDeleted }) => !isDeleted);
+  const requests: DesiredAddress[] = [];
+  const listAlive = () => requests.filter(({ isDeleted }) => !isDeleted);
   let empty: HostState;
 
   const send = (request: Request) =>
@@ -47,7 +53,7 @@ describe(`long: musterd killed ${kills} times during a churn (MUSTER_TEST_SEED=$
     });
 
   async function deleteAll(): Promise<void> {
-    for (const wish of listAlive()) await send(deleteWish(wish));
+    for (const desired of listAlive()) await send(deleteRequest(desired));
     await settle();
   }
 
@@ -69,28 +75,28 @@ describe(`long: musterd killed ${kills} times during a churn (MUSTER_TEST_SEED=$
           .map(({ name }) => `default_${name}`)
           .toSorted(),
       );
-      for (const wish of alive) await assertSizes(wish, found);
+      for (const desired of alive) await assertSizes(desired, found);
       await assertAnswers(
         open(),
         found.filter(({ spec }) => spec.running === true),
       );
     });
     const runs = Map.groupBy(open().runs.list(), ({ name }) => name);
-    const restarted = wishes.filter(
+    const restarted = requests.filter(
       ({ name, starts }) => (runs.get(`default_${name}`)?.length ?? 0) > starts,
     );
     assert.deepEqual(restarted, [], 'started more often than wished');
   }
 
-  async function assertSizes(wish: Wish, found: readonly Instance[]): Promise<void> {
-    const bytes = `${wish.mebibytes * mebibyte}`;
-    const pid = found.find(({ metadata }) => metadata.name === wish.name)?.status?.pid ?? 0;
-    if (wish.isRunning) assert.equal(readCgroupFile(pid, 'memory.limit_in_bytes', 'memory.max'), bytes);
-    const folder = path.join(member().dataDirectory, 'pools', wish.pool, 'instances');
-    const entries = readdirSync(folder).filter((entry) => entry.startsWith(`default_${wish.name}_`));
-    assert.equal(entries.length, 1 + wish.snapshots.length, `in the pool: ${entries.join(' ')}`);
-    if (wish.pool !== 'fast') return;
-    const disk = path.join(folder, entries.find((entry) => !entry.includes('@')) ?? '');
+  async function assertSizes(desired: DesiredAddress, found: readonly Instance[]): Promise<void> {
+    const bytes = `${desired.mebibytes * mebibyte}`;
+    const pid = found.find(({ metadata }) => metadata.name === desired.name)?.status?.pid ?? 0;
+    if (desired.isRunning) assert.equal(readCgroupFile(pid, 'memory.limit_in_bytes', 'memory.max'), bytes);
+    const directory = path.join(member().dataDirectory, 'pools', desired.pool, 'instances');
+    const entries = readdirSync(directory).filter((entry) => entry.startsWith(`default_${desired.name}_`));
+    assert.equal(entries.length, 1 + desired.snapshots.length, `in the pool: ${entries.join(' ')}`);
+    if (desired.pool !== 'fast') return;
+    const disk = path.join(directory, entries.find((entry) => !entry.includes('@')) ?? '');
     assert.match(
       await runCommand('btrfs', ['qgroup', 'show', '-rf', '--raw', disk]),
       new RegExp(` ${bytes}\\b`),
@@ -106,7 +112,7 @@ describe(`long: musterd killed ${kills} times during a churn (MUSTER_TEST_SEED=$
       spec: { driver: 'btrfs', size: '1GiB' },
     });
     // What the first instance of a pool brings along stays, such as the unpacked image.
-    for (const pool of ['fast', 'local'] as const) await send(addWish(wishes, pool));
+    for (const pool of ['fast', 'local'] as const) await send(addRequest(requests, pool));
     await settle();
     await deleteAll();
     empty = await readHostState(member());
@@ -118,7 +124,7 @@ describe(`long: musterd killed ${kills} times during a churn (MUSTER_TEST_SEED=$
     const change = async (): Promise<void> => {
       for (let count = 0; count < changesPerKill; count += 1) {
         await delay(choices.between(0, 600));
-        await send(changeWish(wishes, choices));
+        await send(changeRequest(requests, choices));
       }
     };
     const kill = async (): Promise<void> => {
@@ -133,7 +139,7 @@ describe(`long: musterd killed ${kills} times during a churn (MUSTER_TEST_SEED=$
       await Promise.all([change(), kill()]);
       if (count % checkEvery !== 0 && count < kills) continue;
       await settle();
-      console.log(`      ${count} kills, ${wishes.length} instances, ${open().runs.list().length} starts`);
+      console.log(`      ${count} kills, ${requests.length} instances, ${open().runs.list().length} starts`);
     }
   });
 

@@ -11,22 +11,22 @@ const minors = [20, 22, 23, 24, 25, 26, 28, 29, 31, 33, 34];
 
 describe('long: kubectl of every year', function () {
   this.timeout(90_000);
-  let folder = '';
+  let directory = '';
   let server: TestApiServer;
 
   before(async () => {
     server = await startTestApiServer();
-    folder = mkdtempSync(join(tmpdir(), 'muster-kubectls-'));
+    directory = mkdtempSync(join(tmpdir(), 'muster-kubectls-'));
   });
   after(async () => {
     await server.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   for (const minor of minors) {
     it(`1.${minor}`, () =>
       useEveryCommand(
-        createKubectl(folder, server.url, server.adminTls, `kubectl-1.${minor}`),
+        createKubectl(directory, server.url, server.adminTls, `kubectl-1.${minor}`),
         `k-${minor}`,
       ));
   }

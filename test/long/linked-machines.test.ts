@@ -87,7 +87,7 @@ describe('long: a virtual machine moves live to a linked cluster', function () {
     await held.assertWhole?.();
   }
 
-  function tellPause(): void {
+  function reportPause(): void {
     const runs = [open().a, open().b]
       .flatMap((one) => one.runs.list())
       .toSorted((x, y) => x.fromMs - y.fromMs);
@@ -169,7 +169,7 @@ describe('long: a virtual machine moves live to a linked cluster', function () {
     await runMuster(a, ['snapshot', 'vm', 'before']);
     await move('vm', 'b:');
     await assertRunsIn(b);
-    tellPause();
+    reportPause();
     await b.get(snapshots, 'vm.before');
     const subnet = (await b.get(networks, 'musterbr0')).status?.ipv4Address?.replace(/\d+\/\d+$/, '');
     // That of busybox does not notice a pulled cable.
@@ -181,7 +181,7 @@ describe('long: a virtual machine moves live to a linked cluster', function () {
   it('is fetched back by the cluster that it has left', async () => {
     await move('b:vm', 'vm', '--instance-only');
     await assertRunsIn(open().a);
-    tellPause();
+    reportPause();
     assertNeverTwice(open(), 'vm');
   });
 });

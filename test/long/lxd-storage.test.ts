@@ -54,8 +54,8 @@ describe('long: what LXD tests of storage', function () {
   it('lets no other user list a pool or enter a volume', async () => {
     await muster('volume create disk closed --target n1');
     const [volume = ''] = await readdir(at('disk', 'instances'));
-    const folders = [at('disk'), at('disk', 'instances'), at('disk', 'instances', volume)];
-    const modes = await Promise.all(folders.map(async (one) => (await stat(one)).mode & 0o777));
+    const directories = [at('disk'), at('disk', 'instances'), at('disk', 'instances', volume)];
+    const modes = await Promise.all(directories.map(async (one) => (await stat(one)).mode & 0o777));
     assert.deepEqual(modes, [0o711, 0o711, 0o700]);
   });
 
@@ -80,8 +80,8 @@ describe('long: what LXD tests of storage', function () {
   });
 
   const findFile = async (name: string): Promise<string> => {
-    const folder = (await cluster().get(storageVolumes, name)).status?.path ?? assert.fail();
-    return path.join(folder, ...(await readdir(folder)));
+    const directory = (await cluster().get(storageVolumes, name)).status?.path ?? assert.fail();
+    return path.join(directory, ...(await readdir(directory)));
   };
 
   it('restores a block volume', async () => {

@@ -27,7 +27,8 @@ describe('long: disks, folders and ports of virtual machines', function () {
   const fileOf = (name: string): string => path.join(cluster().directory, name);
   const vm = driveMachine(cluster, 'vm');
   const blank = driveMachine(cluster, 'blank');
-  const folderOf = async (volume: string) => (await cluster().get(storageVolumes, volume)).status?.path ?? '';
+  const directoryOf = async (volume: string) =>
+    (await cluster().get(storageVolumes, volume)).status?.path ?? '';
   const share = (name: string, disk: object) =>
     vm.patch({ devices: { [name]: { type: 'disk', disk: { path: `/${name}`, ...disk } } } });
   const readPid = async () => (await vm.untilReady()).status?.pid ?? assert.fail('no process');
@@ -88,7 +89,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
 
   it('has a volume mounted from its boot on, with the owners that a container sees', async () => {
     await vm.sh('echo shared >/srv/word; chown 33:44 /srv/word');
-    const { uid, gid } = await stat(`${await folderOf('files')}/word`);
+    const { uid, gid } = await stat(`${await directoryOf('files')}/word`);
     assert.deepEqual([uid, gid], [33, 44]);
     await buildBusyboxImage(fileOf('small.tar.xz'));
     await muster(`image import ${fileOf('small.tar.xz')} --alias small`);
@@ -141,7 +142,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
   });
 
   it('follows no link in place of a disk or on the way to a folder', async () => {
-    const disk = `${await folderOf('copy')}/root.img`;
+    const disk = `${await directoryOf('copy')}/root.img`;
     await rm(disk);
     await symlink(fileOf('granted/open/secret'), disk);
     await share('thief', { path: null, volume: 'copy' });
@@ -188,7 +189,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await vm.sh('httpd -p 80 -h /srv');
     await vm.patch({
       devices: {
-        door: {
+        listener: {
           type: 'proxy',
           proxy: { listen: 'tcp:0.0.0.0:8080', connect: `tcp:${address}:80`, nat: true },
         },
@@ -220,15 +221,15 @@ describe('long: disks, folders and ports of virtual machines', function () {
   });
 
   it('keeps QEMU, swtpm and virtiofsd while musterd is killed', async () => {
-    const [before, folder] = [await listProcesses(), await folderOf('files')];
+    const [before, directory] = [await listProcesses(), await directoryOf('files')];
     assert(before.some(({ name }) => name === 'swtpm'));
     await vm.sh(
       '(setsid sh -c "until [ -e /srv/ask ]; do sleep 1; done; touch /srv/answer" </dev/null >/dev/null 2>&1 &); sleep 1',
     );
     const member = cluster().lab.member(1);
     await cluster().kill(member);
-    await writeFile(`${folder}/ask`, '');
-    await eventually('the answer of the guest', 60_000, () => stat(`${folder}/answer`));
+    await writeFile(`${directory}/ask`, '');
+    await eventually('the answer of the guest', 60_000, () => stat(`${directory}/answer`));
     await cluster().lab.start(member);
     assert.deepEqual(await listProcesses(), before);
   });
@@ -295,9 +296,9 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await vm.patch({ devices: { late: null } });
     await muster('move vm --target n2');
     await eventually('the disk on n2', 60_000, async () => {
-      const folder = await folderOf('data');
-      assert(folder.startsWith(cluster().lab.member(2).dataDirectory));
-      assert.match(await readFile(`${folder}/root.img`, 'latin1'), /^first/);
+      const directory = await directoryOf('data');
+      assert(directory.startsWith(cluster().lab.member(2).dataDirectory));
+      assert.match(await readFile(`${directory}/root.img`, 'latin1'), /^first/);
     });
     await vm.patch({ running: true });
     await vm.until('runs', ({ state }) => state === 'Running');

@@ -102,7 +102,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
   async function apply({
     acls,
     addressSets = [],
-    cardAcls = {},
+    nicAcls = {},
     networkAcls = [],
   }: PolicyObjects): Promise<void> {
     await cluster().kubectl(['delete', 'networkacls,networkaddresssets', '--all', '-A']);
@@ -113,7 +113,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
       spec: { ...shared, acls: networkAcls },
     };
     await cluster().apply(
-      buildList([...addressSets, ...acls, network, ...players.map((one) => buildPlayer(one, cardAcls[one]))]),
+      buildList([...addressSets, ...acls, network, ...players.map((one) => buildPlayer(one, nicAcls[one]))]),
     );
   }
 
@@ -219,25 +219,25 @@ describe('long: ACLs and forwards in a cluster of three', function () {
       await cluster().apply(
         buildAcl('default/mute', { egress: { defaultAction: 'Drop' }, ingress: { defaultAction: 'Drop' } }),
       );
-      // Whatever gets to the card or past it while it starts is counted where no rule of ours comes after.
+      // Whatever gets to the NIC or past it while it starts is counted where no rule of ours comes after.
       const host = [`--net=/run/netns/${cluster().lab.member(1).namespace}`];
-      const wishes = [
+      const requests = [
         ['open', '10.78.0.5', []],
         ['shut', '10.78.0.6', ['mute']],
       ] as const;
       shell(
         host,
-        `nft 'table bridge count { chain seen { type filter hook postrouting priority 900; ${wishes.map(([, address]) => `ip daddr ${address} icmp type echo-request counter;`).join(' ')} }; }'`,
+        `nft 'table bridge count { chain seen { type filter hook postrouting priority 900; ${requests.map(([, address]) => `ip daddr ${address} icmp type echo-request counter;`).join(' ')} }; }'`,
       );
-      const pings = wishes.map(([, address]) =>
+      const pings = requests.map(([, address]) =>
         shell(host, `ping -i0.01 -c20000 ${address} >/dev/null 2>&1 & echo $!`),
       );
       try {
-        const guests = wishes.map(([name, ipv4Address, acls]) =>
+        const guests = requests.map(([name, ipv4Address, acls]) =>
           buildGuest({ name, member: 'n1', nic: { network: 'plain', ipv4Address, acls: [...acls] } }),
         );
         await cluster().apply(buildList(guests));
-        for (const [name] of wishes) await findGuest(cluster(), { name, member: 'n1' });
+        for (const [name] of requests) await findGuest(cluster(), { name, member: 'n1' });
         await eventually('pings', 10_000, () => {
           assert.match(
             shell(host, 'nft list table bridge count'),

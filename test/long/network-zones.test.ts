@@ -97,13 +97,13 @@ describe('long: zones for servers outside', function () {
 
   it('tells a secondary of a new instance within seconds', async () => {
     const [n1, n2] = [cluster().lab.member(1), cluster().lab.member(2)];
-    const folder = path.join(cluster().directory, 'secondary');
-    await mkdir(folder);
+    const directory = path.join(cluster().directory, 'secondary');
+    await mkdir(directory);
     const config = `server:
-  rundir: ${folder}
+  rundir: ${directory}
   listen: 0.0.0.0@${secondaryPort}
 database:
-  storage: ${folder}
+  storage: ${directory}
 key:
   - id: example.org_ns
     algorithm: hmac-sha256
@@ -118,12 +118,12 @@ acl:
     action: notify
 zone:
   - domain: example.org
-    storage: ${folder}
+    storage: ${directory}
     master: muster
     acl: muster
 `;
-    await writeFile(path.join(folder, 'knot.conf'), config);
-    const [program, ...args] = onHostOf(n2, ['knotd', '-c', path.join(folder, 'knot.conf')]);
+    await writeFile(path.join(directory, 'knot.conf'), config);
+    const [program, ...args] = onHostOf(n2, ['knotd', '-c', path.join(directory, 'knot.conf')]);
     const server = spawn(program, args, { stdio: 'ignore' });
     const ended = once(server, 'exit');
     cleanUp.defer(async () => {

@@ -79,7 +79,7 @@ describe('long: ACLs and forwards on OVN', function () {
     acls,
     addressSets = [],
     networkAcls = [],
-    cardAcls = {},
+    nicAcls = {},
   }: PolicyObjects): Promise<void> {
     await using api = cluster().openApi(1);
     const replace = async <T extends KubernetesObject>(
@@ -95,7 +95,7 @@ describe('long: ACLs and forwards on OVN', function () {
     await api.mergePatch(networks, { name: 'stage' }, { spec: { acls: networkAcls } }, {}, neverAborted);
     for (const name of ['db', 'rival'] as const) {
       const patch = JSON.stringify({
-        spec: { devices: { eth0: { nic: { acls: cardAcls[name] ?? null } } } },
+        spec: { devices: { eth0: { nic: { acls: nicAcls[name] ?? null } } } },
       });
       await cluster().kubectl([
         'patch',

@@ -393,14 +393,14 @@ describe('long: networks of type ovn on three members', function () {
         `ping -nD -i0.1 -w14 ${world.ipv4} || :`,
       );
       await delay(1_000);
-      const mend = await cutHost(cluster(), lab.member(gateway));
+      const repair = await cutHost(cluster(), lab.member(gateway));
       const times = [...(await pinging).matchAll(/^\[([\d.]+)\] \d+ bytes from/gm)].map(([, time]) =>
         Number(time),
       );
       const ends = [...times, Date.now() / 1_000];
       const gap = Math.max(...times.map((time, index) => (ends[index + 1] ?? 0) - time));
       console.log(`        no answer for ${gap.toFixed(1)} s`);
-      await mend();
+      await repair();
       assert(times.length > 0 && gap < 4, `${gap} s`);
       await eventually('its container again', 120_000, async () =>
         assert(await reaches(`c${gateway}`, world.ipv4)),

@@ -179,7 +179,7 @@ describe('long: the Ceph that one member runs', function () {
       path.join(cluster().directory, 'reader'),
       path.join(cluster().directory, 'backups'),
     ];
-    await Promise.all([directory, place].map((folder) => mkdir(folder)));
+    await Promise.all([directory, place].map((dir) => mkdir(dir)));
     await refused(
       'cloud init --anew --preseed ~/cloud.yaml --yes',
       /for a lost Ceph cluster, but this one is running/,

@@ -18,7 +18,7 @@ import type { BareHost } from '../support/bare-hosts/bare-host.ts';
 import { BareHosts } from '../support/bare-hosts/bare-hosts.ts';
 import { describeContainers, formCluster, importBusybox } from '../support/bare-hosts/form-cluster.ts';
 import { ensurePreviousRelease } from '../support/bare-hosts/previous-release.ts';
-import { keepAsking, type Load, type LoadReport } from '../support/bare-hosts/steady-load.ts';
+import { pollApi, type Load, type LoadReport } from '../support/bare-hosts/steady-load.ts';
 import { kubectlPath } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 
@@ -37,7 +37,7 @@ describe('long: three members go from the package of the release before to this 
 
   const ask = (server: string, ...words: readonly string[]): Promise<string> => {
     const kubeconfig = path.join(first.directory, 'var/lib/muster/admin.kubeconfig');
-    const cache = path.join(lab.sharedFolder, 'cache');
+    const cache = path.join(lab.sharedDirectory, 'cache');
     return runCommand(kubectlPath, [
       '--kubeconfig',
       kubeconfig,
@@ -106,7 +106,7 @@ describe('long: three members go from the package of the release before to this 
     for (const one of containers) assert.match(one, /^\d+ \d+\n$/);
     const end = new AbortController();
     const begin = (request: Load['request']): Promise<LoadReport> =>
-      keepAsking(servers, { request, patienceMs: 30_000 }, end.signal);
+      pollApi(servers, { request, patienceMs: 30_000 }, end.signal);
     const loads = Promise.all([begin(write), begin(list), begin(exec)]);
     try {
       // The leader last: until then new members live with the kinds and roles of the old release.

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 
-import { describeTestFolder } from '../../scripts/lab/checkout.ts';
+import { describeTestDirectory } from '../../scripts/lab/checkout.ts';
 import { ensureBase, ensureLayer, runOnStack } from '../../scripts/lab/debian-layers.ts';
 import { runCommand, tryCommand } from '../../scripts/lab/run-command.ts';
 import { buildPackages, type Packages } from '../../scripts/package/build-packages.ts';
@@ -33,9 +33,9 @@ describe('long: packages', function () {
   this.timeout(30 * 60_000);
   const lab = new BareHosts('package', 232);
   const host = lab.host(1);
-  const work = describeTestFolder('packages');
+  const work = describeTestDirectory('packages');
   const env = { ...process.env, GNUPGHOME: path.join(work, 'gpg') };
-  const repository = { folder: path.join(work, 'repository'), key, env };
+  const repository = { directory: path.join(work, 'repository'), key, env };
 
   before(async () => {
     await rm(work, { recursive: true, force: true });
@@ -58,8 +58,8 @@ describe('long: packages', function () {
       # It reaches no mirror, so apt does without what is only recommended.
       rm -r /etc/apt/sources.list /var/lib/apt/lists/*
       # The reader's folder has the same name inside as outside.
-      mkdir -p ${path.dirname(lab.sharedFolder)}
-      ln -s /mnt ${lab.sharedFolder}`);
+      mkdir -p ${path.dirname(lab.sharedDirectory)}
+      ln -s /mnt ${lab.sharedDirectory}`);
   }
 
   async function follow(heading: (typeof afterwards | typeof ways)[number], variables = {}): Promise<void> {
@@ -69,7 +69,7 @@ describe('long: packages', function () {
       step.command === 'muster init' ? { ...step, command: pressEnter } : step,
     );
     const places = new Map([['here', { launcher: host.enter(), variables }]]);
-    const directory = path.join(lab.sharedFolder, 'reader');
+    const directory = path.join(lab.sharedDirectory, 'reader');
     await runPage({ file: page, steps: answered }, { directory, env: process.env, places });
   }
 
@@ -122,8 +122,8 @@ describe('long: packages', function () {
         await boot(suite, 'for muster');
         const files = [packages.muster, packages.cloud];
         await writeRepository(files, repository);
-        await handOver(path.join(repository.folder, 'muster.gpg'));
-        await using server = await serve(repository.folder, lab.machineAddress);
+        await handOver(path.join(repository.directory, 'muster.gpg'));
+        await using server = await serve(repository.directory, lab.machineAddress);
         const variables = {
           REPOSITORY: `http://${lab.machineAddress}:${(server.address() as AddressInfo).port}`,
         }; // it listens
@@ -209,9 +209,9 @@ async function readSections() {
   return Map.groupBy(parsePage(page, text).steps, ({ line }) => headingOf(line));
 }
 
-async function serve(folder: string, address: string): Promise<Server> {
+async function serve(directory: string, address: string): Promise<Server> {
   const server = createServer(({ url = '' }, response) => {
-    const file = createReadStream(path.join(folder, path.normalize(decodeURIComponent(url))));
+    const file = createReadStream(path.join(directory, path.normalize(decodeURIComponent(url))));
     void once(file, 'open')
       .then(() => pipeline(file, response))
       .catch(() => response.writeHead(404).end());

@@ -37,7 +37,8 @@ describe('long: networks on the members’ own interfaces', function () {
     eventually(`word of ${name}`, 90_000, async () => {
       assert.match(JSON.stringify((await cluster().get(instances, name)).status), words);
     });
-  const card = (network: string, more: object = {}) => ({ type: 'nic', nic: { network, ...more } }) as const;
+  const nicInfo = (network: string, more: object = {}) =>
+    ({ type: 'nic', nic: { network, ...more } }) as const;
   const describeAll = async (): Promise<string> => {
     const script = (member: number) =>
       `ip neigh show proxy; ip -br link | awk '{ print $1, $3 }' | sort; ls ${cluster().lab.member(member).dataDirectory}/ports`;
@@ -60,7 +61,7 @@ describe('long: networks on the members’ own interfaces', function () {
       members: [{ name: 'n2', parent: 'eth0' }],
     });
     assert.equal(status?.ipv4Address, undefined);
-    await cluster().apply(buildInstance('web', { devices: { eth0: card('lan') } }));
+    await cluster().apply(buildInstance('web', { devices: { eth0: nicInfo('lan') } }));
     const ownAddress = `${addressOn(100)}/24`;
     await findGuest(cluster(), { name: 'web', member: 'n2', ownAddress });
     await untilSeen(addressOn(100));
@@ -120,7 +121,7 @@ describe('long: networks on the members’ own interfaces', function () {
         ...{ type: 'virtual-machine', image: 'guest', resources: { memory: '256MiB' } },
         migration: { stateful: true, maxPauseMilliseconds: 120_000 },
         placement: { member: 'n1' },
-        devices: { eth0: card('wide'), eth1: card('near', { ipv4Address: behind }) },
+        devices: { eth0: nicInfo('wide'), eth1: nicInfo('near', { ipv4Address: behind }) },
       }),
     );
     await eventually('its agent', bootMs, () => vm.sh('true'));

@@ -21,10 +21,10 @@ const specs: Readonly<Record<string, Network['spec']>> = {
   nic: { type: 'physical', parent: 'spare0', ...open },
   routed: { type: 'routed', parent: 'wire0', grants: [{ instances: ['*'], routes: ['192.0.2.0/24'] }] },
 };
-const card = (network: string, more: object = {}) => ({ type: 'nic', nic: { network, ...more } });
+const nic = (network: string, more: object = {}) => ({ type: 'nic', nic: { network, ...more } });
 const devices = {
-  ...{ eth0: card('port0'), eth1: card('mac0'), eth2: card('nic0') },
-  eth3: card('routed0', { ipv4Address: '192.0.2.5' }),
+  ...{ eth0: nic('port0'), eth1: nic('mac0'), eth2: nic('nic0') },
+  eth3: nic('routed0', { ipv4Address: '192.0.2.5' }),
 };
 
 describe('long: networks on a parent, under kills of the agent', function () {

@@ -82,9 +82,9 @@ describe('long: a backup of the demo is restored on new hosts', function () {
     await mkdir(place());
     assert.match(await muster('backup', 'run', 'nightly'), /is complete: the store and 7 disks and images/);
     const { status } = await cluster().get(backupSchedules, 'nightly');
-    const folder = path.join(place(), status?.lastComplete?.id ?? '');
-    for (const file of (await readdir(folder)).filter((name) => name !== 'backup.json'))
-      assert.match(await readFile(path.join(folder, file), 'latin1'), /^age-encryption\.org\/v1\n/);
+    const directory = path.join(place(), status?.lastComplete?.id ?? '');
+    for (const file of (await readdir(directory)).filter((name) => name !== 'backup.json'))
+      assert.match(await readFile(path.join(directory, file), 'latin1'), /^age-encryption\.org\/v1\n/);
     assert.match(await muster('backup', 'verify', place(), ...key()), /all 8 files/);
     await eventually('end of the snapshots', 30_000, async () =>
       assert.deepEqual(await cluster().list(snapshots), []),

@@ -137,7 +137,7 @@ describe('long: healing from copies on other members', function () {
   it('goes back to the source of a move whose target dies at the hand-over', async () => {
     await launchHealable(open(), 'mover', 'n2');
     await runInside(open(), 'mover', 'echo kept >/note');
-    const tell = (move: object) =>
+    const report = (move: object) =>
       open().kubectl([
         'patch',
         'instance',
@@ -150,9 +150,9 @@ describe('long: healing from copies on other members', function () {
     await runMuster(open(), ['cluster', 'set', 'cluster.offline_threshold=30']);
     // No kill can be timed between two writes. So the target dies first, and its last word is said for it.
     await open().kill(open().lab.member(3));
-    await tell({ to: 'n3', reason: 'Rebalance', cold: true });
+    await report({ to: 'n3', reason: 'Rebalance', cold: true });
     await until('mover', ({ move }) => move?.phase === 'Finishing');
-    await tell({ phase: 'Copied' });
+    await report({ phase: 'Copied' });
     await until('mover', ({ member }) => member === 'n3');
     const { status } = await untilHeld(open(), 'mover', (on) => on === 'n2');
     assert.deepEqual(

@@ -18,7 +18,7 @@ const onOther = ['n3', 'n4'];
 const allRoles = { 'database-leader': 1, 'database-standby': 1, 'database-voter': 2 };
 const waitMs = 60_000;
 
-// Its own programs, libraries and kernel interfaces, with this checkout and the members' folders where they are here.
+// Its own programs, libraries and kernel interfaces, with this checkout and the members' directories where they are here.
 const enterScript = `
   tree=$1 checkout=$2 members=$3
   shift 3

@@ -22,7 +22,7 @@ guard() {
   until grep -qs armed .report; do sleep 1; done; echo step:armed
 }`;
 
-/** In a guest, with QEMU's watchdog card: no test may open the watchdog of the machine that it runs on. Answers the steps that were reached. */
+/** In a guest, with QEMU's watchdog NIC: no test may open the watchdog of the machine that it runs on. Answers the steps that were reached. */
 async function boot(steps: string): Promise<readonly string[]> {
   const work = await mkdtemp(join(build, 'watchdog-'));
   try {

@@ -6,7 +6,7 @@ export interface Holding {
   readonly files: number;
 }
 
-// A member that leads, or has the virtual machine, holds more than one that does not; so much is no growth.
+// A member that leads, or has the VM, holds more than one that does not; so much is no growth.
 const tolerated = { mebibytes: 30, files: 30 };
 
 export function measureHolding(pid: number): Holding {
@@ -18,7 +18,7 @@ export function measureHolding(pid: number): Holding {
  * Compares the least that was held in the last third of the time with the least in the second; in the first, caches fill. Work
  * and garbage raise the peaks, and only what is never given back raises the floor.
  */
-export function judgeGrowth(
+export function evaluateGrowth(
   samples: readonly Holding[],
 ): readonly { readonly what: string; readonly isGrowing: boolean }[] {
   const third = Math.floor(samples.length / 3);

@@ -19,7 +19,7 @@ const searches = {
 const networkScript = `
   ip -brief link | cut -d' ' -f1 | cut -d@ -f1 | sort; nft --stateless list ruleset | sort; ip neigh show proxy; ip route | cut -d' ' -f1-3`;
 
-/** What the hosts have for their networks, without what they have for the cards of instances. */
+/** What the hosts have for their networks, without what they have for the NICs of instances. */
 export async function describeBareNetworks(stage: Stage): Promise<readonly string[]> {
   return (await describeNetworks(stage)).filter((line) => !/mv[0-9a-f]{12}/.test(line));
 }

@@ -37,7 +37,7 @@ export function startSoakCeph({ cluster }: Stage): Promise<TestCeph> {
   return startCeph({ name: 'soak', address, osds: 1, hasFileSystem: true });
 }
 
-/** Each storage driver and type of network that needs no module of the kernel, and an image of a virtual machine. */
+/** Each storage driver and type of network that needs no module of the kernel, and an image of a VM. */
 export async function furnishAll(stage: Stage, { configFile }: TestCeph): Promise<void> {
   const { cluster } = stage;
   const hub = describeHub(cluster.lab.spec);

@@ -67,23 +67,23 @@ export class Guest {
     if (this.#plan.volumePool !== undefined) await this.#delete(storageVolumes, this.name);
   }
 
-  async wish(spec: object): Promise<void> {
+  async desired(spec: object): Promise<void> {
     await this.#stage.insist('answer to a wish', (api, signal) =>
       api.mergePatch(instances, { name: this.name, namespace }, { spec }, {}, signal),
     );
   }
 
-  /** Answers when the wish has come true. */
-  async change(wish: object, holds: (status: InstanceStatus) => boolean = () => true): Promise<void> {
-    await this.wish(wish);
-    await this.#stage.insist(`end of ${JSON.stringify(wish)}`, async (api, signal) => {
+  /** Answers when the request has come true. */
+  async change(desired: object, holds: (status: InstanceStatus) => boolean = () => true): Promise<void> {
+    await this.desired(desired);
+    await this.#stage.insist(`end of ${JSON.stringify(desired)}`, async (api, signal) => {
       const {
         metadata,
         spec,
         status = {},
       } = (await api.get(instances, { name: this.name, namespace }, signal)) ?? assert.fail('it is gone');
       this.#noteWay(status);
-      for (const [field, value] of Object.entries(wish))
+      for (const [field, value] of Object.entries(desired))
         if (typeof value === 'boolean')
           assert.equal(valueAt(spec, [field]), value, `the wish for ${field} is lost`);
       const ready = findCondition(status, 'Ready');
@@ -99,18 +99,18 @@ export class Guest {
   /** Can be repeated, and can arrive late, without taking anything away. */
   async write(): Promise<void> {
     const entry = this.#nextSerial();
-    for (const [folder, diary] of this.#diaries) {
-      await this.#run(`echo ${entry} | dd of=${folder}/entry${entry} conv=notrunc,fsync`);
-      this.#diaries.set(folder, [...diary, entry]);
+    for (const [directory, diary] of this.#diaries) {
+      await this.#run(`echo ${entry} | dd of=${directory}/entry${entry} conv=notrunc,fsync`);
+      this.#diaries.set(directory, [...diary, entry]);
       this.#stage.journal.count('synced writes');
     }
   }
 
   /** It has every write that it was promised, and reaches its network. */
   async check(): Promise<void> {
-    for (const [folder, diary] of this.#diaries) {
+    for (const [directory, diary] of this.#diaries) {
       const read = await this.#run(
-        `cd ${folder} && for one in entry*; do [ ! -e $one ] || cat $one || exit; done`,
+        `cd ${directory} && for one in entry*; do [ ! -e $one ] || cat $one || exit; done`,
       );
       const found = read
         .split('\n')
@@ -120,7 +120,7 @@ export class Guest {
       assert.deepEqual(
         found,
         diary,
-        `${folder} has the writes [${found.join()}], and was promised [${diary.join()}]`,
+        `${directory} has the writes [${found.join()}], and was promised [${diary.join()}]`,
       );
     }
     await this.#run(this.#buildPing());

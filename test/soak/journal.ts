@@ -4,7 +4,7 @@ export class Journal {
   readonly #counts = new Map<string, number>();
 
   /** With the time of day, by which the members' logs can be read beside it. */
-  tell(line: string): void {
+  report(line: string): void {
     console.log(`${new Date().toISOString().slice(11, 19)} ${line}`);
   }
 
@@ -18,7 +18,7 @@ export class Journal {
 
   found(check: string, what: string): void {
     this.finds.push(`${check}: ${what}`);
-    this.tell(`FOUND ${check}: ${what}`);
+    this.report(`FOUND ${check}: ${what}`);
   }
 
   /** Whatever it throws is a find. Answers whether it went well. */

@@ -8,7 +8,7 @@ import { createRandom, type Random } from '../proof/random.ts';
 import { runFaults } from '../proof/run/run-faults.ts';
 import type { TestCeph } from '../support/ceph/ceph.ts';
 import { findOverlaps } from '../support/runs/find-overlaps.ts';
-import { judgeGrowth, measureHolding, type Holding } from './check-growth.ts';
+import { evaluateGrowth, measureHolding, type Holding } from './check-growth.ts';
 import { checkLeftovers, describeBareNetworks, requireTraces } from './check-leftovers.ts';
 import { collectEvents, findToldSecrets } from './check-secrets.ts';
 import { listFaults, listUpgrades, sparedMember } from './faults.ts';
@@ -73,7 +73,7 @@ export async function runSoak(options: SoakOptions): Promise<readonly string[]> 
   journal.count('healed instances', stage.healed.size);
   journal.count('starts of instances', stage.cluster.runs.list().length);
   for (const unseen of listUnseen(journal)) journal.found('blind', unseen);
-  for (const line of journal.listCounts()) journal.tell(line);
+  for (const line of journal.listCounts()) journal.report(line);
   if (journal.finds.length > 0) await keepLogs(stage, options.seed);
   await stage.close();
   if (options.isKept) return journal.finds;
@@ -124,16 +124,17 @@ async function soak(stage: Stage, ceph: TestCeph, { seed, minutes, faultNames }:
     if (journal.finds.length === 0) await journal.attempt('blind', () => requireTraces(stage, ceph, before));
   } finally {
     clearInterval(sampler);
-    journal.tell('the tenants delete what they have');
+    journal.report('the tenants delete what they have');
     ending.abort();
     await Promise.all(working);
   }
-  for (const { what, isGrowing } of judgeGrowth(samples)) {
+  for (const { what, isGrowing } of evaluateGrowth(samples)) {
     if (isGrowing) journal.found('growth', `${sparedMember} held ${what}`);
-    else journal.tell(`${sparedMember} held ${what}`);
+    else journal.report(`${sparedMember} held ${what}`);
   }
   for (const told of await findToldSecrets(stage, ceph, events)) journal.found('secret', told);
-  if (journal.finds.length > 0) journal.tell('leftovers are not looked for: what was found wrong has stayed');
+  if (journal.finds.length > 0)
+    journal.report('leftovers are not looked for: what was found wrong has stayed');
   else await journal.attempt('leftover', () => checkLeftovers(stage, ceph, before));
 }
 
@@ -143,7 +144,12 @@ async function runRound(stage: Stage, random: Random, faults: readonly Fault[]):
   const prefix = `r${random.between(0, 1e9)}`;
   const result = await runFaults({
     ...{ cluster: faulty, random: random.fork(prefix), prefix, faults, durationMs: 0 },
-    ...{ calmMs: [3_000, 15_000], clientsPerMember: 1, pauseMs: 1_500, report: (line) => journal.tell(line) },
+    ...{
+      calmMs: [3_000, 15_000],
+      clientsPerMember: 1,
+      pauseMs: 1_500,
+      report: (line) => journal.report(line),
+    },
   });
   for (const { check, what } of result.violations) journal.found(check, what);
   for (const { name } of result.faults) journal.count(`fault ${name}`);
@@ -171,9 +177,9 @@ function listUnseen(journal: Journal): readonly string[] {
 }
 
 async function keepLogs({ cluster, journal }: Stage, seed: number): Promise<void> {
-  const folder = path.join(import.meta.dirname, '..', '..', 'build', 'soak', String(seed));
-  await mkdir(folder, { recursive: true });
+  const directory = path.join(import.meta.dirname, '..', '..', 'build', 'soak', String(seed));
+  await mkdir(directory, { recursive: true });
   for (const { logFile } of await cluster.lab.listMembers())
-    await cp(logFile, path.join(folder, path.basename(logFile)));
-  journal.tell(`the members' logs are in ${path.relative('.', folder)}`);
+    await cp(logFile, path.join(directory, path.basename(logFile)));
+  journal.report(`the members' logs are in ${path.relative('.', directory)}`);
 }

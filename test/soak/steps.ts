@@ -31,7 +31,7 @@ export const steps: Readonly<Record<string, Step>> = {
   /** Each wish comes while the one before it may be half fulfilled. */
   async waver(guest, random) {
     for (let count = 0; count < 3; count += 1) {
-      await guest.wish(
+      await guest.desired(
         random.pick([{ placement: { member: pickMember(random) } }, { running: random.next() < 0.5 }]),
       );
       await delay(random.between(0, 2_000));

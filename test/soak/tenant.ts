@@ -48,5 +48,5 @@ async function takeStep({ journal }: Stage, guest: Guest, random: Random): Promi
   await step(guest, random);
   await guest.check();
   journal.count(`step ${name}`);
-  journal.tell(`  ${guest.describe()}: ${name}, ${Math.round((performance.now() - startMs) / 1_000)} s`);
+  journal.report(`  ${guest.describe()}: ${name}, ${Math.round((performance.now() - startMs) / 1_000)} s`);
 }

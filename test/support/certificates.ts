@@ -19,7 +19,7 @@ export interface TestPki {
   issueClient(user: string, groups: readonly string[]): Promise<IssuedCertificate>;
 }
 
-/** A throw-away authority, made with the same code as a cluster's own. Certificates last ten years from `nowMs`. */
+/** A throw-away CA, made with the same code as a cluster's own. Certificates last ten years from `nowMs`. */
 export async function createTestPki(nowMs = Date.now()): Promise<TestPki> {
   const caKeyPem = createPrivateKeyPem();
   const caPem = await createAuthority('test', caKeyPem, nowMs);

@@ -1,6 +1,6 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 
-import { describeTestFolder } from '../../scripts/lab/checkout.ts';
+import { describeTestDirectory } from '../../scripts/lab/checkout.ts';
 import { identifyProcess, isAlive, type ProcessIdentity } from '../../scripts/lab/processes.ts';
 
 export interface ClaimedDirectory {
@@ -13,7 +13,7 @@ export interface ClaimedDirectory {
  * left when it was killed. Two runs at the same time would remove each other's hosts, so the second is refused.
  */
 export async function claimDirectory(name: string): Promise<ClaimedDirectory> {
-  const directory = describeTestFolder(`test-${name}`);
+  const directory = describeTestDirectory(`test-${name}`);
   const ownerFile = `${directory}.owner`;
   const owner = await readOwner(ownerFile);
   if (owner !== undefined && owner.pid !== process.pid && (await isAlive(owner))) {

@@ -30,16 +30,16 @@ export interface Manifest {
   readonly object: JsonObject;
 }
 
-/** All objects of a folder, in the order in which they are applied. */
-export function readManifests(folder: string): Manifest[] {
-  return yamlFiles(folder).flatMap((file) =>
+/** All objects of a directory, in the order in which they are applied. */
+export function readManifests(directory: string): Manifest[] {
+  return yamlFiles(directory).flatMap((file) =>
     loadAll(readFileSync(join(root, file), 'utf8')).map((object) => ({ file, object: object as JsonObject })),
   );
 }
 
-function yamlFiles(folder: string): string[] {
-  return readdirSync(join(root, folder))
+function yamlFiles(directory: string): string[] {
+  return readdirSync(join(root, directory))
     .toSorted()
     .filter((file) => file.endsWith('.yaml'))
-    .map((file) => `${folder}/${file}`);
+    .map((file) => `${directory}/${file}`);
 }

@@ -3,7 +3,7 @@ const factor = 64;
 export const mostLinearGrowth = 12;
 
 /**
- * How much more processor time one input takes than 64 inputs of a 64th of its size. `prepare` builds an input of a
+ * How much more CPU time one input takes than 64 inputs of a 64th of its size. `prepare` builds an input of a
  * size and answers the step that handles it.
  */
 export function measureGrowth(prepare: (size: number) => () => unknown, size: number): number {

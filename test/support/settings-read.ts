@@ -5,7 +5,7 @@ import ts from 'typescript';
 
 const source = path.join(import.meta.dirname, '../../src');
 // What acts on objects. Who only shows a setting, or carries it elsewhere, does not make it work.
-const folders = ['api', 'apiserver', 'controllers', 'daemon', 'hostagent', 'manifests', 'reconcilers'];
+const directories = ['api', 'apiserver', 'controllers', 'daemon', 'hostagent', 'manifests', 'reconcilers'];
 const generated = path.join(source, 'api/generated');
 /** Answers settings under the names that they have in the spec: who reads them there reads the spec. */
 const defaults = path.join(source, 'api/defaults.ts');
@@ -99,10 +99,10 @@ function listSettings(file: ts.SourceFile, checker: ts.TypeChecker): readonly Se
 }
 
 function createProgram(): ts.Program {
-  const files = folders.flatMap((folder) =>
-    readdirSync(path.join(source, folder), { recursive: true, encoding: 'utf8' })
+  const files = directories.flatMap((directory) =>
+    readdirSync(path.join(source, directory), { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.ts'))
-      .map((file) => path.join(source, folder, file)),
+      .map((file) => path.join(source, directory, file)),
   );
   const options: ts.CompilerOptions = {
     target: ts.ScriptTarget.ES2024,

@@ -109,7 +109,7 @@ export async function writeChanges<T extends KubernetesObject>(
 export async function waitFor<T extends KubernetesObject, R>(
   resource: Resource<T>,
   { metadata }: T,
-  judge: (current: T) => R | undefined,
+  evaluate: (current: T) => R | undefined,
   deadlineMs = 30_000,
 ): Promise<R> {
   const endMs = performance.now() + deadlineMs;
@@ -119,7 +119,7 @@ export async function waitFor<T extends KubernetesObject, R>(
       // The cluster goes on with it while a member fails or the leader changes.
       if (isApiError(error) && error.code < 500) throw error;
     });
-    const answer = current && judge(current);
+    const answer = current && evaluate(current);
     if (answer !== undefined) return answer;
   }
   throw new Error(`Timed out after ${deadlineMs / 1_000} s waiting for ${resource.kind} ${metadata.name}.`);
@@ -127,11 +127,11 @@ export async function waitFor<T extends KubernetesObject, R>(
 
 /** For as long as a disk may take. Fails with its reason where the cluster has given up. */
 export function waitUntilReady<T extends KubernetesObject>(resource: Resource<T>, object: T): Promise<T> {
-  const judge = (current: T): T | undefined => {
+  const evaluate = (current: T): T | undefined => {
     const status = { conditions: listConditions(current) };
     if (isTrue(status, 'Stalled'))
       throw new Error(`${current.metadata.name}: ${findCondition(status, 'Stalled')?.message ?? ''}`);
     return isTrue(status, 'Ready') ? current : undefined;
   };
-  return waitFor(resource, object, judge, 3_600_000);
+  return waitFor(resource, object, evaluate, 3_600_000);
 }

@@ -7,7 +7,7 @@ const mostRepeatedLength = 16;
 // xterm.js lets the page go on only between two writes.
 const pieceBytes = 256;
 
-/** Drops what no program means, and what would stall the page: at each reload anew, for the last output comes again. */
+/** Drops what no program means, and what would stall the page: at each reload again, for the last output comes again. */
 export function tameTerminal(terminal: Terminal): void {
   for (const final of countedFinals)
     terminal.parser.registerCsiHandler(

@@ -23,7 +23,7 @@ import { withOwners } from '../objects/history.tsx';
 import { Button } from '../widgets/button.tsx';
 import { Loading } from '../widgets/lazy.tsx';
 import { Card, Notice } from '../widgets/parts.tsx';
-import { attempt, tell } from '../widgets/toasts.tsx';
+import { attempt, report } from '../widgets/toasts.tsx';
 import { ChangeTable } from './change-table.tsx';
 import { InstanceForm } from './instance-form.tsx';
 import { AllFields, ClusterForm } from './object-form.tsx';

@@ -7,7 +7,7 @@ import { valueAt } from '../../src/base/json-object.ts';
 import { listNames } from '../api/objects.ts';
 import { profilesBeside } from '../api/relations.ts';
 import { formatPath, type Change, type Path } from '../model/changes.ts';
-import { sayCause } from '../model/form-texts.ts';
+import { describeCause } from '../model/form-texts.ts';
 import type { AnyResource } from '../model/kinds.ts';
 import { parseFieldPath } from '../model/schema.ts';
 import { formatValue } from '../model/words.ts';
@@ -47,7 +47,7 @@ export function buildFormHelp(
   return {
     errorAt(path) {
       const cause = causes.find(({ field = '' }) => isAt(parseFieldPath(field), path));
-      return cause && sayCause(cause.message);
+      return cause && describeCause(cause.message);
     },
     hasErrorWithin: (path) =>
       path.length > 0 &&

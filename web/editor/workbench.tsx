@@ -7,7 +7,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { isJsonObject } from '../../src/base/json-object.ts';
 import { describeError } from '../api/request.ts';
 import { applyChanges, isSame, listFineChanges, type Change } from '../model/changes.ts';
-import { sayCause } from '../model/form-texts.ts';
+import { describeCause } from '../model/form-texts.ts';
 import { parseFieldPath, type Schema } from '../model/schema.ts';
 import { capitalize } from '../model/words.ts';
 import { findLine, listLinePaths } from '../model/yaml-place.ts';
@@ -109,7 +109,7 @@ function Causes({ causes }: { readonly causes: readonly StatusCause[] }) {
       {causes.map(({ field, message }) => (
         <p>
           {field && <code>{field}: </code>}
-          {sayCause(message)}
+          {describeCause(message)}
         </p>
       ))}
     </div>
@@ -160,12 +160,12 @@ function useDryRun(edited: KubernetesObject, dryRun: WorkbenchProps['dryRun']) {
   const due = useRef<{ timer?: number; asked?: Promise<unknown> }>({}).current;
   // Not after the next paint: Enter may come before that, and has to find the timer.
   useLayoutEffect(() => {
-    const tellOf = (error: unknown): void => {
+    const describeResult = (error: unknown): void => {
       if (latest.current === edited) refusal.value = error;
     };
-    if (dryRun === undefined) tellOf(undefined);
+    if (dryRun === undefined) describeResult(undefined);
     due.timer = setTimeout(() => {
-      due.asked = Promise.all([due.asked, dryRun?.().then(() => tellOf(undefined), tellOf)]);
+      due.asked = Promise.all([due.asked, dryRun?.().then(() => describeResult(undefined), describeResult)]);
     }, restMs);
     return () => clearTimeout(due.timer);
   }, [edited, dryRun === undefined]);

@@ -24,7 +24,7 @@ export function summarize(value: unknown, mostParts = 8): string {
 }
 
 /** The API words its refusals as Kubernetes does, with a regular expression for those who read them. */
-export function sayCause(message: string): string {
+export function describeCause(message: string): string {
   const [, given] = /^(invalid value: .*?): \S+ in body should match '/is.exec(message) ?? [];
   if (given !== undefined) return `${capitalize(given)}: see the expected format below the field`;
   const start = message.lastIndexOf('regex used for validation is ');

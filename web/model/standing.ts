@@ -23,7 +23,7 @@ export interface Standing {
 const warnings = ['Healthy', 'Fresh', 'Compliant'];
 
 export const standingOf = memoize((object: KubernetesObject): Standing => {
-  const standing = judge(object);
+  const standing = evaluate(object);
   if (object.metadata.deletionTimestamp === undefined) return standing;
   const conditions = listConditions(object);
   const held = conditions.find(({ type, status }) => type === 'InUse' && status === 'True');
@@ -52,16 +52,16 @@ export function listConditions(object: KubernetesObject): Condition[] {
   }));
 }
 
-function judge(object: KubernetesObject): Standing {
+function evaluate(object: KubernetesObject): Standing {
   const kind = [musterApiVersion, 'v1'].includes(object.apiVersion) ? object.kind : '';
-  if (kind === 'Instance') return judgeInstance(object as Instance); // its kind says so
-  if (kind === 'Member') return judgeMember(object as Member); // its kind says so
-  if (kind !== 'Event') return judgeConditions(listConditions(object));
+  if (kind === 'Instance') return evaluateInstance(object as Instance); // its kind says so
+  if (kind === 'Member') return evaluateMember(object as Member); // its kind says so
+  if (kind !== 'Event') return evaluateConditions(listConditions(object));
   const { type, reason = '' } = object as Event; // its kind says so
   return { tone: type === 'Warning' ? 'warn' : 'idle', word: reason };
 }
 
-function judgeConditions(conditions: Condition[]): Standing {
+function evaluateConditions(conditions: Condition[]): Standing {
   const ready = findCondition({ conditions }, 'Ready');
   const stalled = findCondition({ conditions }, 'Stalled');
   if (stalled?.status === 'True') return { tone: 'bad', word: 'Stalled', reason: stalled.message };
@@ -73,9 +73,9 @@ function judgeConditions(conditions: Condition[]): Standing {
   return ready === undefined ? { tone: 'idle', word: '' } : { tone: 'good', word: 'Ready' };
 }
 
-function judgeInstance(instance: Instance): Standing {
+function evaluateInstance(instance: Instance): Standing {
   const { state: word = 'Pending', move, conditions = [] } = instance.status ?? {};
-  const { tone, reason } = judgeConditions(conditions);
+  const { tone, reason } = evaluateConditions(conditions);
   if (word === 'Error' || word === 'Unknown' || tone === 'bad') return { tone: 'bad', word, reason };
   const moveFailure = findMoveFailure(instance);
   if (moveFailure !== undefined) return { tone: 'warn', word, reason: moveFailure };
@@ -112,7 +112,7 @@ export function findRestartReason({ status }: Instance): string | undefined {
   return prepared?.reason === 'RestartNeeded' ? prepared.message : undefined;
 }
 
-function judgeMember({ status }: Member): Standing {
+function evaluateMember({ status }: Member): Standing {
   const { state: word = 'Joining', message: reason } = status ?? {};
   if (word === 'Offline' || word === 'Blocked' || isTrue(status, 'Stalled'))
     return { tone: 'bad', word, reason };

@@ -1,4 +1,4 @@
-import { sayBytes } from '../../src/api/formats/quantity.ts';
+import { humanizeBytes } from '../../src/api/formats/quantity.ts';
 
 export function pluralOf(word: string): string {
   return word.replace(/(?<![aeiou])y$/, 'ie').replace(/s$/, 'se') + 's';
@@ -10,7 +10,7 @@ export function count(amount: number, one: string, many = pluralOf(one)): string
 }
 
 export function formatSize(bytes: number | undefined): string {
-  return bytes === undefined ? '' : sayBytes(Math.round(bytes)).replace(/(?<=\d)(?=[A-Z])/, ' ');
+  return bytes === undefined ? '' : humanizeBytes(Math.round(bytes)).replace(/(?<=\d)(?=[A-Z])/, ' ');
 }
 
 /** CPU usage is always a number of CPUs: `0.25 CPUs`, or `0.25 of 4 CPUs`. */

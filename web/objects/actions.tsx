@@ -15,7 +15,7 @@ import { ask, typeToGoOn } from '../widgets/ask.tsx';
 import { Button } from '../widgets/button.tsx';
 import { openMenu, type MenuItem } from '../widgets/menu.tsx';
 import { Notice } from '../widgets/parts.tsx';
-import { tell } from '../widgets/toasts.tsx';
+import { report } from '../widgets/toasts.tsx';
 import { forEach, nameAll } from './change.ts';
 import type { Action, Some, View } from './view.ts';
 
@@ -52,7 +52,7 @@ export function findKeyAction(
 ): (() => unknown) | undefined {
   const offer = listOffers(view, objects, (action) => action.key === key)[0];
   const whyNot = offer?.whyNot;
-  return whyNot === undefined ? offer?.run : () => tell({ text: whyNot });
+  return whyNot === undefined ? offer?.run : () => report({ text: whyNot });
 }
 
 interface ActionsProps {
@@ -132,7 +132,7 @@ function deleting({ resource, loses }: View): Action<KubernetesObject> {
       ...commandFor(objects, 'kubectl', 'delete', nameForKubectl(resource)),
       async run() {
         await forEach(objects, (object) => remove(resource, object));
-        tell({ text: `Deleting ${nameAll(objects)}.` });
+        report({ text: `Deleting ${nameAll(objects)}.` });
         const page = linkTo(referTo(resource, objects[0]));
         if (`${pathname.peek()}/`.startsWith(`${page}/`)) navigate(linkToList(resource));
       },

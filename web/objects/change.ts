@@ -7,7 +7,7 @@ import { describeError } from '../api/request.ts';
 import { mergePatch, writeChanges } from '../api/write.ts';
 import { applyMergePatch, invert, listChanges, type Change } from '../model/changes.ts';
 import { count, spellWithin } from '../model/words.ts';
-import { tell } from '../widgets/toasts.tsx';
+import { report } from '../widgets/toasts.tsx';
 import type { Some } from './view.ts';
 
 type Undo = () => Promise<void>;
@@ -80,5 +80,5 @@ export async function changeAll<T extends KubernetesObject>(
     await mergePatch(resource, object, patch);
     undos.set(object, rememberUndo(resource, object, listChanges(object, applyMergePatch(object, patch))));
   });
-  tell({ text: done, undo: () => forEach(objects, async (object) => undos.get(object)?.()) });
+  report({ text: done, undo: () => forEach(objects, async (object) => undos.get(object)?.()) });
 }

@@ -223,14 +223,17 @@ function Arrange({ view, all, objects }: ArrangeProps) {
 
 function showCommand({ resource }: View): void {
   const terms = parseFilter(readQuery('q'), resource.kind === 'Instance' ? ['member'] : []);
-  const sayAll = (wanted: string, say: (value: string, isNegated: boolean) => string): readonly string[] =>
+  const describeAll = (
+    wanted: string,
+    say: (value: string, isNegated: boolean) => string,
+  ): readonly string[] =>
     terms.flatMap(({ key, values: [value = '', more], isNegated }) =>
       key === wanted && more === undefined && /[^*]$/.test(value) ? [say(value, isNegated)] : [],
     );
-  const labels = sayAll('label', (value, not) =>
+  const labels = describeAll('label', (value, not) =>
     !not ? value : value.includes('=') ? value.replace('=', '!=') : `!${value}`,
   );
-  const fields = sayAll('member', (value, not) => `status.member${not ? '!=' : '='}${value}`);
+  const fields = describeAll('member', (value, not) => `status.member${not ? '!=' : '='}${value}`);
   const scope = namespace.peek() === undefined ? ['-A'] : ['-n', namespace.peek() ?? ''];
   const words = [
     'kubectl',

@@ -8,7 +8,7 @@ import { session, silentSinceMs } from '../api/session.ts';
 import { formatTime } from '../model/words.ts';
 import { Button } from '../widgets/button.tsx';
 import { Dot } from '../widgets/parts.tsx';
-import { tell } from '../widgets/toasts.tsx';
+import { report } from '../widgets/toasts.tsx';
 
 const notLiveSinceMs = computed(() =>
   Math.min(silentSinceMs.value ?? Infinity, ...staleSinceMs.value.values()),

@@ -17,7 +17,7 @@ import { findView, places, sections } from '../views/sections.ts';
 import { closeDialog, Dialog } from '../widgets/dialog.tsx';
 import { Icon } from '../widgets/icon.tsx';
 import { stepBy } from '../widgets/menu.tsx';
-import { attempt, tell } from '../widgets/toasts.tsx';
+import { attempt, report } from '../widgets/toasts.tsx';
 
 interface Hit {
   readonly label: string;
@@ -126,10 +126,10 @@ export function Palette() {
     if (hit === undefined) return;
     closeDialog();
     if (hit.whyNot === undefined) attempt(hit.run);
-    else tell({ text: hit.whyNot });
+    else report({ text: hit.whyNot });
   };
   const onKeyDown = (event: KeyboardEvent): void => {
-    // Asked anew: Enter may come before the last letter is drawn.
+    // Asked again: Enter may come before the last letter is drawn.
     if (event.key === 'Enter') {
       const now = findHits(text.peek());
       take(now[findIndex(now, chosen.peek())]);

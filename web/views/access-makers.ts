@@ -11,7 +11,7 @@ import { referTo, type AnyResource } from '../model/kinds.ts';
 import { linkTo, linkToNew } from '../model/links.ts';
 import type { Maker } from '../objects/view.ts';
 import { ask, type Prompt } from '../widgets/ask.tsx';
-import { tell } from '../widgets/toasts.tsx';
+import { report } from '../widgets/toasts.tsx';
 
 const apiGroup = 'rbac.authorization.k8s.io';
 

@@ -17,7 +17,7 @@ import { descriptionColumn, stateColumn } from '../objects/columns.tsx';
 import type { View } from '../objects/view.ts';
 import { ask } from '../widgets/ask.tsx';
 import { Ago, Card, Facts } from '../widgets/parts.tsx';
-import { tell } from '../widgets/toasts.tsx';
+import { report } from '../widgets/toasts.tsx';
 import { PartsCard, partsColumn } from './member-parts.tsx';
 
 const typePrompt = {

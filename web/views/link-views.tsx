@@ -11,7 +11,7 @@ import { forEach, nameAll } from '../objects/change.ts';
 import { fieldColumn, linkColumn, stateColumn, timeColumn } from '../objects/columns.tsx';
 import type { Action, View } from '../objects/view.ts';
 import { Badge, Card, SmallTable } from '../widgets/parts.tsx';
-import { tell } from '../widgets/toasts.tsx';
+import { report } from '../widgets/toasts.tsx';
 
 /** Each new value of a request has it done once more. */
 function requesting(

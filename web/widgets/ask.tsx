@@ -6,7 +6,7 @@ import { describeError } from '../api/request.ts';
 import { capitalize, formatCommand } from '../model/words.ts';
 import { Button, Command } from './button.tsx';
 import { closeDialog, Dialog, showDialog } from './dialog.tsx';
-import { tell } from './toasts.tsx';
+import { report } from './toasts.tsx';
 
 export interface Prompt<Name extends string> {
   readonly name: Name;
@@ -66,7 +66,7 @@ function Asking<Name extends string>({ question }: { readonly question: Question
       if (answer === undefined && form.isConnected) closeDialog();
     } catch (failure) {
       state.value = { error: capitalize(describeError(failure)) };
-      if (!form.isConnected) tell({ text: `${title}: ${describeError(failure)}`, isError: true });
+      if (!form.isConnected) report({ text: `${title}: ${describeError(failure)}`, isError: true });
     }
   };
   const unmet = prompts.find(({ name, mustBe }) => mustBe !== undefined && values.value[name] !== mustBe);

@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals';
 import { Check, Copy, type IconNode } from 'lucide';
 
 import { Icon } from './icon.tsx';
-import { attempt, tell } from './toasts.tsx';
+import { attempt, report } from './toasts.tsx';
 
 interface ButtonProps {
   readonly label: string;
@@ -48,7 +48,7 @@ export function Button({
         const button = event.currentTarget;
         if (whyNot === undefined && !isBusy.value) attempt(() => press(button));
         else event.preventDefault();
-        if (whyNot !== undefined) tell({ text: whyNot });
+        if (whyNot !== undefined) report({ text: whyNot });
       }}
     >
       {icon !== undefined && <Icon of={icon} />}

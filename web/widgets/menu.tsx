@@ -3,7 +3,7 @@ import { Check, type IconNode } from 'lucide';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
 import { Icon } from './icon.tsx';
-import { attempt, tell } from './toasts.tsx';
+import { attempt, report } from './toasts.tsx';
 
 export interface MenuItem {
   readonly label: string;
@@ -71,7 +71,7 @@ function Menu({ anchor, listItems }: OpenMenu) {
   const choose = ({ whyNot, isChecked, run }: MenuItem): void => {
     if (isChecked === undefined) close();
     if (whyNot === undefined) attempt(run);
-    else tell({ text: whyNot });
+    else report({ text: whyNot });
   };
   return (
     <div

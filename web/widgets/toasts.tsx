@@ -16,7 +16,7 @@ interface Toast {
 const toasts = signal<readonly Toast[]>([]);
 const [mostCount, shownMs, undoableMs] = [3, 8_000, 30_000];
 
-export function tell(toast: Toast): void {
+export function report(toast: Toast): void {
   toasts.value = [...toasts.peek().filter(({ text }) => text !== toast.text), toast].slice(-mostCount);
   if (!(toast.stays ?? toast.isError))
     setTimeout(() => dismiss(toast), toast.undo === undefined ? shownMs : undoableMs);
@@ -25,7 +25,7 @@ export function tell(toast: Toast): void {
 /** Runs what a person has asked for, and tells them if it fails. */
 export function attempt(work: () => unknown): void {
   new Promise((resolve) => resolve(work())).catch((error: unknown) => {
-    tell({ text: capitalize(describeError(error)), isError: true });
+    report({ text: capitalize(describeError(error)), isError: true });
   });
 }
 

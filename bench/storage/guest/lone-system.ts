@@ -20,7 +20,7 @@ export async function runScript(script: string): Promise<void> {
   await runCommand('sh', ['-ec', script], { timeoutMs: patienceMs });
 }
 
-/** There is one processor, so whatever a system does after its answer would be charged to the other. */
+/** There is one CPU, so whatever a system does after its answer would be charged to the other. */
 export async function settle(): Promise<void> {
   await runScript('sync');
   const readIdleMs = (): number => cpus()[0]?.times.idle ?? 0;

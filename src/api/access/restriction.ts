@@ -18,7 +18,7 @@ export interface Violation {
   readonly detail?: unknown;
 }
 
-export interface Judge {
+export interface RestrictionContext {
   readonly allowed: RestrictionSpec;
   /** Looks up a profile in the Restriction's namespace. */
   readonly getProfile: (name: string) => Profile | undefined;
@@ -30,19 +30,21 @@ type Flag = Exclude<keyof RestrictionSpec, List>;
 type List = 'clusterGroups' | 'devices' | 'networks' | 'pools';
 
 // The objects are validated, and of the kind that they say.
-const finders: Readonly<Record<string, (object: never, judge: Judge) => readonly Violation[]>> = {
+const finders: Readonly<
+  Record<string, (object: never, evaluate: RestrictionContext) => readonly Violation[]>
+> = {
   Image: ({ spec }: Image, { allowed }) =>
     flag(allowed, 'backups', spec.source.snapshot, 'spec.source.snapshot'),
-  Instance: ({ spec }: Instance, judge) => judgeInstance(spec, judge),
-  InstanceSet: ({ spec }: InstanceSet, judge) => judgeInstance(spec.template.spec, judge),
+  Instance: ({ spec }: Instance, evaluate) => evaluateInstance(spec, evaluate),
+  InstanceSet: ({ spec }: InstanceSet, evaluate) => evaluateInstance(spec.template.spec, evaluate),
   NetworkForward: ({ spec }: NetworkForward, { allowed }) =>
     listed(allowed, 'networks', spec.network, `network ${spec.network}`),
-  Profile: ({ spec }: Profile, { allowed }) => judgeSettings(spec, allowed),
+  Profile: ({ spec }: Profile, { allowed }) => evaluateSettings(spec, allowed),
   Snapshot: (_snapshot, { allowed }) => flag(allowed, 'snapshots', true, 'a snapshot'),
-  StorageVolume: ({ spec }: StorageVolume, judge) => [
-    ...listed(judge.allowed, 'pools', spec.pool, `pool ${spec.pool}`),
-    ...judgeSchedule(spec.snapshots?.schedule, judge),
-    ...judgeTarget(spec.member, 'spec.member', judge),
+  StorageVolume: ({ spec }: StorageVolume, evaluate) => [
+    ...listed(evaluate.allowed, 'pools', spec.pool, `pool ${spec.pool}`),
+    ...evaluateSchedule(spec.snapshots?.schedule, evaluate),
+    ...evaluateTarget(spec.member, 'spec.member', evaluate),
   ],
 };
 
@@ -50,12 +52,12 @@ export function isRestrictedKind(kind: string): boolean {
   return Object.hasOwn(finders, kind);
 }
 
-export function findViolations(object: KubernetesObject, judge: Judge): readonly Violation[] {
-  return finders[object.kind]?.(object as never, judge) ?? [];
+export function findViolations(object: KubernetesObject, evaluate: RestrictionContext): readonly Violation[] {
+  return finders[object.kind]?.(object as never, evaluate) ?? [];
 }
 
 /** What is asked for, and what would be right. */
-export function sayViolation({ rule, asked }: Violation, allowed: RestrictionSpec): string {
+export function describeViolation({ rule, asked }: Violation, allowed: RestrictionSpec): string {
   const value = withDefaults(allowed)[rule];
   return Array.isArray(value)
     ? `${asked} (allowed ${rule}: ${value.join(', ') || 'none'})`
@@ -69,27 +71,27 @@ export function isInGroups(member: Member | undefined, groups: readonly string[]
 }
 
 /** Each profile counts by itself: what a later one hides today, a change of that one would bring out. */
-function judgeInstance(spec: InstanceSpec, judge: Judge): readonly Violation[] {
-  const { allowed, getProfile } = judge;
+function evaluateInstance(spec: InstanceSpec, evaluate: RestrictionContext): readonly Violation[] {
+  const { allowed, getProfile } = evaluate;
   const { member, clusterGroup, memberAffinity } = spec.placement ?? {};
   return [
-    ...judgeSettings(spec, allowed),
+    ...evaluateSettings(spec, allowed),
     ...instanceProfiles(spec).flatMap((name) =>
-      judgeSettings(getProfile(name)?.spec ?? {}, allowed).map((found) => ({
+      evaluateSettings(getProfile(name)?.spec ?? {}, allowed).map((found) => ({
         ...found,
         asked: `${found.asked} from profile ${name}`,
       })),
     ),
-    ...judgeSchedule(spec.snapshots?.schedule, judge),
-    ...judgeTarget(member, 'spec.placement.member', judge),
-    ...judgeTarget(spec.standby?.member, 'spec.standby.member', judge),
+    ...evaluateSchedule(spec.snapshots?.schedule, evaluate),
+    ...evaluateTarget(member, 'spec.placement.member', evaluate),
+    ...evaluateTarget(spec.standby?.member, 'spec.standby.member', evaluate),
     ...flag(allowed, 'targets', memberAffinity, 'spec.placement.memberAffinity'),
     ...flag(allowed, 'targets', clusterGroup, 'spec.placement.clusterGroup'),
     ...listed(allowed, 'clusterGroups', clusterGroup, `cluster group ${clusterGroup ?? ''}`),
   ];
 }
 
-function judgeSettings(settings: Settings, allowed: RestrictionSpec): readonly Violation[] {
+function evaluateSettings(settings: Settings, allowed: RestrictionSpec): readonly Violation[] {
   const { boot, devices = {}, resources, security } = settings;
   return [
     ...flag(allowed, 'privileged', security?.privileged, 'spec.security.privileged'),
@@ -97,25 +99,33 @@ function judgeSettings(settings: Settings, allowed: RestrictionSpec): readonly V
     ...flag(allowed, 'lowLevel', security?.idmapSize, 'spec.security.idmapSize'),
     ...flag(allowed, 'lowLevel', resources?.hugePages, 'spec.resources.hugePages'),
     ...flag(allowed, 'lowLevel', boot?.stopSeconds, 'spec.boot.stopSeconds'),
-    ...Object.entries(devices).flatMap(([name, device]) => judgeDevice(name, device, allowed)),
+    ...Object.entries(devices).flatMap(([name, device]) => evaluateDevice(name, device, allowed)),
   ];
 }
 
-function judgeDevice(name: string, device: InstanceDevice, allowed: RestrictionSpec): readonly Violation[] {
+function evaluateDevice(
+  name: string,
+  device: InstanceDevice,
+  allowed: RestrictionSpec,
+): readonly Violation[] {
   const { type, disk, nic } = device;
   const types: readonly string[] = withDefaults(allowed).devices;
   const isRoot = type === 'disk' && disk?.path === '/';
   const isAllowed = type === 'none' || isRoot || types.includes(type);
   return [
     ...(isAllowed ? [] : [{ rule: 'devices', asked: `${type} device ${name}`, detail: device } as const]),
-    ...(disk === undefined ? [] : judgeDisk(name, disk, allowed)),
+    ...(disk === undefined ? [] : evaluateDisk(name, disk, allowed)),
     ...(nic === undefined
       ? []
       : listed(allowed, 'networks', nic.network, `network ${nic.network} in device ${name}`)),
   ];
 }
 
-function judgeDisk(name: string, disk: InstanceDeviceDisk, allowed: RestrictionSpec): readonly Violation[] {
+function evaluateDisk(
+  name: string,
+  disk: InstanceDeviceDisk,
+  allowed: RestrictionSpec,
+): readonly Violation[] {
   const { source = '', shifted, pool } = disk;
   return [
     ...flag(allowed, 'hostPaths', source.startsWith('/') && disk, `a host directory in device ${name}`),
@@ -124,12 +134,19 @@ function judgeDisk(name: string, disk: InstanceDeviceDisk, allowed: RestrictionS
   ];
 }
 
-function judgeSchedule(schedule: string | undefined, { allowed }: Judge): readonly Violation[] {
+function evaluateSchedule(
+  schedule: string | undefined,
+  { allowed }: RestrictionContext,
+): readonly Violation[] {
   return schedule === '' ? [] : flag(allowed, 'snapshots', schedule, 'spec.snapshots.schedule');
 }
 
-function judgeTarget(member: string | undefined, field: string, judge: Judge): readonly Violation[] {
-  const { allowed, getMember } = judge;
+function evaluateTarget(
+  member: string | undefined,
+  field: string,
+  evaluate: RestrictionContext,
+): readonly Violation[] {
+  const { allowed, getMember } = evaluate;
   if (member === undefined) return [];
   const outside: Violation = { rule: 'clusterGroups', asked: `member ${member} in ${field}` };
   return [

@@ -1,7 +1,7 @@
 import type { Cluster } from '../generated/cluster.ts';
 
 /** In the data directory: the only programs that may be run for DNS-01. */
-export const acmeHooksFolder = 'acme-hooks';
+export const acmeHooksDirectory = 'acme-hooks';
 
 export interface AcmeSettings {
   readonly domains: readonly string[];

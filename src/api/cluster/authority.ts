@@ -1,14 +1,14 @@
 import { findCondition } from '../conditions.ts';
 import type { Condition } from '../meta.ts';
 
-/** Says to everybody who the cluster's authority is: certificates are no secret. */
+/** Says to everybody who the cluster's CA is: certificates are no secret. */
 export const authorityPath = '/muster/v1/authority';
-/** Where the exchange of the authority for one with a new key is begun, hurried, cancelled and looked at. */
+/** Where the exchange of the CA for one with a new key is begun, hurried, cancelled and looked at. */
 export const rotateAuthorityPath = '/muster/v1/rotate-authority';
 
 /** Each may be the last for a while: a member carries out the one that it finds. */
-export type ExchangeStep =
-  /** The former authority signs, and the new one counts as well. */
+export type RotationStep =
+  /** The former CA signs, and the new one counts as well. */
   | 'Trusted'
   /** The new one signs, and the former one counts as well. */
   | 'Signing'
@@ -20,8 +20,8 @@ export type ExchangeStep =
   | 'Canceled';
 
 /** The public part of a CA rotation. */
-export interface ExchangeView {
-  readonly step: ExchangeStep;
+export interface RotationView {
+  readonly step: RotationStep;
   /** SHA-256 of the new CA's certificate (DER), in lower-case hex. */
   readonly id: string;
   /** RFC 3339, like the other times. */
@@ -41,21 +41,21 @@ export interface AuthorityAnswer {
 }
 
 /** What is posted to `rotateAuthorityPath`. */
-export type ExchangeRequest =
+export type RotationRequest =
   | {
       readonly action: 'begin';
-      /** From now until the former authority ceases to count; 0: as soon as every member that is online signs with the new one. */
+      /** From now until the former CA ceases to count; 0: as soon as every member that is online signs with the new one. */
       readonly endsInSeconds?: number;
     }
   | { readonly action: 'cancel' };
 
-export interface ExchangeAnswer {
-  readonly exchange?: ExchangeView;
+export interface RotationAnswer {
+  readonly exchange?: RotationView;
 }
 
 /** The Cluster's condition about the exchange, and that of each Member. */
-export const exchangeCondition = 'AuthorityExchanged';
-export const memberExchangeCondition = 'AuthorityTrusted';
+export const rotationCondition = 'AuthorityExchanged';
+export const memberRotationCondition = 'AuthorityTrusted';
 
 interface HasConditions {
   readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
@@ -64,8 +64,8 @@ interface HasConditions {
 /** Whether a member says that it has carried out this very step. */
 export function hasReached(
   { status }: HasConditions,
-  { step, id }: Pick<ExchangeView, 'id' | 'step'>,
+  { step, id }: Pick<RotationView, 'id' | 'step'>,
 ): boolean {
-  const said = findCondition(status, memberExchangeCondition);
+  const said = findCondition(status, memberRotationCondition);
   return said?.status === 'True' && said.reason === step && said.message.includes(id);
 }

@@ -25,7 +25,7 @@ export const keptBackups = 7;
 /** Of what has `status.recovery` and no disk: only then does a restore send one. */
 export const awaitsBackupReason = 'AwaitsBackup';
 
-export function sayAwaitedBackup(backup: string): { readonly reason: string; readonly message: string } {
+export function describeAwaitedBackup(backup: string): { readonly reason: string; readonly message: string } {
   const message = `its disk is lost and is being restored from backup ${backup}; if "muster backup restore" has exited, run it again`;
   return { reason: awaitsBackupReason, message };
 }

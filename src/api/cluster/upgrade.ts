@@ -32,7 +32,7 @@ export function findUpgradeObstacle(
   );
 }
 
-/** What no waiting mends. */
+/** What no waiting fixes. */
 export function findUpgradeRefusal(members: readonly Member[], allowDowntime: boolean): string | undefined {
   const unable = members.find(({ status }) => isTrue(status, 'Online') && status?.canUpdate !== true);
   if (unable !== undefined)

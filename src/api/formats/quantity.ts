@@ -64,7 +64,7 @@ export function formatBytes(bytes: number): string {
 }
 
 /** For people: rounded, and never without a unit. */
-export function sayBytes(bytes = 0): string {
+export function humanizeBytes(bytes = 0): string {
   const units = ['KiB', 'MiB', 'GiB', 'TiB'];
   const index = units.findLastIndex((_, at) => bytes >= 1_024 ** (at + 1));
   const unit = units[index];

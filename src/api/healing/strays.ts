@@ -1,4 +1,4 @@
-import { findCondition, type Saying } from '../conditions.ts';
+import { findCondition, type ConditionText } from '../conditions.ts';
 import type { Member, MemberStatusStray, MemberStatusStrayVolume } from '../generated/member.ts';
 import { assumeNoStraysAnnotation, discardAnnotation } from '../names.ts';
 
@@ -17,7 +17,7 @@ export function listDiscards(member: Member | undefined): readonly string[] {
 export const straysCondition = 'Strays';
 
 /** Of every Member after a recovery or restore, until its host has listed what it has. */
-export const straysNotReported: Saying = {
+export const straysNotReported: ConditionText = {
   status: 'Unknown',
   reason: 'NotReported',
   message: 'This host has not listed all its instances since the database was recovered',

@@ -1,7 +1,7 @@
 import { sha256Hex } from '../../base/sha256-hex.ts';
 
 /**
- * Also the name of the host's end of a network card, for which the kernel allows 15 characters. The digest keeps one name per
+ * Also the name of the host's end of a NIC, for which the kernel allows 15 characters. The digest keeps one name per
  * instance and device, also across hosts.
  */
 export function deviceId(instanceUid: string, device: string): string {

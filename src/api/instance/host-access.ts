@@ -52,12 +52,12 @@ export function namesInstance(
   return [`${namespace}/${name}`, `${namespace}/*`, '*'].some((entry) => entries.includes(entry));
 }
 
-/** The folder that is granted and has this path in it; undefined when none has. */
+/** The directory that is granted and has this path in it; undefined when none has. */
 export function findGrantedPath({ paths }: HostAccess, path: string): string | undefined {
   return paths.find((granted) => path === granted || path.startsWith(granted === '/' ? '/' : `${granted}/`));
 }
 
-/** Without an address: whether any card is granted. */
+/** Without an address: whether any NIC is granted. */
 export function grantsGpu({ gpus }: Pick<HostAccess, 'gpus'>, pci: string | undefined): boolean {
   return gpus.some((granted) => fits(granted, pci));
 }
@@ -128,7 +128,7 @@ export function findDenied(
         : [`the address ${address}`]),
     ];
   });
-  // The TPM of a virtual machine is nothing of the member's.
+  // The TPM of a VM is nothing of the member's.
   const granted = { ...access, tpm: access.tpm || isMachine === true };
   const ofHardware = [...devices.values()].flatMap((device) => findDeniedHardware(device, granted));
   const ofSecurity = (['nesting', 'privileged'] as const).filter(
@@ -142,7 +142,10 @@ export function findDenied(
   ];
 }
 
-export function sayDenied(denied: readonly string[], { namespace = 'default', name }: ObjectName): string {
+export function describeDenied(
+  denied: readonly string[],
+  { namespace = 'default', name }: ObjectName,
+): string {
   const who = `${namespace}/${name}`;
   return `the cluster does not allow ${who} ${denied.join(', ')}; an administrator can grant it in spec.hostAccess of the Cluster`;
 }

@@ -20,7 +20,7 @@ export type Progress =
   | { readonly kind: 'done'; readonly lacks?: string };
 
 /** Whether an instance is as its spec wants it. What is said of an earlier spec does not count. */
-export function judgeProgress({ metadata, status }: Instance): Progress {
+export function classifyProgress({ metadata, status }: Instance): Progress {
   if (metadata.deletionTimestamp !== undefined) return wait(findDeletionTrouble({ metadata, status }));
   if ((status?.observedGeneration ?? -1) < (metadata.generation ?? 0)) {
     const member = status?.member;
@@ -37,20 +37,20 @@ export function judgeProgress({ metadata, status }: Instance): Progress {
 }
 
 /** Whether it runs, or has stopped, as somebody has just asked for: what else is wrong with it was so before. */
-export function judgeRunning(instance: Instance, running: boolean): Progress {
+export function evaluateRunning(instance: Instance, running: boolean): Progress {
   const said = findCurrent(instance, 'Running');
   if (running && (said?.reason === evacuatedReason || said?.reason === heldReason)) return wait(said, true);
-  const progress = judgeProgress(instance);
+  const progress = classifyProgress(instance);
   if (progress.kind === 'done' || !(running ? isUp(instance) : hasStopped(instance))) return progress;
   const refusal = findCondition(instance.status, 'Resolved');
   return { kind: 'done', lacks: refusal?.status === 'False' ? refusal.message : progress.message };
 }
 
-/** Whether a change has taken effect, or is known to have to wait: for a restart, or for somebody who mends it. */
-export function judgeChange(instance: Instance): Progress {
+/** Whether a change has taken effect, or is known to have to wait: for a restart, or for somebody who fixes it. */
+export function evaluateChange(instance: Instance): Progress {
   const refusal = findCurrent(instance, 'Resolved');
   if (refusal?.status === 'False') return { kind: 'done', lacks: refusal.message };
-  const progress = judgeProgress(instance);
+  const progress = classifyProgress(instance);
   if (progress.kind === 'waiting') {
     return progress.isStalled ? { kind: 'done', lacks: progress.message } : progress;
   }
@@ -70,16 +70,16 @@ export function findUnresolved(instance: Instance): string | undefined {
   return said?.status === 'False' ? said.message : undefined;
 }
 
-export function judgeFrozen(instance: Instance): Progress {
+export function evaluateFrozen(instance: Instance): Progress {
   const said = findCurrent(instance, 'Running');
-  return said?.status === 'True' && said.reason === 'Frozen' ? { kind: 'done' } : judgeProgress(instance);
+  return said?.status === 'True' && said.reason === 'Frozen' ? { kind: 'done' } : classifyProgress(instance);
 }
 
 /** Whether its member has begun to stop it, which it carries to the end also where the instance is wanted again. */
-export function judgeStopBegun(instance: Instance): Progress {
+export function evaluateStopBegun(instance: Instance): Progress {
   const said = findCurrent(instance, 'Running');
   const isBegun = said?.status === 'False' || (said?.status === 'True' && said.reason === 'Stopping');
-  return isBegun || hasStopped(instance) ? { kind: 'done' } : judgeProgress(instance);
+  return isBegun || hasStopped(instance) ? { kind: 'done' } : classifyProgress(instance);
 }
 
 function isUp(instance: Instance): boolean {

@@ -1,6 +1,6 @@
 import type { InstanceDevice, InstanceResources, InstanceSecurity } from '../generated/instance.ts';
 
-/** A container without limits has what its member has; a virtual machine needs numbers. */
+/** A container without limits has what its member has; a VM needs numbers. */
 export const machineDefaults = { cpus: 1, memoryBytes: 1024 ** 3, diskBytes: 10 * 1024 ** 3 };
 export const mostMachineNics = 8;
 const mostCpus = 255;
@@ -11,7 +11,7 @@ interface Asked {
   readonly security: InstanceSecurity;
 }
 
-/** What a virtual machine asks for, itself or by a profile, and cannot have. */
+/** What a VM asks for, itself or by a profile, and cannot have. */
 export function findUnservedForMachine({ devices, resources, security }: Asked): readonly string[] {
   const countOf = (type: InstanceDevice['type']): number =>
     [...devices.values()].filter((device) => device.type === type).length;
@@ -37,7 +37,7 @@ export function findUnservedForMachine({ devices, resources, security }: Asked):
 }
 
 /** Undefined when an instance of its type can have all that it asks for. */
-export function sayUnserved(asked: Asked & { readonly isMachine?: true }): string | undefined {
+export function describeUnserved(asked: Asked & { readonly isMachine?: true }): string | undefined {
   if (!asked.isMachine) {
     const card = [...asked.devices].find(([, { type, pci }]) => type === 'pci' || pci !== undefined);
     return card && `not supported for a container: the pci device "${card[0]}"`;

@@ -1,6 +1,6 @@
 import type { InstanceDeviceGpu, InstanceDeviceUsb } from '../generated/instance.ts';
 
-/** What tells one graphics card or USB device from another. */
+/** What tells one GPU or USB device from another. */
 export type HardwareMarks = Pick<
   InstanceDeviceGpu & InstanceDeviceUsb,
   'pci' | 'productId' | 'serial' | 'vendorId'

@@ -1,10 +1,10 @@
 import type { Instance } from '../generated/instance.ts';
 
-export type LiveWish = NonNullable<Instance['spec']['live']>;
+export type LiveRequest = NonNullable<Instance['spec']['live']>;
 export type LiveReport = NonNullable<NonNullable<Instance['status']>['live']>;
 
 /** Its part in a live move between clusters. Whoever takes the hold away ends that. */
-export function findLiveWish({ spec }: Instance): LiveWish | undefined {
+export function findLiveRequest({ spec }: Instance): LiveRequest | undefined {
   return spec.hold === undefined ? undefined : spec.live;
 }
 

@@ -56,7 +56,10 @@ export interface Replication {
 }
 
 /** Why nothing may be replicated in this direction now. A restore also reads from a standby: that is the pass that loses nothing. */
-export function judgeModes({ local, remote, isRestore }: Replication, cluster: string): string | undefined {
+export function evaluateModes(
+  { local, remote, isRestore }: Replication,
+  cluster: string,
+): string | undefined {
   if (local === 'leader' && remote === 'leader')
     return `the namespace is the leader both here and in cluster ${cluster}, so neither overwrites the other; demote the one that should be overwritten`;
   if (!isRestore && local !== 'leader')
@@ -80,11 +83,11 @@ export interface OtherNamespace extends Pick<ReplicaState, 'mode' | 'since'> {
 }
 
 /** Why this one should not become the leader. Completes "in cluster NAME …". */
-export function judgePromotion(other: OtherNamespace): string | undefined {
+export function evaluatePromotion(other: OtherNamespace): string | undefined {
   const { mode, since, isTarget, isStandbyHere, theirs, ours } = other;
   if (mode === 'leader') return 'the namespace is still in leader mode; demote it first';
   if (mode === undefined)
-    return isTarget ? 'the namespace is not in standby mode; demote it first' : judgeOriginals(other);
+    return isTarget ? 'the namespace is not in standby mode; demote it first' : evaluateOriginals(other);
   const finals = new Set(
     ours.filter(({ metadata }) => metadata.annotations?.[finalAnnotation] === since).map(nameOf),
   );
@@ -96,7 +99,7 @@ export function judgePromotion(other: OtherNamespace): string | undefined {
 }
 
 /** A namespace whose mode was cleared runs its instances as a leader does. */
-function judgeOriginals({ theirs, ours }: OtherNamespace): string | undefined {
+function evaluateOriginals({ theirs, ours }: OtherNamespace): string | undefined {
   const replicas = new Set(
     ours.filter(({ metadata }) => metadata.annotations?.[standbySinceAnnotation] !== undefined).map(nameOf),
   );

@@ -15,11 +15,11 @@ interface Counters {
 }
 
 interface Lease {
-  /** The member's end of the card. */
+  /** The member's end of the NIC. */
   readonly port: string;
   readonly hwaddr: string;
   readonly addresses: readonly string[];
-  /** Whether the card has asked DHCP for its IPv4 address, which is kept for it either way. */
+  /** Whether the NIC has asked DHCP for its IPv4 address, which is kept for it either way. */
   readonly isLent: boolean;
 }
 

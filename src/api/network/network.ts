@@ -18,7 +18,7 @@ export function admitsNamespace({ spec }: Network, namespace: string): boolean {
   return spec.namespaces?.includes(namespace) ?? true;
 }
 
-export function sayNotAdmitted({ metadata }: Network, namespace: string): string {
+export function describeNotAdmitted({ metadata }: Network, namespace: string): string {
   return `network ${metadata.name} is not available to namespace ${namespace}; an administrator can add it to spec.namespaces of the Network`;
 }
 
@@ -26,7 +26,7 @@ export function arePeers(one: Network, other: Network): boolean {
   return findPeerProblem(one, other) === undefined && one.spec.peers?.includes(other.metadata.name) === true;
 }
 
-/** Why the other does not answer the wish of the one; completes "network OTHER …". */
+/** Why the other does not answer the request of the one; completes "network OTHER …". */
 export function findPeerProblem(one: Network, other: Network): string | undefined {
   const { name } = one.metadata;
   if (other.metadata.name === name) return 'is this network itself';

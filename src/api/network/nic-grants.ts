@@ -15,7 +15,7 @@ interface Verdict {
 }
 
 /** Only who may change the Network can allow these: a tenant may write its own instances, and not its lists. */
-export function judgeNicWishes(
+export function validateNicRequests(
   instance: ObjectName,
   { ipv4Routes = [], ipv6Routes = [], priority = 0 }: InstanceDeviceNic,
   { spec: { grants = [], unfilteredInstances = [] } }: Network,

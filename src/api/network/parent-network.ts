@@ -1,6 +1,6 @@
 import type { Network } from '../generated/network.ts';
 
-/** Networks that put cards on an interface that the member has, and have no subnet, DHCP or DNS of ours. */
+/** Networks that put NICs on an interface that the member has, and have no subnet, DHCP or DNS of ours. */
 export const parentTypes = ['host-bridge', 'ipvlan', 'macvlan', 'physical', 'routed'] as const;
 export type ParentType = (typeof parentTypes)[number];
 

@@ -60,7 +60,7 @@ export const controlPlaneMin = 3;
  * Whether the database keeps a majority when the member is switched off. Evacuated members hand their votes on, but
  * offline voters keep theirs: so those that stay and can vote have to outnumber them.
  */
-export function judgeQuorum(name: string, members: readonly Member[]): QuorumVerdict {
+export function evaluateQuorum(name: string, members: readonly Member[]): QuorumVerdict {
   const isOnline = ({ status }: Member): boolean => isTrue(status, 'Online');
   const isVoter = ({ status }: Member): boolean => status?.databaseRole === 'voter';
   const isControlPlane = ({ spec }: Member): boolean => memberSettings(spec).roles.includes('control-plane');

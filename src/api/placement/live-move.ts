@@ -21,7 +21,7 @@ export function readLiveLimits({
   };
 }
 
-/** The processor of machines that boot on this member; undefined for its own. */
+/** The CPU of machines that boot on this member; undefined for its own. */
 export function findCpuBaseline(
   cluster: Pick<Cluster, 'spec'> | undefined,
   member: Pick<Member, 'spec'> | undefined,

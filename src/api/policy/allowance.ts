@@ -1,6 +1,6 @@
 import { systemNamespace } from '../names.ts';
 
-/** For all cards of a namespace on a network. */
+/** For all NICs of a namespace on a network. */
 export const allowed = { pairs: 10_000, addresses: 50_000 } as const;
 
 /**

@@ -6,7 +6,7 @@ import { systemNamespace } from '../names.ts';
 import { keyOf } from '../resource.ts';
 import { allowed } from './allowance.ts';
 import { closedTier, compileTier, listRules, type TierTools } from './compile-tier.ts';
-import type { CardGroup, CompiledPolicy, Direction, PolicyCard, Tier } from './compiled-policy.ts';
+import type { NicGroup, CompiledPolicy, Direction, PolicyNic, Tier } from './compiled-policy.ts';
 import { nameAfter, PeerSets, type PeerSources } from './peer-sets.ts';
 
 export interface PolicySources extends PeerSources {
@@ -16,7 +16,7 @@ export interface PolicySources extends PeerSources {
   readonly acls: readonly NetworkACL[];
 }
 
-/** The ACLs that guard a card in one tier, in the order in which they are read. */
+/** The ACLs that guard a NIC in one tier, in the order in which they are read. */
 interface Guards {
   readonly acls: readonly NetworkACL[];
   readonly missing: readonly string[];
@@ -26,36 +26,36 @@ const defaultPriority = 100;
 /** Of one tier and direction: a member has to load them, and to go through them for each packet. */
 export const mostMatches = 1_000;
 
-/** Rules for the cards in `guarded`, or for all. */
-export function compilePolicy(sources: PolicySources, guarded = sources.cards): CompiledPolicy {
+/** Rules for the NICs in `guarded`, or for all. */
+export function compilePolicy(sources: PolicySources, guarded = sources.nics): CompiledPolicy {
   const aclsIn = Map.groupBy(sources.acls.toSorted(byPriority), ({ metadata }) => metadata.namespace);
   const ofNetwork = findGuards(aclsIn.get(systemNamespace), systemNamespace, sources.networkAcls);
   const peers = new PeerSets(sources);
-  const groups = new Map<string, CardGroup & { readonly cards: string[] }>();
+  const groups = new Map<string, NicGroup & { readonly nics: string[] }>();
   for (const { id, namespace, acls, labels } of guarded) {
     const own = findGuards(aclsIn.get(namespace), namespace, acls, labels);
     const tiers = [ofNetwork, own].filter((tier) => tier.acls.length + tier.missing.length > 0);
     if (tiers.length === 0) continue;
     const name = nameAfter([namespace, own.acls.map(keyOf), own.missing]);
-    const group = groups.get(name) ?? { name, cards: [], ...compileGroup(tiers, namespace, peers) };
+    const group = groups.get(name) ?? { name, nics: [], ...compileGroup(tiers, namespace, peers) };
     groups.set(name, group);
-    group.cards.push(id);
+    group.nics.push(id);
   }
   const sorted = [...groups.values()]
-    .map((group) => ({ ...group, cards: group.cards.toSorted() }))
+    .map((group) => ({ ...group, nics: group.nics.toSorted() }))
     .toSorted((one, other) => compareText(one.name, other.name));
-  const problems = [...ofNetwork.missing.map(sayMissing), ...sorted.flatMap((group) => group.problems)];
+  const problems = [...ofNetwork.missing.map(describeMissing), ...sorted.flatMap((group) => group.problems)];
   return { groups: sorted, sets: peers.sets, problems: [...new Set(problems)] };
 }
 
-/** Whether ACLs and forwards hold on it: on other types the member does not see, or does not route, what cards send. */
+/** Whether ACLs and forwards hold on it: on other types the member does not see, or does not route, what NICs send. */
 export function hasPolicies({ spec }: Network): boolean {
   return spec.type === 'bridge' || spec.type === 'ovn';
 }
 
 /** Whether `compilePolicy` could have anything for it; cheap. */
 export function isGuarded(
-  { namespace, acls, labels }: Pick<PolicyCard, 'acls' | 'labels' | 'namespace'>,
+  { namespace, acls, labels }: Pick<PolicyNic, 'acls' | 'labels' | 'namespace'>,
   sources: Pick<PolicySources, 'acls' | 'networkAcls'>,
 ): boolean {
   return (
@@ -68,7 +68,7 @@ function findGuards(
   present: readonly NetworkACL[] | undefined,
   namespace: string,
   named: readonly string[],
-  labels?: PolicyCard['labels'],
+  labels?: PolicyNic['labels'],
 ): Guards {
   const acls = (present ?? []).filter(
     (acl) => named.includes(acl.metadata.name) || (labels !== undefined && selectsLabels(acl, labels)),
@@ -77,12 +77,12 @@ function findGuards(
   return { acls, missing: missing.map((name) => `${namespace}/${name}`).toSorted() };
 }
 
-function selectsLabels({ spec }: NetworkACL, labels: PolicyCard['labels']): boolean {
+function selectsLabels({ spec }: NetworkACL, labels: PolicyNic['labels']): boolean {
   return spec.instanceSelector !== undefined && selects(spec.instanceSelector, labels);
 }
 
 function compileGroup(tiers: readonly Guards[], namespace: string, peers: PeerSets) {
-  const problems = tiers.flatMap(({ missing }) => missing.map(sayMissing));
+  const problems = tiers.flatMap(({ missing }) => missing.map(describeMissing));
   const compile = (direction: Direction): readonly Tier[] =>
     tiers.flatMap(({ acls, missing }) => {
       if (missing[0] !== undefined) return [closedTier(`${missing[0]} is missing`)];
@@ -127,7 +127,7 @@ export function countMatches(acls: readonly NetworkACL[], direction: Direction):
     .reduce((sum, { peers, ports }) => sum + (peers?.length ?? 1) * (ports?.length ?? 1), 0);
 }
 
-function sayMissing(key: string): string {
+function describeMissing(key: string): string {
   return `NetworkACL ${key} does not exist, so the NICs that use it drop all traffic`;
 }
 

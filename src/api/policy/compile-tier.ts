@@ -45,7 +45,7 @@ export function listRules({ spec }: NetworkACL, direction: Direction): readonly 
 /** A set that is missing holds nobody for a rule that allows, and everybody for one that forbids. */
 function compileRule(acl: NetworkACL, rule: Rule, origin: string, tools: TierTools): CompiledRule[] {
   const { action, log, ports, peers = [] } = rule;
-  const namespaces = { ofAcl: acl.metadata.namespace ?? defaultNamespace, ofCard: tools.namespace };
+  const namespaces = { ofAcl: acl.metadata.namespace ?? defaultNamespace, ofNic: tools.namespace };
   const names = peers.map((peer) => tools.peers.add(peer, namespaces));
   const missing = peers.filter((_, index) => names[index] === undefined);
   for (const { addressSet = '' } of missing) {

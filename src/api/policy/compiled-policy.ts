@@ -9,7 +9,7 @@ import type { Labels } from '../label-selector.ts';
  */
 export interface CompiledPolicy {
   /** A NIC that is in no group is not filtered. */
-  readonly groups: readonly CardGroup[];
+  readonly groups: readonly NicGroup[];
   /** Non-overlapping subnets, IPv4 first. A set keeps its name when its addresses change. */
   readonly sets: ReadonlyMap<string, readonly string[]>;
   /** Messages about missing references and exceeded limits, which fail closed. */
@@ -17,11 +17,11 @@ export interface CompiledPolicy {
 }
 
 /** NICs that have the same rules. */
-export interface CardGroup extends Readonly<Record<Direction, readonly Tier[]>> {
+export interface NicGroup extends Readonly<Record<Direction, readonly Tier[]>> {
   /** Hex digits, like the names of sets. Stable when NICs or rules change. */
   readonly name: string;
   /** The IDs of the NICs. */
-  readonly cards: readonly string[];
+  readonly nics: readonly string[];
   readonly problems: readonly string[];
 }
 
@@ -54,7 +54,7 @@ export type Service =
   | { readonly protocol: 'tcp' | 'udp'; readonly first: number; readonly last: number };
 
 /** The properties of a NIC that policies use. */
-export interface PolicyCard {
+export interface PolicyNic {
   readonly id: string;
   readonly namespace: string;
   readonly instance: string;

@@ -7,7 +7,7 @@ import type { Network } from '../generated/network.ts';
 import { namesInstance } from '../instance/host-access.ts';
 import { selects } from '../label-selector.ts';
 import { keyOf } from '../resource.ts';
-import type { PolicyCard } from './compiled-policy.ts';
+import type { PolicyNic } from './compiled-policy.ts';
 
 /** A forward, in the form that every backend implements. */
 export interface CompiledForward {
@@ -17,7 +17,7 @@ export interface CompiledForward {
   /** Absent means all protocols and ports. Accepted forwards overlap only briefly after a change. */
   readonly ports?: readonly ForwardedPorts[];
   /** The ready targets in the listen address's family. If there are none, connections are rejected. */
-  readonly targets: readonly { readonly card: string; readonly address: string }[];
+  readonly targets: readonly { readonly nic: string; readonly address: string }[];
   readonly healthCheck?: Readonly<ReturnType<typeof withDefaults>>;
 }
 
@@ -35,17 +35,17 @@ export const clusterAddressReason = 'ClusterAddress';
 
 /**
  * Those of the forwards that the network serves. Their status says which instances are ready; their addresses are taken
- * from the cards, since that of an instance that is gone may be another tenant's by now.
+ * from the NICs, since that of an instance that is gone may be another tenant's by now.
  */
 export function compileForwards(
   network: Network,
   forwards: readonly NetworkForward[],
-  cards: readonly PolicyCard[],
+  nics: readonly PolicyNic[],
 ): readonly CompiledForward[] {
-  const cardsIn = Map.groupBy(cards, ({ namespace }) => namespace);
+  const nicsIn = Map.groupBy(nics, ({ namespace }) => namespace);
   return forwards
     .filter((forward) => isServed(forward, network))
-    .map((forward) => compileForward(forward, cardsIn.get(forward.metadata.namespace ?? '')))
+    .map((forward) => compileForward(forward, nicsIn.get(forward.metadata.namespace ?? '')))
     .toSorted((one, other) => compareText(one.key, other.key));
 }
 
@@ -71,17 +71,16 @@ export function isGranted({ metadata, spec }: NetworkForward, network: Network):
   );
 }
 
-/** The address of the card that the forward leads to, if it is one of its targets; ready or not. */
+/** The address of the NIC that the forward leads to, if it is one of its targets; ready or not. */
 export function findTargetAddress(
   { metadata, spec }: NetworkForward,
-  card: Pick<PolicyCard, 'addresses' | 'instance' | 'labels' | 'namespace'>,
+  nic: Pick<PolicyNic, 'addresses' | 'instance' | 'labels' | 'namespace'>,
 ): string | undefined {
-  if (card.namespace !== metadata.namespace) return undefined;
-  const own = card.addresses.filter((one) => one.includes(':') === spec.listenAddress.includes(':'));
+  if (nic.namespace !== metadata.namespace) return undefined;
+  const own = nic.addresses.filter((one) => one.includes(':') === spec.listenAddress.includes(':'));
   const isChosen = spec.targets.some(
     ({ instance, instanceSelector }) =>
-      instance === card.instance ||
-      (instanceSelector !== undefined && selects(instanceSelector, card.labels)),
+      instance === nic.instance || (instanceSelector !== undefined && selects(instanceSelector, nic.labels)),
   );
   const named = spec.targets.flatMap(({ address }) => (address === undefined ? [] : canonicalIp(address)));
   return own.find((address) => named.includes(address)) ?? (isChosen ? own[0] : undefined);
@@ -94,18 +93,18 @@ export function listForwardedPorts({ spec }: NetworkForward): readonly Forwarded
   }));
 }
 
-function compileForward(forward: NetworkForward, cards: readonly PolicyCard[] = []): CompiledForward {
+function compileForward(forward: NetworkForward, nics: readonly PolicyNic[] = []): CompiledForward {
   const { listenAddress, healthCheck } = forward.spec;
   const ready = new Set(forward.status?.targets?.map(({ instance }) => instance));
   const ports = listForwardedPorts(forward);
-  const targets = cards.flatMap((card) => {
-    const address = ready.has(card.instance) ? findTargetAddress(forward, card) : undefined;
-    return address === undefined ? [] : [{ card: card.id, address }];
+  const targets = nics.flatMap((nic) => {
+    const address = ready.has(nic.instance) ? findTargetAddress(forward, nic) : undefined;
+    return address === undefined ? [] : [{ nic: nic.id, address }];
   });
   return {
     key: keyOf(forward),
     listenAddress: canonicalIp(listenAddress),
-    targets: targets.toSorted((one, other) => compareText(one.card, other.card)),
+    targets: targets.toSorted((one, other) => compareText(one.nic, other.nic)),
     ...(ports && { ports }),
     ...(healthCheck && { healthCheck: withDefaults(healthCheck) }),
   };

@@ -3,13 +3,13 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { NetworkAddressSet } from '../generated/network-address-set.ts';
 import { selects, type Labels, type AclPeer } from '../label-selector.ts';
 import { Allowance } from './allowance.ts';
-import type { PolicyCard } from './compiled-policy.ts';
+import type { PolicyNic } from './compiled-policy.ts';
 
 export type Peer = AclPeer;
 
 export interface PeerSources {
   /** All NICs that selectors can match. */
-  readonly cards: readonly PolicyCard[];
+  readonly nics: readonly PolicyNic[];
   readonly getAddressSet: (namespace: string, name: string) => NetworkAddressSet | undefined;
   /** Returns undefined for an unknown namespace. */
   readonly getNamespaceLabels: (namespace: string) => Labels | undefined;
@@ -20,17 +20,17 @@ export class PeerSets {
   readonly sets = new Map<string, readonly string[]>();
   readonly allowance = new Allowance();
   readonly #sources: PeerSources;
-  readonly #cardsIn: ReadonlyMap<string, readonly PolicyCard[]>;
+  readonly #nicsIn: ReadonlyMap<string, readonly PolicyNic[]>;
   readonly #missing = new Set<string>();
 
   constructor(sources: PeerSources) {
     this.#sources = sources;
-    this.#cardsIn = Map.groupBy(sources.cards, ({ namespace }) => namespace);
+    this.#nicsIn = Map.groupBy(sources.nics, ({ namespace }) => namespace);
   }
 
   /** The name of its set; undefined where it names an address set that cannot be used, or its namespace has had enough. */
-  add(peer: Peer, namespaces: { readonly ofAcl: string; readonly ofCard: string }): string | undefined {
-    const scope = peer.addressSet === undefined ? namespaces.ofCard : namespaces.ofAcl;
+  add(peer: Peer, namespaces: { readonly ofAcl: string; readonly ofNic: string }): string | undefined {
+    const scope = peer.addressSet === undefined ? namespaces.ofNic : namespaces.ofAcl;
     const isEverywhere = peer.ipBlock !== undefined || peer.namespaceSelector !== undefined;
     const name = nameAfter([isEverywhere ? '' : scope, peer]);
     if (this.sets.has(name)) return name;
@@ -60,8 +60,8 @@ export class PeerSets {
     };
     return mergeSubnets(
       paid(
-        [...this.#cardsIn]
-          .flatMap(([name, cards]) => (isChosen(name) ? cards : []))
+        [...this.#nicsIn]
+          .flatMap(([name, nics]) => (isChosen(name) ? nics : []))
           .filter(({ labels }) => selects(instanceSelector, labels))
           .flatMap(({ addresses, otherAddresses }) => [...addresses, ...otherAddresses]),
       ),

@@ -3,7 +3,7 @@ import { networkSettings } from '../defaults.ts';
 import type { Network } from '../generated/network.ts';
 import { arePeers, hasTunnels, spansMembers } from '../network/network.ts';
 import { hasPolicies } from '../policy/compile-policy.ts';
-import type { TraceCard } from './trace-world.ts';
+import type { TraceNic } from './trace-world.ts';
 
 export interface TraceStep {
   /** An instance, a member, a network or a forward. */
@@ -21,13 +21,13 @@ export interface Way {
 
 interface Journey {
   /** Absent: outside. */
-  readonly from: TraceCard | undefined;
-  readonly to: TraceCard | undefined;
+  readonly from: TraceNic | undefined;
+  readonly to: TraceNic | undefined;
   readonly source: string;
   readonly isForwarded: boolean;
 }
 
-/** What lies between two cards, apart from their ACLs. */
+/** What lies between two NICs, apart from their ACLs. */
 export function findWay(journey: Journey): Way {
   const { from, to, source } = journey;
   if (from === undefined) return { source, steps: to === undefined ? [] : enter(to, journey) };
@@ -46,7 +46,7 @@ export function findWay(journey: Journey): Way {
 }
 
 /** Between two networks that are not peers. */
-function findBorder(from: TraceCard, to: TraceCard): TraceStep | undefined {
+function findBorder(from: TraceNic, to: TraceNic): TraceStep | undefined {
   const both = [from, to];
   const closed = both.find(({ network }) => network.spec.namespaces !== undefined);
   const isUplink =
@@ -58,12 +58,12 @@ function findBorder(from: TraceCard, to: TraceCard): TraceStep | undefined {
   return { place: routerOf(guard), what, end: refusalOf(guard) };
 }
 
-function refusalOf({ network }: TraceCard): 'dropped' | 'rejected' {
+function refusalOf({ network }: TraceNic): 'dropped' | 'rejected' {
   return network.spec.type === 'ovn' ? 'dropped' : 'rejected';
 }
 
 /** Within the network of the second. */
-function cross(from: TraceCard, to: TraceCard): readonly TraceStep[] {
+function cross(from: TraceNic, to: TraceNic): readonly TraceStep[] {
   const { network, member } = to;
   const { type } = network.spec;
   const place = `network ${nameOf(to)}`;
@@ -76,7 +76,7 @@ function cross(from: TraceCard, to: TraceCard): readonly TraceStep[] {
   return [changeMembers(from, to)];
 }
 
-function changeMembers(from: TraceCard, { network, member }: TraceCard): TraceStep {
+function changeMembers(from: TraceNic, { network, member }: TraceNic): TraceStep {
   const { type, members = [] } = network.spec;
   const place = `network ${network.metadata.name}`;
   const between = `from ${from.member} to ${member}`;
@@ -93,7 +93,7 @@ function changeMembers(from: TraceCard, { network, member }: TraceCard): TraceSt
   return { place, what, end: 'unreachable' };
 }
 
-function leave(from: TraceCard, source: string): Way {
+function leave(from: TraceNic, source: string): Way {
   const { network, member } = from;
   if (!hasPolicies(network)) return { source, steps: cross(from, from) };
   const { hasNat, natAddress, routing } = familySettings(network, source);
@@ -104,7 +104,7 @@ function leave(from: TraceCard, source: string): Way {
   return { source: hasNat ? (natAddress ?? source) : source, steps };
 }
 
-function leaveOvn(from: TraceCard, source: string): Way {
+function leaveOvn(from: TraceNic, source: string): Way {
   const { spec, status } = from.network;
   const place = routerOf(from);
   const way = spec.ovn?.uplink === undefined ? undefined : status?.ovn;
@@ -128,7 +128,7 @@ function addressField(address: string): 'ipv4Address' | 'ipv6Address' {
   return address.includes(':') ? 'ipv6Address' : 'ipv4Address';
 }
 
-function enter(to: TraceCard, { source, isForwarded }: Journey): readonly TraceStep[] {
+function enter(to: TraceNic, { source, isForwarded }: Journey): readonly TraceStep[] {
   const { type, ovn } = to.network.spec;
   if (!hasPolicies(to.network)) return cross(to, to);
   const place = routerOf(to);
@@ -139,7 +139,7 @@ function enter(to: TraceCard, { source, isForwarded }: Journey): readonly TraceS
   return [{ place, what: `routes it into ${nameOf(to)}, if the network outside has a route there` }];
 }
 
-function changeBridges(from: TraceCard, to: TraceCard, { source, isForwarded }: Journey): Way {
+function changeBridges(from: TraceNic, to: TraceNic, { source, isForwarded }: Journey): Way {
   const place = from.member;
   const off = [from, to].find(({ network }) => !familySettings(network, source).routing);
   if (!isForwarded && off !== undefined) return { source, steps: [{ ...unrouted(off), place }] };
@@ -162,18 +162,18 @@ function familySettings(network: Network, address: string) {
   return { hasNat: nat ?? containsSubnet('fc00::/7', address), natAddress, routing };
 }
 
-function unrouted(card: TraceCard): TraceStep {
+function unrouted(nic: TraceNic): TraceStep {
   return {
-    place: routerOf(card),
-    what: `does not route this address family for ${nameOf(card)}: its routing is off`,
-    end: refusalOf(card),
+    place: routerOf(nic),
+    what: `does not route this address family for ${nameOf(nic)}: its routing is off`,
+    end: refusalOf(nic),
   };
 }
 
-function routerOf(card: TraceCard): string {
-  return card.network.spec.type === 'ovn' ? `router ${nameOf(card)}` : card.member;
+function routerOf(nic: TraceNic): string {
+  return nic.network.spec.type === 'ovn' ? `router ${nameOf(nic)}` : nic.member;
 }
 
-function nameOf({ network }: TraceCard): string {
+function nameOf({ network }: TraceNic): string {
   return network.metadata.name;
 }

@@ -1,34 +1,34 @@
 import { containsSubnet } from '../../base/net/subnets.ts';
-import { admitsNamespace, sayNotAdmitted, spansMembers } from '../network/network.ts';
+import { admitsNamespace, describeNotAdmitted, spansMembers } from '../network/network.ts';
 import { compilePolicy, hasPolicies } from '../policy/compile-policy.ts';
 import type { Direction } from '../policy/compiled-policy.ts';
 import { compileForwards } from '../policy/forwards.ts';
-import { judgePacket, type Packet } from '../policy/judge-packet.ts';
+import { evaluatePacket, type Packet } from '../policy/evaluate-packet.ts';
 import { findWay, type TraceStep } from './find-way.ts';
-import type { TraceCard, TraceWorld } from './trace-world.ts';
+import type { TraceNic, TraceWorld } from './trace-world.ts';
 
 /** Up to the step that ends it, if one does. */
 export type Trace = readonly TraceStep[];
 
 interface Leg {
-  readonly to: TraceCard | undefined;
+  readonly to: TraceNic | undefined;
   readonly packet: Packet;
-  /** The forward that has chosen the card. */
+  /** The forward that has chosen the NIC. */
   readonly step?: TraceStep;
 }
 
 /**
- * The way that the first packet of a connection would go, by the objects alone; one way for each target of a forward. Cards
+ * The way that the first packet of a connection would go, by the objects alone; one way for each target of a forward. NICs
  * that are not given are found by the packet's addresses, and who has none is outside.
  */
 export function tracePacket(
   world: TraceWorld,
   packet: Packet,
-  given: { readonly from?: TraceCard | undefined; readonly to?: TraceCard | undefined } = {},
+  given: { readonly from?: TraceNic | undefined; readonly to?: TraceNic | undefined } = {},
 ): readonly Trace[] {
-  const from = given.from ?? findCard(world, packet.source);
+  const from = given.from ?? findNic(world, packet.source);
   const forwarded = given.to === undefined ? findForwarded(world, packet, from) : undefined;
-  const legs = forwarded ?? [{ to: given.to ?? findCard(world, packet.destination, from), packet }];
+  const legs = forwarded ?? [{ to: given.to ?? findNic(world, packet.destination, from), packet }];
   return legs.map((leg) => {
     const steps = traceLeg(world, from, leg);
     const end = steps.findIndex((step) => step.end !== undefined);
@@ -36,33 +36,39 @@ export function tracePacket(
   });
 }
 
-function traceLeg(world: TraceWorld, from: TraceCard | undefined, { to, packet, step }: Leg): Trace {
+function traceLeg(world: TraceWorld, from: TraceNic | undefined, { to, packet, step }: Leg): Trace {
   const { source, steps } = findWay({ from, to, source: packet.source, isForwarded: step !== undefined });
-  const sends = from && { place: placeOf(from), what: `sends from ${packet.source}, ${describeCard(from)}` };
+  const sends = from && { place: placeOf(from), what: `sends from ${packet.source}, ${describeNic(from)}` };
   const barred = from && !admitsNamespace(from.network, from.namespace);
   return [
     sends ?? { place: 'outside', what: `sends from ${packet.source}` },
     ...(barred
-      ? [{ place: from.member, what: sayNotAdmitted(from.network, from.namespace), end: 'dropped' as const }]
+      ? [
+          {
+            place: from.member,
+            what: describeNotAdmitted(from.network, from.namespace),
+            end: 'dropped' as const,
+          },
+        ]
       : []),
     ...(step === undefined ? [] : [step]),
-    ...(from === undefined ? [] : judge(world, from, 'egress', packet)),
+    ...(from === undefined ? [] : evaluate(world, from, 'egress', packet)),
     ...(to === undefined ? findNobody(world, packet) : []),
     ...steps,
-    ...(to === undefined ? [] : judge(world, to, 'ingress', { ...packet, source })),
+    ...(to === undefined ? [] : evaluate(world, to, 'ingress', { ...packet, source })),
     arrive(to, packet),
   ];
 }
 
-function arrive(to: TraceCard | undefined, { destination }: Packet): TraceStep {
+function arrive(to: TraceNic | undefined, { destination }: Packet): TraceStep {
   if (to === undefined) return { place: 'outside', what: `${destination} is not the address of an instance` };
   const place = placeOf(to);
   return to.isRunning
-    ? { place, what: `receives it at ${destination}, ${describeCard(to)}` }
+    ? { place, what: `receives it at ${destination}, ${describeNic(to)}` }
     : { place, what: 'is not running', end: 'unreachable' };
 }
 
-/** An address of a network of ours that no card has. */
+/** An address of a network of ours that no NIC has. */
 function findNobody({ networks }: TraceWorld, { destination }: Packet): readonly TraceStep[] {
   const subnetsOf = ({ status }: (typeof networks)[number]) => [
     status?.ipv4Address ?? '',
@@ -84,22 +90,22 @@ function findNobody({ networks }: TraceWorld, { destination }: Packet): readonly
     : [{ place, what: `has no NIC with the address ${destination}`, end: 'unreachable' }];
 }
 
-function judge(
+function evaluate(
   world: TraceWorld,
-  card: TraceCard,
+  nic: TraceNic,
   direction: Direction,
   packet: Packet,
 ): readonly TraceStep[] {
-  const { network, member } = card;
+  const { network, member } = nic;
   if (!hasPolicies(network)) return [];
-  const cards = world.cards.filter(
+  const nics = world.nics.filter(
     (one) => one.network === network && (spansMembers(network) || one.member === member),
   );
-  const policy = compilePolicy({ ...world, cards, networkAcls: network.spec.acls ?? [] }, [card]);
-  const place = `${direction} of ${placeOf(card)}`;
+  const policy = compilePolicy({ ...world, nics, networkAcls: network.spec.acls ?? [] }, [nic]);
+  const place = `${direction} of ${placeOf(nic)}`;
   return [
     ...policy.problems.map((what) => ({ place, what })),
-    ...judgePacket(policy, card.id, direction, packet).map(({ action, origin }): TraceStep => {
+    ...evaluatePacket(policy, nic.id, direction, packet).map(({ action, origin }): TraceStep => {
       if (action === 'Allow') return { place, what: `allowed: ${origin}` };
       const end = action === 'Drop' ? 'dropped' : 'rejected';
       return { place, what: `${end}: ${origin}`, end };
@@ -110,18 +116,18 @@ function judge(
 function findForwarded(
   world: TraceWorld,
   packet: Packet,
-  from: TraceCard | undefined,
+  from: TraceNic | undefined,
 ): readonly Leg[] | undefined {
   const { destination, protocol, port = 0 } = packet;
   for (const network of world.networks) {
-    const cards = world.cards.filter((card) => card.network === network);
-    for (const { key, listenAddress, ports, targets } of compileForwards(network, world.forwards, cards)) {
+    const nics = world.nics.filter((nic) => nic.network === network);
+    for (const { key, listenAddress, ports, targets } of compileForwards(network, world.forwards, nics)) {
       const entry = ports?.find((one) => one.protocol === protocol && one.first <= port && port <= one.last);
       if (!containsSubnet(listenAddress, destination) || (ports !== undefined && entry === undefined))
         continue;
       const place = `forward ${key}`;
-      const legs = targets.map(({ address, card }) => ({
-        to: cards.find(({ id }) => id === card),
+      const legs = targets.map(({ address, nic }) => ({
+        to: nics.find(({ id }) => id === nic),
         packet: { ...packet, destination: address, port: entry?.targetPort ?? port },
         step: {
           place,
@@ -142,17 +148,17 @@ function findForwarded(
 }
 
 /** On a bridge that each member has by itself several may have the address: then the sender's neighbour is meant. */
-function findCard({ cards }: TraceWorld, address: string, from?: TraceCard): TraceCard | undefined {
-  const holders = cards.filter((card) =>
-    [...card.addresses, ...card.otherAddresses].some((one) => containsSubnet(one, address)),
+function findNic({ nics }: TraceWorld, address: string, from?: TraceNic): TraceNic | undefined {
+  const holders = nics.filter((nic) =>
+    [...nic.addresses, ...nic.otherAddresses].some((one) => containsSubnet(one, address)),
   );
   return holders.find(({ member }) => member === from?.member) ?? holders[0];
 }
 
-function placeOf({ namespace, instance }: TraceCard): string {
+function placeOf({ namespace, instance }: TraceNic): string {
   return `${namespace}/${instance}`;
 }
 
-function describeCard({ device, member, network }: TraceCard): string {
+function describeNic({ device, member, network }: TraceNic): string {
   return `NIC ${device} on ${network.metadata.name}, member ${member}`;
 }

@@ -7,19 +7,19 @@ import type { Profile } from '../generated/profile.ts';
 import { deviceId, nicHwaddr } from '../instance/device-names.ts';
 import { expandPresent } from '../instance/expand-instance.ts';
 import { defaultNamespace } from '../names.ts';
-import { cardOfPort } from '../policy/card-of-port.ts';
+import { nicOfPort } from '../policy/nic-of-port.ts';
 import type { PolicySources } from '../policy/compile-policy.ts';
-import type { PolicyCard } from '../policy/compiled-policy.ts';
+import type { PolicyNic } from '../policy/compiled-policy.ts';
 import { keyBeside, keyOf } from '../resource.ts';
 
 /** The objects that determine a packet's path. */
-export interface TraceWorld extends Omit<PolicySources, 'cards' | 'networkAcls'> {
+export interface TraceWorld extends Omit<PolicySources, 'nics' | 'networkAcls'> {
   readonly networks: readonly Network[];
-  readonly cards: readonly TraceCard[];
+  readonly nics: readonly TraceNic[];
   readonly forwards: readonly NetworkForward[];
 }
 
-export interface TraceCard extends PolicyCard {
+export interface TraceNic extends PolicyNic {
   readonly device: string;
   readonly network: Network;
   readonly member: string;
@@ -27,7 +27,7 @@ export interface TraceCard extends PolicyCard {
   readonly isIsolated: boolean;
 }
 
-interface CardSources {
+interface NicSources {
   readonly instances: readonly Instance[];
   readonly profiles: readonly Profile[];
   readonly networks: readonly Network[];
@@ -35,7 +35,7 @@ interface CardSources {
 }
 
 /** Of the instances that are placed. Where the cluster gives out no addresses, they are those that the instance shows. */
-export function listTraceCards({ instances, networks, ports, profiles }: CardSources): readonly TraceCard[] {
+export function listTraceNics({ instances, networks, ports, profiles }: NicSources): readonly TraceNic[] {
   const [profileOf, networkOf, portOf] = [byKey(profiles), byKey(networks), byKey(ports)];
   return instances.flatMap((instance) => {
     const { name, namespace = defaultNamespace, uid = '', labels = {} } = instance.metadata;
@@ -48,7 +48,7 @@ export function listTraceCards({ instances, networks, ports, profiles }: CardSou
       const port = portOf.get(keyBeside(instance, id));
       const { acls = [], hwaddr = nicHwaddr(uid, device), ipv4Routes = [], ipv6Routes = [] } = nic;
       const own = shown.filter((one) => one.network === nic.network).map(({ address }) => address);
-      const card: PolicyCard = {
+      const nicInfo: PolicyNic = {
         ...{ id, namespace, instance: name, labels, acls },
         addresses: [...new Set([nic.ipv4Address, nic.ipv6Address, ...own])].filter(
           (one) => one !== undefined,
@@ -57,7 +57,7 @@ export function listTraceCards({ instances, networks, ports, profiles }: CardSou
       };
       const stands = { isRunning: state === 'Running', isIsolated: nic.isolated === true };
       return {
-        ...(port === undefined ? card : cardOfPort(port, network)),
+        ...(port === undefined ? nicInfo : nicOfPort(port, network)),
         device,
         network,
         member,

@@ -28,8 +28,8 @@ import { admitRename } from './rename.ts';
 import { admitHeir, admitReplica, admitReplicaMode } from './replica.ts';
 import { admitReports } from './reports.ts';
 import { admitRestriction } from './restriction.ts';
-import { admitRoom } from './room.ts';
-import { admitStaleWish } from './stale-wish.ts';
+import { admitCapacity } from './capacity.ts';
+import { admitStaleRequest } from './stale-request.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 
 /** The settings of the cluster are one object, and without it nobody knows how many voters there should be. */
@@ -56,7 +56,7 @@ const rules: readonly AdmissionRule[] = [
   admitLiveTransfer,
   admitProtection,
   admitRename,
-  admitStaleWish,
+  admitStaleRequest,
   admitDefinition,
   admitPolicy,
   admitIdentity,
@@ -75,7 +75,7 @@ const rules: readonly AdmissionRule[] = [
   admitRestriction,
   admitLimitRange,
   admitQuota,
-  admitRoom,
+  admitCapacity,
 ];
 
 /** Runs all rules in order; each sees what the ones before it made of the object. */

@@ -10,7 +10,7 @@ import type { AdmissionRule } from './admission-rule.ts';
 
 const prefix = storagePrefix(musterGroup, backupSchedules.plural);
 
-/** Who says where backups go gets every Secret and the key of the authority: no right on the kind alone gives that. */
+/** Who says where backups go gets every Secret and the key of the CA: no right on the kind alone gives that. */
 export const admitBackupSchedule: AdmissionRule = ({ kind, place, object, user }, { authorizer }) => {
   if (kind.prefix !== prefix || object === undefined) return undefined;
   checkRight(authorizer, user, { verb: 'get', path: backupPath });

@@ -23,7 +23,7 @@ export const admitDefinition: AdmissionRule = (request, deps) => {
   const { kind, operation, object } = request;
   if (kind.prefix !== definitionPrefix || object === undefined) return undefined;
   const finalized = operation === 'create' ? withFinalizer(object) : object;
-  return { object: { ...finalized, status: judgeDefinition(finalized, deps) } };
+  return { object: { ...finalized, status: evaluateDefinition(finalized, deps) } };
 };
 
 function refuseForTerminating({ kind, operation }: AdmissionRequest): void {
@@ -39,7 +39,7 @@ function withFinalizer(object: JsonObject): JsonObject {
 }
 
 /** The status that a definition deserves beside the others that there are. */
-export function judgeDefinition(
+export function evaluateDefinition(
   object: JsonObject,
   { store, clock }: Pick<WriteDeps, 'clock' | 'store'>,
 ): JsonObject {

@@ -1,7 +1,7 @@
 import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { judgeQuorum } from '../../api/placement/evacuation.ts';
+import { evaluateQuorum } from '../../api/placement/evacuation.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
@@ -17,7 +17,7 @@ export const admitEvacuation: AdmissionRule = ({ kind, place, object, stored }, 
     return undefined;
   const { entries } = store.range(memberPrefix);
   const all = entries.map(({ value }) => decodeStoredJson(value) as Member); // validated when written
-  const { problem, reliesOn } = judgeQuorum(place.name, all);
+  const { problem, reliesOn } = evaluateQuorum(place.name, all);
   if (problem !== undefined)
     throw forbiddenWrite(
       kind,

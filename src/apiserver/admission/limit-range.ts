@@ -3,7 +3,7 @@ import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { formatBytes, parseBytes } from '../../api/formats/quantity.ts';
 import { resourcesOf, type ProfileClaim } from '../quota/compute-ledger.ts';
 import { instancePrefix, limitRangePrefix, profilePrefix } from '../quota/prefixes.ts';
-import { sayWhomToAsk } from '../quota/whom-to-ask.ts';
+import { describeWhomToAsk } from '../quota/whom-to-ask.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
@@ -56,7 +56,7 @@ function readRanges({ store }: WriteDeps, namespace: string): readonly Range[] {
   return store.range(`${limitRangePrefix}${namespace}/`).entries.flatMap(({ key, value }) => {
     const { spec } = decodeStoredJson(value) as { spec?: { limits?: Limits[] } }; // -- validated when written
     const name = key.slice(key.lastIndexOf('/') + 1);
-    const whomToAsk = (): string => sayWhomToAsk(store, key, namespace);
+    const whomToAsk = (): string => describeWhomToAsk(store, key, namespace);
     return (spec?.limits ?? []).map((limits) => ({ name, limits, whomToAsk }));
   });
 }

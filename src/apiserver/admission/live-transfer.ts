@@ -17,7 +17,7 @@ export const admitLiveTransfer: AdmissionRule = (
   if (group !== musterGroup || plural !== instances.plural || subresource !== undefined) return undefined;
   const [before, after] = [stored, object].map((one) => (one as unknown as Instance | undefined)?.spec); // validated before
   if (after?.live === undefined) return undefined;
-  // A wish that was left there comes to life again with another hold.
+  // A request that was left there comes to life again with another hold.
   const isNewRun = after.hold !== undefined && after.hold !== before?.hold;
   if (!isNewRun && isDeepStrictEqual(before?.live, after.live)) return undefined;
   // The other cluster does not know what it is called here, and reaches no third one through this.

@@ -8,7 +8,7 @@ const musterGroup = 'muster.dev';
 const userPrefix = 'system:member:';
 
 /** Why the change is not the member's to make; undefined when it is. */
-type Judge = (member: string, stored: JsonObject, object: JsonObject) => string | undefined;
+type RestrictionContext = (member: string, stored: JsonObject, object: JsonObject) => string | undefined;
 
 /**
  * A member's certificate writes what belongs to that member: what Kubernetes calls node restriction. Roles say
@@ -18,44 +18,44 @@ export const admitMemberScope: AdmissionRule = (request) => {
   const { user, kind, place, object, stored, subresource } = request;
   if (!user.groups.includes(membersGroup) || kind.served.group !== musterGroup) return undefined;
   const member = user.name.slice(userPrefix.length);
-  const judge = judges.get(`${kind.served.plural}/${subresource ?? ''}`);
+  const evaluate = judges.get(`${kind.served.plural}/${subresource ?? ''}`);
   const isUpdate = request.operation === 'update' && object !== undefined && stored !== undefined;
   const problem =
-    judge === undefined || !isUpdate
+    evaluate === undefined || !isUpdate
       ? 'a member may write only its own parts of an object'
-      : judge(member, stored, object);
+      : evaluate(member, stored, object);
   if (problem === undefined) return undefined;
   throw forbiddenWrite(kind, place.name, `User "${user.name}" may not change it: ${problem}`);
 };
 
-const judges: ReadonlyMap<string, Judge> = new Map([
-  ['cephclusters/status', judgeKeeper],
-  ['members/status', judgeMember],
-  ['instances/', judgeFinalizers],
-  ['instances/status', judgeInstance],
-  ['snapshots/', judgeFinalizers],
-  ['snapshots/status', judgePlaced],
-  ['images/status', judgeImage],
-  ['networks/status', judgeParts],
-  ['networkzones/status', judgeParts],
-  ['storagepools/status', judgeParts],
-  ['storagevolumes/', judgeFinalizers],
-  ['storagevolumes/status', judgeVolume],
+const judges: ReadonlyMap<string, RestrictionContext> = new Map([
+  ['cephclusters/status', evaluateKeeper],
+  ['members/status', evaluateMember],
+  ['instances/', evaluateFinalizers],
+  ['instances/status', evaluateInstance],
+  ['snapshots/', evaluateFinalizers],
+  ['snapshots/status', evaluatePlaced],
+  ['images/status', evaluateImage],
+  ['networks/status', evaluateParts],
+  ['networkzones/status', evaluateParts],
+  ['storagepools/status', evaluateParts],
+  ['storagevolumes/', evaluateFinalizers],
+  ['storagevolumes/status', evaluateVolume],
 ]);
 
-function judgeMember(member: string, stored: JsonObject): string | undefined {
+function evaluateMember(member: string, stored: JsonObject): string | undefined {
   const name = valueAt(stored, ['metadata', 'name']);
   return name === member ? undefined : 'it belongs to another member';
 }
 
-function judgeKeeper(member: string, stored: JsonObject, object: JsonObject): string | undefined {
+function evaluateKeeper(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const { report: _before, ...before } = asObject(stored['status']);
   const { report: _after, ...after } = asObject(object['status']);
   const isOwn = before['keeper'] === member && isDeepStrictEqual(before, after);
   return isOwn ? undefined : 'its keeper may write only status.report';
 }
 
-function judgePlaced(member: string, stored: JsonObject): string | undefined {
+function evaluatePlaced(member: string, stored: JsonObject): string | undefined {
   const placedOn = valueAt(stored, ['status', 'member']);
   return placedOn === member ? undefined : `the ${nameOfKind(stored)} is not on member ${member}`;
 }
@@ -66,8 +66,8 @@ const targetPhases: ReadonlyMap<unknown, readonly unknown[]> = new Map([
   ['Finishing', ['Finishing', 'Copied', 'Failed']],
 ]);
 
-function judgeInstance(member: string, stored: JsonObject, object: JsonObject): string | undefined {
-  const problem = judgePlaced(member, stored);
+function evaluateInstance(member: string, stored: JsonObject, object: JsonObject): string | undefined {
+  const problem = evaluatePlaced(member, stored);
   if (
     problem === undefined ||
     [isFarewell, isStandbyReport, isSpareReport].some((isSo) => isSo(member, stored, object))
@@ -81,8 +81,8 @@ function judgeInstance(member: string, stored: JsonObject, object: JsonObject): 
   return isOwn ? undefined : 'the target of a move may report only the progress of its copy';
 }
 
-function judgeVolume(member: string, stored: JsonObject, object: JsonObject): string | undefined {
-  const problem = judgePlaced(member, stored);
+function evaluateVolume(member: string, stored: JsonObject, object: JsonObject): string | undefined {
+  const problem = evaluatePlaced(member, stored);
   if (problem === undefined || valueAt(stored, ['status', 'move', 'to']) !== member) return problem;
   const [before, after] = [splitProgress(stored), splitProgress(object)];
   const isOwn =
@@ -137,31 +137,31 @@ function nameOfKind({ kind }: JsonObject): string {
 }
 
 /** A host says that nothing is left of it by taking the finalizer away; nothing else is its to change. */
-function judgeFinalizers(member: string, stored: JsonObject, object: JsonObject): string | undefined {
-  const problem = judgePlaced(member, stored);
+function evaluateFinalizers(member: string, stored: JsonObject, object: JsonObject): string | undefined {
+  const problem = evaluatePlaced(member, stored);
   if (problem !== undefined) return problem;
   const same = isDeepStrictEqual(withoutFinalizers(stored), withoutFinalizers(object));
   return same ? undefined : `a member may change only the finalizers of ${nameOfKind(stored)}s`;
 }
 
 /** The host that imports an image says what it is; the others say only what they have of it. */
-function judgeImage(member: string, stored: JsonObject, object: JsonObject): string | undefined {
+function evaluateImage(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const importer = valueAt(stored, ['spec', 'source', 'member']) ?? valueAt(stored, ['status', 'importer']);
-  if (importer !== member) return judgeParts(member, stored, object);
+  if (importer !== member) return evaluateParts(member, stored, object);
   // With a new version, the copies that others have of the old one count no more.
   const [before, after] = [stored, object].map((image) => valueAt(image, ['status', 'digest']));
   const isNewVersion = before !== undefined && before !== after && othersOf(member, object).length === 0;
-  return isNewVersion ? undefined : judgeEntries(member, stored, object);
+  return isNewVersion ? undefined : evaluateEntries(member, stored, object);
 }
 
-function judgeParts(member: string, stored: JsonObject, object: JsonObject): string | undefined {
+function evaluateParts(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const { members: _before, ...before } = asObject(stored['status']);
   const { members: _after, ...after } = asObject(object['status']);
   if (!isDeepStrictEqual(before, after)) return 'a member may change only its own entry of status.members';
-  return judgeEntries(member, stored, object);
+  return evaluateEntries(member, stored, object);
 }
 
-function judgeEntries(member: string, stored: JsonObject, object: JsonObject): string | undefined {
+function evaluateEntries(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const same = isDeepStrictEqual(othersOf(member, stored), othersOf(member, object));
   return same ? undefined : 'a member may not change the entries of other members in status.members';
 }

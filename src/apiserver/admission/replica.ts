@@ -70,7 +70,7 @@ export const admitReplica: AdmissionRule = (request, { store }) => {
   if (object === undefined || subresource !== undefined || entry === undefined) return undefined;
   const isReplication = isReplicating(request, object);
   const namespace = decodeStoredJson(entry.value) as KubernetesObject; // validated when written
-  const problem = isReplication ? judgeReplication(request, namespace) : judgeOther(request, namespace);
+  const problem = isReplication ? evaluateReplication(request, namespace) : evaluateOther(request, namespace);
   if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
   // A promotion in this very moment comes before it, or after.
   return isReplication ? { conditions: [{ key: entry.key, revision: entry.revision }] } : undefined;
@@ -82,7 +82,7 @@ function isReplicating({ user, stored }: AdmissionRequest, object: JsonObject): 
   return [standbySinceAnnotation, replicatedAtAnnotation].some((key) => before?.[key] !== after?.[key]);
 }
 
-function judgeReplication(
+function evaluateReplication(
   { user, object = {} }: AdmissionRequest,
   namespace: KubernetesObject,
 ): string | undefined {
@@ -95,7 +95,7 @@ function judgeReplication(
     : `namespace ${name} accepts replicas only from the link in its replica.cluster`;
 }
 
-function judgeOther(
+function evaluateOther(
   { user, kind, object, stored }: AdmissionRequest,
   namespace: KubernetesObject,
 ): string | undefined {

@@ -7,14 +7,14 @@ import { controllersGroup, membersGroup, restrictionName } from '../../api/names
 import {
   findViolations,
   isRestrictedKind,
-  sayViolation,
-  type Judge,
+  describeViolation,
+  type RestrictionContext,
   type Violation,
 } from '../../api/access/restriction.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import type { User } from '../authn/user.ts';
 import { instanceSetPrefix, restrictionPrefix } from '../quota/prefixes.ts';
-import { sayWhomToAsk } from '../quota/whom-to-ask.ts';
+import { describeWhomToAsk } from '../quota/whom-to-ask.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { storageKey } from '../registry/storage-key.ts';
 import { type JsonObject, valueAt } from '../../base/json-object.ts';
@@ -26,7 +26,7 @@ const mostTold = 5;
 
 /**
  * Refuses what a write adds against the Restriction of its namespace. What the object had before is let through, or one
- * that a tightened Restriction has overtaken could not be stopped, nor mended step by step.
+ * that a tightened Restriction has overtaken could not be stopped, nor fixed step by step.
  */
 export const admitRestriction: AdmissionRule = (request, deps) => {
   const { kind, place, object, stored } = request;
@@ -37,18 +37,22 @@ export const admitRestriction: AdmissionRule = (request, deps) => {
   const key = keyIn(namespace);
   // Also where there is none: one that another member has just made holds here too.
   const admitted = { conditions: [{ key, revision: deps.store.get(key)?.revision ?? 0 }] };
-  const judge = readJudge(deps, namespace);
-  if (judge === undefined) return admitted;
-  const added = findAdded(request, object, judge);
+  const evaluate = readRestrictionContext(deps, namespace);
+  if (evaluate === undefined) return admitted;
+  const added = findAdded(request, object, evaluate);
   const refused = added.filter((found) => !isExcused(found, request, deps));
   if (refused.length === 0) return admitted;
-  throw forbiddenWrite(kind, place.name, sayRefusal(refused, judge.allowed, namespace, deps));
+  throw forbiddenWrite(kind, place.name, describeRefusal(refused, evaluate.allowed, namespace, deps));
 };
 
-function findAdded(request: AdmissionRequest, object: JsonObject, judge: Judge): readonly Violation[] {
+function findAdded(
+  request: AdmissionRequest,
+  object: JsonObject,
+  evaluate: RestrictionContext,
+): readonly Violation[] {
   const { kind, stored } = request;
   const find = (one: JsonObject): readonly Violation[] =>
-    findViolations({ ...one, kind: kind.served.kind } as unknown as KubernetesObject, judge); // validated before admission
+    findViolations({ ...one, kind: kind.served.kind } as unknown as KubernetesObject, evaluate); // validated before admission
   const known = Map.groupBy(
     stored === undefined || isNewTemplate(request) ? [] : find(stored),
     ({ asked }) => asked,
@@ -72,13 +76,13 @@ export function checkMayTakeOut(
   { kind, user, place: { namespace = '', name } }: Pick<AdmissionRequest, 'kind' | 'place' | 'user'>,
   deps: WriteDeps,
 ): void {
-  const allowed = readJudge(deps, namespace)?.allowed;
+  const allowed = readRestrictionContext(deps, namespace)?.allowed;
   if (allowed === undefined || allowed.backups === true || maySetRestrictions(user, deps)) return;
   const violation: Violation = { rule: 'backups', asked: 'the content of a snapshot' };
-  throw forbiddenWrite(kind, name, sayRefusal([violation], allowed, namespace, deps));
+  throw forbiddenWrite(kind, name, describeRefusal([violation], allowed, namespace, deps));
 }
 
-/** A set deletes its replicas for a new template, and could not make them again from one that is half mended. */
+/** A set deletes its replicas for a new template, and could not make them again from one that is half fixed. */
 function isNewTemplate({ kind, object = {}, stored = {} }: AdmissionRequest): boolean {
   const path = ['spec', 'template'];
   return (
@@ -86,7 +90,7 @@ function isNewTemplate({ kind, object = {}, stored = {} }: AdmissionRequest): bo
   );
 }
 
-function readJudge({ store }: WriteDeps, namespace: string): Judge | undefined {
+function readRestrictionContext({ store }: WriteDeps, namespace: string): RestrictionContext | undefined {
   const { get } = viewStore(store);
   const allowed = get(restrictions, { namespace, name: restrictionName })?.spec;
   return (
@@ -123,15 +127,15 @@ function maySetRestrictions(user: User, { authorizer }: WriteDeps): boolean {
     .isAllowed;
 }
 
-function sayRefusal(
+function describeRefusal(
   violations: readonly Violation[],
   allowed: RestrictionSpec,
   namespace: string,
   { store }: WriteDeps,
 ): string {
-  const told = violations.slice(0, mostTold).map((one) => sayViolation(one, allowed));
+  const told = violations.slice(0, mostTold).map((one) => describeViolation(one, allowed));
   const more = violations.length > mostTold ? ` and ${violations.length - mostTold} more` : '';
-  const whom = sayWhomToAsk(store, keyIn(namespace), namespace);
+  const whom = describeWhomToAsk(store, keyIn(namespace), namespace);
   return `the Restriction of namespace ${namespace} does not allow ${told.join(', ')}${more}; ${whom}`;
 }
 

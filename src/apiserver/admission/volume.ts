@@ -29,12 +29,12 @@ export const admitVolumeSize: AdmissionRule = ({ kind: { served }, object, store
   const [before, after] = [stored, object] as unknown as (StorageVolume | undefined)[]; // validated before
   const size = after?.spec.size;
   if (size === undefined || size === before?.spec.size) return undefined;
-  const problem = judgeSize(size, before);
+  const problem = evaluateSize(size, before);
   if (problem === undefined) return undefined;
   throw invalidObject(served, place.name, [fieldCause.invalid('spec.size', size, problem)]);
 };
 
-function judgeSize(size: string, before: StorageVolume | undefined): string | undefined {
+function evaluateSize(size: string, before: StorageVolume | undefined): string | undefined {
   if (/^[1-9]\d{0,3}$/.test(size)) return `a size without a unit is in bytes; write ${size}MiB or ${size}GiB`;
   // A size that it never reached may be taken back.
   const isFixed = before?.spec.contentType === 'block' && isTrue(before.status, 'Ready');

@@ -49,7 +49,7 @@ const secretResources = new Set([
   '/serviceaccounts/token',
 ]);
 
-/** Whatever the policy says: what opens doors is never written down. Paths that are no resources have no policy for bodies. */
+/** Whatever the policy says: what opens listeners is never written down. Paths that are no resources have no policy for bodies. */
 function holdsSecrets(info: RequestInfo | undefined): boolean {
   if (!info?.isResource) return true;
   const { group, resource, subresource } = info;

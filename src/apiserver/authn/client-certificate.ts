@@ -42,7 +42,7 @@ interface Identity {
 
 /**
  * TLS has proven that the client holds the certificate's key; this checks who vouches for it. The certificate counts
- * while an authority of the cluster counts that signed it itself. Members and their controllers may come with one that
+ * while a CA of the cluster counts that signed it itself. Members and their controllers may come with one that
  * is out of date, so that an expired certificate never stops the cluster; people may not.
  */
 export function createCertificateAuthenticator(deps: CertificateAuthenticatorDeps): Authenticator {
@@ -77,7 +77,7 @@ function createAuthoritiesReader(read: () => readonly string[]): () => readonly 
   };
 }
 
-/** An authority that has been exchanged ends the connections of those whom it has vouched for. */
+/** An CA that has been exchanged ends the connections of those whom it has vouched for. */
 function recall(known: Identity | undefined, authorities: readonly X509Certificate[]): Identity | undefined {
   if (known?.authority === undefined) return known;
   return authorities.includes(known.authority) ? known : undefined;
@@ -115,7 +115,7 @@ function identify(
 }
 
 /**
- * A member is known by its key: it may have been away while the authority was exchanged, and has to be let in to learn
+ * A member is known by its key: it may have been away while the CA was exchanged, and has to be let in to learn
  * of that. It is no more than that by a certificate that nobody vouches for.
  */
 function groupsOfMember(

@@ -77,7 +77,7 @@ export function buildLinkContext({ own }: LinkRecord): SecureContext | undefined
 
 /** What the client has asked for in its handshake; empty where it has named nothing. */
 export function serverNameOf(connection: Certified | undefined): string {
-  const { servername } = (connection ?? {}) as { readonly servername?: unknown }; // of TLS, and not of the inner door
+  const { servername } = (connection ?? {}) as { readonly servername?: unknown }; // of TLS, and not of the internal listener
   return typeof servername === 'string' ? servername : '';
 }
 

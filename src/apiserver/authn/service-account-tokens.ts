@@ -55,7 +55,7 @@ interface ReadToken {
 
 /**
  * Only the cluster's own API servers issue and read these tokens, so that one secret does for both. It is derived
- * from the key of the cluster's authority, which every member has: RFC 5869.
+ * from the key of the cluster's CA, which every member has: RFC 5869.
  */
 export function deriveTokenKey(authorityKeyPem: string): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', authorityKeyPem, '', 'muster service account tokens', 32));
@@ -66,7 +66,7 @@ const prefixes = {
   serviceAccounts: storagePrefix('', 'serviceaccounts'),
 };
 
-/** The first key signs, and each of them counts: there is a second one while the authority is exchanged. */
+/** The first key signs, and each of them counts: there is a second one while the CA is exchanged. */
 export type TokenKeys = () => readonly [Uint8Array, ...Uint8Array[]];
 
 /** Tokens in Kubernetes' form. They are revoked by deleting what they are bound to: nothing else is stored. */
@@ -93,8 +93,8 @@ export function createServiceAccountTokens(
       const { namespace, serviceaccount, secret } = claims;
       const account = find(store, prefixes.serviceAccounts, namespace, serviceaccount);
       const holder = secret === undefined ? undefined : find(store, prefixes.secrets, namespace, secret);
-      const isVoid = account === undefined || (secret !== undefined && holder === undefined);
-      if (isVoid || (isLasting && !holds(holder, token))) throw unauthorized();
+      const isRevoked = account === undefined || (secret !== undefined && holder === undefined);
+      if (isRevoked || (isLasting && !holds(holder, token))) throw unauthorized();
       return { ...userOfAccount(namespace, serviceaccount.name), uid: serviceaccount.uid };
     },
   };

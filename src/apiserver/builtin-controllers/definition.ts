@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { definitionFinalizer, judgeDefinition } from '../admission/definition.ts';
+import { definitionFinalizer, evaluateDefinition } from '../admission/definition.ts';
 import type { StoredEntry } from '../../consensus/store/store.ts';
 import { asDefinition, isEstablished } from '../registry/definition-kinds.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
@@ -23,16 +23,16 @@ export async function cleanUpDefinitions(context: ControllerContext): Promise<vo
   for (const entry of context.store.range(definitionPrefix).entries) {
     const object = kind.codec.decode(entry);
     const { deletionTimestamp, finalizers = [] } = metadataOf(object);
-    if (deletionTimestamp === undefined) await judgeAgain(context, { kind, entry, object });
+    if (deletionTimestamp === undefined) await evaluateAgain(context, { kind, entry, object });
     else if (finalizers.includes(definitionFinalizer)) await removeObjects(context, { kind, entry, object });
   }
 }
 
 /** The definition that had the names may be gone by now. */
-async function judgeAgain(context: ControllerContext, stored: StoredDefinition): Promise<void> {
+async function evaluateAgain(context: ControllerContext, stored: StoredDefinition): Promise<void> {
   const { object } = stored;
   if (isEstablished(asDefinition(object))) return;
-  const judged = { ...object, status: judgeDefinition(object, context) };
+  const judged = { ...object, status: evaluateDefinition(object, context) };
   if (!isDeepStrictEqual(judged, object)) await editStored(context, stored, judged);
 }
 

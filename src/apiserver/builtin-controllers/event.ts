@@ -59,7 +59,7 @@ export function createEventExpiry(
   return {
     close,
     async expireEvents(context) {
-      // An event that is repeated in this very moment breaks the batch, which the next pass makes anew.
+      // An event that is repeated in this very moment breaks the batch, which the next pass makes again.
       const forget = (keys: readonly string[]): Promise<void> =>
         deleteEntries(
           context,

@@ -54,7 +54,7 @@ async function runControllers(deps: ControllerDeps, term: number, signal: AbortS
     collectGarbage,
     countQuotas,
     open(createEventExpiry(store)).expireEvents,
-    open(createTokenSecrets(store)).keepTokenSecrets,
+    open(createTokenSecrets(store)).reconcileTokenSecrets,
     createSessionSweep(),
   ];
   while (!signal.aborted) {

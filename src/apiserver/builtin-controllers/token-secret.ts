@@ -17,14 +17,14 @@ interface TokenSecrets {
    * Fills Secrets that ask for the token of a ServiceAccount, and deletes those whose ServiceAccount is not there: as
    * Kubernetes does, which tools rely on that log in for good.
    */
-  readonly keepTokenSecrets: (context: ControllerContext) => Promise<void>;
+  readonly reconcileTokenSecrets: (context: ControllerContext) => Promise<void>;
   close(): void;
 }
 
 const secretPrefix = storagePrefix('', 'secrets');
 const isAsking = (entry: StoredEntry | undefined): boolean => mentions(entry, `"${tokenSecret.type}"`);
 
-/** Looks at them only after one of them, a ServiceAccount or the authority of the cluster has changed. */
+/** Looks at them only after one of them, a ServiceAccount or the CA of the cluster has changed. */
 export function createTokenSecrets(store: StoreReader): TokenSecrets {
   const seen: { isStale: boolean; authorities?: readonly string[] } = { isStale: true };
   const expire = (): void => {
@@ -39,7 +39,7 @@ export function createTokenSecrets(store: StoreReader): TokenSecrets {
   const accounts = storagePrefix('', 'serviceaccounts');
   const closeAccounts = followPrefix(store, accounts, { reset: expire, change: expire });
   return {
-    async keepTokenSecrets(context) {
+    async reconcileTokenSecrets(context) {
       const authorities = context.authorities();
       const kind = context.registry.find('', 'v1', 'secrets');
       if (kind === undefined || (!seen.isStale && seen.authorities === authorities)) return;
@@ -47,7 +47,7 @@ export function createTokenSecrets(store: StoreReader): TokenSecrets {
       const results = [];
       // One after the other, as all controllers here; one that cannot be written keeps no other from its turn.
       for (const entry of store.range(secretPrefix).entries.filter(isAsking)) {
-        results.push(...(await Promise.allSettled([keepTokenSecret(context, kind, entry)])));
+        results.push(...(await Promise.allSettled([reconcileTokenSecret(context, kind, entry)])));
       }
       const failed = results.find((result) => result.status === 'rejected');
       if (failed === undefined) return;
@@ -61,7 +61,7 @@ export function createTokenSecrets(store: StoreReader): TokenSecrets {
   };
 }
 
-async function keepTokenSecret(
+async function reconcileTokenSecret(
   context: ControllerContext,
   kind: ResourceKind,
   entry: StoredEntry,
@@ -122,7 +122,7 @@ async function fill(
   };
 }
 
-/** Not one of an authority that the cluster has exchanged since, nor that of whom the Secret has named before. */
+/** Not one of a CA that the cluster has exchanged since, nor that of whom the Secret has named before. */
 async function isTokenOf(uid: string, tokens: ControllerContext['tokens'], token: unknown): Promise<boolean> {
   if (asText(token) === '') return false;
   try {

@@ -4,7 +4,7 @@ import { tooManyRequests } from './flow-control.ts';
 /** Who sends a body: nobody knows, somebody who has logged in, or a member or its controllers. */
 export type BodySender = 'cluster' | 'strangers' | 'users';
 
-interface Room {
+interface BodyQuota {
   /** Of one body. */
   readonly maxBytes: number;
   readonly perAddressBytes: number;
@@ -17,7 +17,7 @@ const kilobyte = 1_024;
 const megabyte = kilobyte * kilobyte;
 const largestBytes = 3 * megabyte; // what the Kubernetes API server takes
 
-export const bodyRooms: Readonly<Record<BodySender, Room>> = {
+export const bodyQuotas: Readonly<Record<BodySender, BodyQuota>> = {
   // What hosts send that want to join has two kilobytes.
   strangers: {
     ...{ maxBytes: 64 * kilobyte, perAddressBytes: megabyte, totalBytes: 16 * megabyte },
@@ -36,7 +36,7 @@ export const bodyRooms: Readonly<Record<BodySender, Room>> = {
 
 /** The memory that one request body uses, from its first byte until the request ends. */
 export interface BodyHold extends Disposable {
-  readonly room: Room;
+  readonly capacity: BodyQuota;
   /** Throws if the budget does not allow this many more bytes. */
   take(bytes: number): void;
   /** Sets the sender's class, once that is known. */
@@ -58,14 +58,14 @@ export function createBodyBudget(): { open(address: string): BodyHold } {
         state.bytes = 0;
       };
       return {
-        get room() {
-          return bodyRooms[state.sender];
+        get capacity() {
+          return bodyQuotas[state.sender];
         },
         take(bytes) {
-          const { perAddressBytes, totalBytes } = bodyRooms[state.sender];
+          const { perAddressBytes, totalBytes } = bodyQuotas[state.sender];
           const { total, of } = held[state.sender].with(address);
           if (of + bytes > perAddressBytes) throw tooManyRequests();
-          if (total + bytes > totalBytes) throw noRoom();
+          if (total + bytes > totalBytes) throw overCapacity();
           held[state.sender].add(address, bytes);
           state.bytes += bytes;
         },
@@ -96,7 +96,7 @@ class Held {
   }
 }
 
-function noRoom(): Error {
+function overCapacity(): Error {
   const message = 'the memory for request bodies is in use by other requests';
   return apiError('ServiceUnavailable', message, { retryAfterSeconds: 1 });
 }

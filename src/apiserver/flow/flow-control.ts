@@ -12,7 +12,7 @@ export interface FlowControl {
   /** Throws `TooManyRequests`. Call the returned function once, when the request ends. */
   enter(user: User, info: RequestInfo, isStream: boolean): () => void;
   /** Like `enter`, for public paths that need no authentication. */
-  enterAsStranger(address: string): () => void;
+  enterUnauthenticated(address: string): () => void;
   /** Like `enter`, for a linked cluster on a public path. Starts and fencing depend on these requests, so they have their own limit. */
   enterAsLink(name: string): () => void;
   usage(): readonly LevelUsage[];
@@ -56,7 +56,7 @@ export function createFlowControl(limits = flowLimits): FlowControl {
       if (level === undefined) return () => undefined;
       return isStream ? level.openStream(user.name) : level.begin(user.name);
     },
-    enterAsStranger: (address) => levels.get('strangers')?.begin(address) ?? (() => undefined),
+    enterUnauthenticated: (address) => levels.get('strangers')?.begin(address) ?? (() => undefined),
     enterAsLink: (name) => levels.get('links')?.begin(name) ?? (() => undefined),
     usage: () => [...levels.values()].map((level) => level.usage()),
   };

@@ -110,8 +110,8 @@ function limitWarnings(texts: readonly string[]): readonly string[] {
   const length = texts.reduce((sum, text) => sum + text.length, 0);
   if (length <= maxWarnings.total) return texts;
   const cut = texts.map((text) => text.slice(0, maxWarnings.each));
-  let room = maxWarnings.total;
-  return cut.filter((text) => (room -= text.length) >= 0);
+  let capacity = maxWarnings.total;
+  return cut.filter((text) => (capacity -= text.length) >= 0);
 }
 
 function escapeQuoted(text: string): string {

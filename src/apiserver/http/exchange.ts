@@ -59,7 +59,7 @@ export interface Exchange {
 /** The connection below; HTTP/2 hides it behind a proxy that lacks the certificate methods. */
 export function connectionOf(request: AnyRequest): Certified | undefined {
   const stream = 'stream' in request ? request.stream : undefined;
-  return (stream === undefined ? request.socket : stream.session?.socket) as Certified | undefined; // of TLS, or of the inner door
+  return (stream === undefined ? request.socket : stream.session?.socket) as Certified | undefined; // of TLS, or of the internal listener
 }
 
 export function headerOf(request: AnyRequest, name: string): string | undefined {

@@ -3,7 +3,7 @@ import type { Exchange } from './exchange.ts';
 
 /** Reads the whole body, or refuses it as soon as it is known to be too large, too slow, or one too many. */
 export async function readBody({ request, signal, log, body, clock }: Exchange): Promise<Buffer> {
-  const { maxBytes, withinMs } = body.room;
+  const { maxBytes, withinMs } = body.capacity;
   if (Number(request.headers['content-length'] ?? 0) > maxBytes) throw tooLarge(maxBytes);
   const chunks: Buffer[] = [];
   const state = { size: 0 };

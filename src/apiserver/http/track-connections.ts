@@ -4,7 +4,7 @@ import type { Clock } from '../../base/clock.ts';
 
 export interface Connections {
   /** Closes the connections that are no longer authorized, with their watches. */
-  cut(isVoid: (socket: TLSSocket) => boolean): void;
+  cut(isRevoked: (socket: TLSSocket) => boolean): void;
   /** Ends each connection gracefully, so that pending data arrives, and then destroys it. */
   close(clock: Clock): Promise<void>;
 }
@@ -25,8 +25,8 @@ export function trackConnections(server: Http2SecureServer): Connections {
     session.once('close', () => sessions.delete(session));
   });
   return {
-    cut(isVoid) {
-      for (const socket of sockets) if (isVoid(socket)) socket.destroy();
+    cut(isRevoked) {
+      for (const socket of sockets) if (isRevoked(socket)) socket.destroy();
     },
     async close(clock) {
       const closed = Promise.all(

@@ -9,11 +9,11 @@ import type { ResourceKind } from '../registry/resource-kind.ts';
 import { eventPrefix, type ObjectPlace } from '../registry/storage-key.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 import { valueAt, type JsonObject } from '../../base/json-object.ts';
-import { compareUse, type CountedWrite, type Difference } from './judge-write.ts';
+import { compareUse, type CountedWrite, type Difference } from './evaluate-write.ts';
 import { buildStatus, formatUse, type Quota, type QuotaLimit, type Quotas } from './quotas.ts';
 import { imagePrefix, quotaPrefix, restrictionPrefix, snapshotPrefix } from './prefixes.ts';
 import { findOriginSize } from './origin-size.ts';
-import { sayWhomToAsk } from './whom-to-ask.ts';
+import { describeWhomToAsk } from './whom-to-ask.ts';
 import { abandonsRename, beginsRename } from './rename-allowance.ts';
 
 interface QuotaDeps {
@@ -48,7 +48,7 @@ export async function commitWithinQuotas(
   if (counted === undefined || deps.quotas.of(counted.place.namespace).length === 0) {
     return commitWrite(deps, write, signal);
   }
-  const first = judge(deps, counted);
+  const first = evaluate(deps, counted);
   if (first.refusal === undefined && first.companions.length === 0) return commitWrite(deps, write, signal);
   return deps.quotas.inTurn(counted.place.namespace, () => commitCounted(deps, { write, counted }, signal));
 }
@@ -59,7 +59,7 @@ async function commitCounted(
   signal: AbortSignal,
 ): Promise<WriteResult> {
   for (let attempt = 1; ; attempt += 1) {
-    const { refusal, companions, conditions } = judge(deps, counted);
+    const { refusal, companions, conditions } = evaluate(deps, counted);
     // What was deleted on another member a moment ago may not have arrived here.
     if (refusal !== undefined && attempt > 1) throw refusal;
     if (refusal === undefined) {
@@ -111,7 +111,7 @@ interface Finding extends Difference {
   readonly limit: QuotaLimit;
 }
 
-function judge({ quotas, store }: QuotaDeps, write: CountedWrite): Judgement {
+function evaluate({ quotas, store }: QuotaDeps, write: CountedWrite): Judgement {
   const judgement: Judgement = { companions: [], conditions: [] };
   for (const quota of quotas.of(write.place.namespace)) {
     const findings = quota.limits.map((limit): Finding => {
@@ -129,7 +129,7 @@ function judge({ quotas, store }: QuotaDeps, write: CountedWrite): Judgement {
     const { key, revision } = quota.entry;
     const problem = findProblem(quota, write, findings, beginsRename(write, store));
     if (problem !== undefined) {
-      const whole = `${problem}; ${sayWhomToAsk(store, key, quota.namespace)}`;
+      const whole = `${problem}; ${describeWhomToAsk(store, key, quota.namespace)}`;
       const isUnlimited = findings.some((one) => one.isUnlimited);
       const cause = isUnlimited ? { reason: limitRequiredCause, message: problem } : undefined;
       return { ...judgement, refusal: forbiddenWrite(write.kind, write.place.name, whole, cause) };

@@ -2,7 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import type { CountedWrite } from './judge-write.ts';
+import type { CountedWrite } from './evaluate-write.ts';
 import { instancePrefix, snapshotPrefix, volumePrefix } from './prefixes.ts';
 import { sizeOf, type UsageIndex } from './usage-index.ts';
 

@@ -87,7 +87,7 @@ export function readLimits({ spec }: JsonObject): readonly QuotaLimit[] {
     const measure = findMeasure(name);
     const text = String(value);
     const nanos = parseQuantity(text);
-    // Both are refused at the door; what another release has let in counts nothing.
+    // Both are refused at the listener; what another release has let in counts nothing.
     if (measure === undefined || nanos === undefined) return [];
     const number = Number(nanos / nanosPerUnit) + Number(nanos % nanosPerUnit) / Number(nanosPerUnit);
     return [{ name, text, hard: number, measure }];

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import type { CountedWrite } from './judge-write.ts';
+import type { CountedWrite } from './evaluate-write.ts';
 import { instancePrefix } from './prefixes.ts';
 
 /**

@@ -12,7 +12,7 @@ const clusterKey = storagePrefix(musterGroup, clusters.plural) + clusterName;
 const longestContact = 200;
 
 /** The end of each refusal by a limit: the contact on the limit at that key, else on its Namespace, else on the Cluster. */
-export function sayWhomToAsk(store: StoreReader, limitKey: string, namespace: string): string {
+export function describeWhomToAsk(store: StoreReader, limitKey: string, namespace: string): string {
   for (const key of [limitKey, namespacePrefix + namespace, clusterKey]) {
     const entry = store.get(key);
     if (entry === undefined) continue;

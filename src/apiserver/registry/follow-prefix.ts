@@ -33,7 +33,7 @@ export function followPrefix(store: StoreReader, prefix: string, follower: Prefi
   };
 }
 
-/** The same for a cache that takes one entry after the other; `clear` empties it before it is filled anew. */
+/** The same for a cache that takes one entry after the other; `clear` empties it before it is filled again. */
 export function followEntries(
   store: StoreReader,
   prefix: string,

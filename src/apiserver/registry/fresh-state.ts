@@ -39,7 +39,7 @@ export async function withFreshState<T>(
 
 /**
  * For a write that would change nothing of `entry`. No commit compares that with the store, and a member that lags or is cut off would
- * say yes to a wish that only its cache fulfils.
+ * say yes to a request that only its cache fulfils.
  */
 export async function requireNewest(
   store: Store,

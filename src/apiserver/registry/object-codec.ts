@@ -39,7 +39,7 @@ export function createObjectCodec(schema: KindSchema, versions: CodecVersions): 
   const known = new WeakMap<StoredEntry, Known>();
   const recent = createRecent();
   const remembered = (entry: StoredEntry): JsonObject | undefined => known.get(entry)?.decoded?.deref();
-  const decodeAnew = (entry: StoredEntry, isKept: boolean): JsonObject => {
+  const decodeUncached = (entry: StoredEntry, isKept: boolean): JsonObject => {
     // The schema may have changed since the object was written.
     const bare = decodeStoredJson(entry.value) as JsonObject;
     const stored = versions.form?.fromStored(bare) ?? bare;
@@ -52,14 +52,15 @@ export function createObjectCodec(schema: KindSchema, versions: CodecVersions): 
     known.set(entry, { metadataAt, ...(isKept ? { decoded: new WeakRef(decoded) } : {}) });
     return decoded;
   };
-  const open = (entry: StoredEntry): JsonObject => recent.keep(remembered(entry) ?? decodeAnew(entry, true));
+  const open = (entry: StoredEntry): JsonObject =>
+    recent.keep(remembered(entry) ?? decodeUncached(entry, true));
   const placesIn = (entry: StoredEntry): Known | undefined => {
     if (!known.has(entry)) open(entry);
     return known.get(entry);
   };
   return {
     decode: open,
-    glance: (entry) => remembered(entry) ?? decodeAnew(entry, false),
+    glance: (entry) => remembered(entry) ?? decodeUncached(entry, false),
     pieces(entry) {
       const metadataAt = placesIn(entry)?.metadataAt;
       if (metadataAt === undefined) return [Buffer.from(encodeJson(open(entry)))];

@@ -93,7 +93,7 @@ function withNextGeneration(served: ServedKind, object: JsonObject, stored: Json
 
 /**
  * Puts `Ready` in doubt with the change itself, since many clients wait for it and never look at the generation that it
- * speaks of. Only for our own kinds: their controllers say it anew after each change, and others' may not.
+ * speaks of. Only for our own kinds: their controllers say it again after each change, and others' may not.
  */
 function doubtReady({ group }: ServedKind, object: JsonObject): JsonObject {
   const status = object['status'] as { conditions?: readonly Condition[] } | undefined; // as it was stored
@@ -105,7 +105,7 @@ function doubtReady({ group }: ServedKind, object: JsonObject): JsonObject {
   return { ...object, status: { ...status, conditions } };
 }
 
-/** What counts as a change of the wish: everything but metadata, and but a status with its own sub-resource. */
+/** What counts as a change of the request: everything but metadata, and but a status with its own sub-resource. */
 function content(served: ServedKind, object: JsonObject): JsonObject {
   const { metadata: _metadata, apiVersion: _apiVersion, status, ...rest } = object;
   return served.statusSubresource ? rest : { ...rest, status };

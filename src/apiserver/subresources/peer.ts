@@ -121,7 +121,7 @@ function checkIsItself({ kind, info: { name = '' }, user }: ResourceContext): vo
 /** To its readers it is another object, with a uid of its own; it keeps its age. */
 function renameMember(member: JsonObject, name: string, nowMs: number): JsonObject {
   const { annotations = {}, ...metadata } = metadataOf(member);
-  const { [renameAnnotation]: _wish, ...kept } = annotations;
+  const { [renameAnnotation]: _desired, ...kept } = annotations;
   const status = structuredClone(member['status'] ?? {}) as NonNullable<Member['status']>; // a stored Member's
   // Until it has started with the new name nobody knows whether it comes back.
   const message = `renamed from ${metadata.name}; restarting under the new name`;

@@ -8,13 +8,13 @@ export function refuseCrossSite(exchange: Exchange): void {
   const { request, method, url } = exchange;
   const { origin, 'sec-fetch-site': site } = request.headers;
   if ((origin ?? site) === undefined || !isCrossSite(request.headers, originOf(request))) return;
-  const isEntrance = isPagePath(url.pathname) || url.pathname === webPaths.callback || isFrontDoor(exchange);
+  const isEntrance = isPagePath(url.pathname) || url.pathname === webPaths.callback || isEntryPage(exchange);
   if (method === 'GET' && isEntrance) return;
   throw apiError('Forbidden', 'cross-site request refused: only the page at /ui/ may send it');
 }
 
 /** Somebody has typed the bare address into a browser. */
-export function isFrontDoor({ request, method, url }: Exchange): boolean {
+export function isEntryPage({ request, method, url }: Exchange): boolean {
   return (
     url.pathname === '/' && method === 'GET' && headerOf(request, 'accept')?.includes('text/html') === true
   );

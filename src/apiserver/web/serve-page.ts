@@ -27,12 +27,13 @@ const packings = [
   { encoding: 'gzip', suffix: '.gz' },
 ];
 
-/** Read anew for each request: browsers keep the assets, and a new build needs no restart. */
-export async function servePage(exchange: Exchange, folder: string | undefined): Promise<Answer> {
+/** Read again for each request: browsers keep the assets, and a new build needs no restart. */
+export async function servePage(exchange: Exchange, directory: string | undefined): Promise<Answer> {
   const { pathname, search } = exchange.url;
   if (!pathname.startsWith(webPaths.page)) return redirectTo(webPaths.page + search);
-  if (pathname.startsWith(assetsPath)) return serveAsset(exchange, folder, pathname.slice(assetsPath.length));
-  const html = await readIfThere(folder, 'index.html');
+  if (pathname.startsWith(assetsPath))
+    return serveAsset(exchange, directory, pathname.slice(assetsPath.length));
+  const html = await readIfThere(directory, 'index.html');
   if (html === undefined)
     return textAnswer(404, 'This release was built without the web page: build/web/index.html is missing.\n');
   const nonce = randomBytes(18).toString('base64');
@@ -49,14 +50,18 @@ export function redirectTo(location: string): Answer {
   return { ...textAnswer(302, ''), headers };
 }
 
-async function serveAsset({ request }: Exchange, folder: string | undefined, name: string): Promise<Answer> {
+async function serveAsset(
+  { request }: Exchange,
+  directory: string | undefined,
+  name: string,
+): Promise<Answer> {
   if (!assetName.test(name)) return unknownPath;
   const accepted = parseAccept(headerOf(request, 'accept-encoding'))
     .filter(({ parameters }) => Number(parameters.get('q') ?? 1) > 0)
     .map(({ type }) => type);
   const forms = [...packings.filter(({ encoding }) => accepted.includes(encoding)), undefined];
   for (const form of forms) {
-    const body = await readIfThere(folder, join('assets', name + (form?.suffix ?? '')));
+    const body = await readIfThere(directory, join('assets', name + (form?.suffix ?? '')));
     if (body === undefined) continue;
     const headers = {
       ...describeSafety("'self'"),
@@ -95,9 +100,9 @@ function describeSafety(styles: string): Record<string, string> {
   };
 }
 
-async function readIfThere(folder: string | undefined, file: string): Promise<Buffer | undefined> {
+async function readIfThere(directory: string | undefined, file: string): Promise<Buffer | undefined> {
   try {
-    return folder === undefined ? undefined : await readFile(join(folder, file));
+    return directory === undefined ? undefined : await readFile(join(directory, file));
   } catch (error) {
     const code = systemCodeOf(error) ?? '';
     if (['ENOENT', 'EISDIR', 'ENOTDIR'].includes(code)) return undefined;

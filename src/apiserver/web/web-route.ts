@@ -9,7 +9,7 @@ import { finishSignOn, startSignOn, type SignOnDeps } from './sign-on.ts';
 
 export interface WebDeps extends SignOnDeps {
   /** The directory of the built web page. */
-  readonly webFolder?: string | undefined;
+  readonly webDirectory?: string | undefined;
 }
 
 type Handler = (exchange: Exchange, deps: WebDeps) => Promise<Answer>;
@@ -38,7 +38,7 @@ export function createWebRoute(deps: WebDeps): ExtraRoute {
       const { method } = exchange;
       const { pathname } = exchange.url;
       if ((pathname === '/' || isPagePath(pathname)) && (method === 'GET' || method === 'HEAD'))
-        return servePage(exchange, deps.webFolder);
+        return servePage(exchange, deps.webDirectory);
       if (method === 'DELETE' && pathname.startsWith(`${webPaths.sessions}/`))
         return jsonAnswer(200, await deleteOwn(exchange, deps, pathname.slice(webPaths.sessions.length + 1)));
       const handle = handlers.get(`${method} ${pathname}`);

@@ -20,7 +20,7 @@ export function parseRange(text: string): AddressRange | undefined {
   return { bits, first, last: first + (1n << hostBits) - 1n };
 }
 
-/** The fewest subnets that have all of the first list and nothing of the second, in order. They are spelled anew. */
+/** The fewest subnets that have all of the first list and nothing of the second, in order. They are spelled again. */
 export function mergeSubnets(texts: readonly string[], except: readonly string[] = []): readonly string[] {
   const holes = mergeRanges(except);
   return mergeRanges(texts)

@@ -20,7 +20,7 @@ function interfaceId(hwaddr: string): readonly number[] {
   return [((a ^ 2) << 8) | b, (c << 8) | 0xff, 0xfe00 | d, (e << 8) | f];
 }
 
-/** Whether the address is one that some card would make for itself. */
+/** Whether the address is one that some NIC would make for itself. */
 export function isDerivedIpv6(address: string): boolean {
   const bytes = ipaddr.IPv6.parse(address).toByteArray();
   return bytes[11] === 0xff && bytes[12] === 0xfe;

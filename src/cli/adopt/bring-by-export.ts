@@ -8,7 +8,7 @@ import { openBackup } from '../import/open-backup.ts';
 import { readBackup } from '../import/read-backup.ts';
 import { openSpool } from '../import/scratch-file.ts';
 import { waitUntil } from '../wait-until-ready.ts';
-import { sayDisk } from './choose-groups.ts';
+import { describeDisk } from './choose-groups.ts';
 import { download } from './download.ts';
 import { findAdopted, resourceOf } from './new-side.ts';
 import { pathOf } from './old-side.ts';
@@ -60,9 +60,9 @@ async function bring(adoption: Adoption, disk: Disk, wanted: readonly FittedSnap
     { file: `/proc/self/fd/${exported.fd}`, signal },
     isInstance(disk) ? 'instance' : 'volume',
   );
-  if (backup === undefined) throw new Error(`the export of ${sayDisk(disk)} is not a valid archive`);
+  if (backup === undefined) throw new Error(`the export of ${describeDisk(disk)} is not a valid archive`);
   await using spool = await openSpool();
-  const read = await readBackup(connection, backup, `the export of ${sayDisk(disk)}`, spool);
+  const read = await readBackup(connection, backup, `the export of ${describeDisk(disk)}`, spool);
   const member = (await findAdopted(adoption, disk))?.status?.member;
   for (const { was, ...snapshot } of wanted) {
     const { archive, disk: sent } = await read.treeOf(was, snapshot.name);
@@ -85,7 +85,7 @@ async function fetchExport(adoption: Adoption, disk: Disk, isAlone: boolean) {
     },
     [isInstance(disk) ? 'instance_only' : 'volume_only']: isAlone,
   };
-  console.error(`${sayDisk(disk)}: exporting ${isAlone ? 'its disk' : 'its snapshots'}`);
+  console.error(`${describeDisk(disk)}: exporting ${isAlone ? 'its disk' : 'its snapshots'}`);
   await api.change('POST', pathOf(disk, '/backups'), order, signal);
   try {
     return await download(await api.open(pathOf(disk, `/backups/${name}/export`), signal));

@@ -9,14 +9,14 @@ export interface Group {
 }
 
 /** As the old side calls it: `web`, or `shop/web` in a project. */
-export function sayDisk({ project, original }: Disk): string {
+export function describeDisk({ project, original }: Disk): string {
   return project === defaultProject ? original.name : `${project}/${original.name}`;
 }
 
-export function sayGroup({ instances, volumes }: Group): string {
+export function describeGroup({ instances, volumes }: Group): string {
   return instances.length > 0
-    ? instances.map(sayDisk).join(', ')
-    : `volume ${volumes.map(sayDisk).join(', ')}`;
+    ? instances.map(describeDisk).join(', ')
+    : `volume ${volumes.map(describeDisk).join(', ')}`;
 }
 
 export function listDisks({ instances, volumes }: Group): readonly Disk[] {
@@ -38,15 +38,15 @@ export function chooseGroups(
       (instances.length > 0 ? instances : volumes).every(isHere),
     );
   const named = new Set(names.map((name) => name.replace(new RegExp(`^${defaultProject}/`), '')));
-  const known = plan.instances.map(sayDisk);
+  const known = plan.instances.map(describeDisk);
   const unknown = [...named].find((name) => !known.includes(name));
   if (unknown !== undefined)
     throw new UsageError(`the source has no instance "${unknown}"; it has: ${known.join(', ') || 'none'}`);
-  const chosen = groups.filter(({ instances }) => instances.some((one) => named.has(sayDisk(one))));
-  const partial = chosen.find(({ instances }) => !instances.every((one) => named.has(sayDisk(one))));
+  const chosen = groups.filter(({ instances }) => instances.some((one) => named.has(describeDisk(one))));
+  const partial = chosen.find(({ instances }) => !instances.every((one) => named.has(describeDisk(one))));
   if (partial !== undefined)
     throw new UsageError(
-      `${sayGroup(partial)} share volume ${partial.volumes.map(sayDisk).join(', ')}, and must be adopted together; name them all`,
+      `${describeGroup(partial)} share volume ${partial.volumes.map(describeDisk).join(', ')}, and must be adopted together; name them all`,
     );
   return chosen.map((group) => requireHere(group, isHere));
 }
@@ -55,7 +55,7 @@ function requireHere(group: Group, isHere: (disk: Disk) => boolean): Group {
   const elsewhere = listDisks(group).find((disk) => !isHere(disk));
   if (elsewhere === undefined) return group;
   throw new UsageError(
-    `${sayDisk(elsewhere)} is on ${elsewhere.original.location ?? ''}; run this command there, or move it here first`,
+    `${describeDisk(elsewhere)} is on ${elsewhere.original.location ?? ''}; run this command there, or move it here first`,
   );
 }
 

@@ -1,5 +1,5 @@
 import type { FileHandle } from 'node:fs/promises';
-import { openScratchFile, requireRoom } from '../import/scratch-file.ts';
+import { openScratchFile, requireSpace } from '../import/scratch-file.ts';
 
 const checkEveryBytes = 64 * 1024 ** 2;
 
@@ -9,7 +9,7 @@ export async function download(chunks: AsyncIterable<Buffer>): Promise<FileHandl
   try {
     let uncheckedBytes = checkEveryBytes;
     for await (const chunk of chunks) {
-      if (uncheckedBytes >= checkEveryBytes) await requireRoom();
+      if (uncheckedBytes >= checkEveryBytes) await requireSpace();
       uncheckedBytes = (uncheckedBytes % checkEveryBytes) + chunk.length;
       await file.appendFile(chunk);
     }

@@ -1,5 +1,5 @@
 import { isApplication } from '../lxd/translate-instance.ts';
-import { sayDisk, type Group } from './choose-groups.ts';
+import { describeDisk, type Group } from './choose-groups.ts';
 import { chooseWay } from './locate-original.ts';
 import type { Adoption } from './open-adoption.ts';
 import type { PlannedInstance, PlannedVolume } from './plan.ts';
@@ -10,28 +10,28 @@ type Sides = Pick<Adoption, 'here' | 'inventory'>;
 /** Why a group cannot be taken, whatever losses are accepted. */
 export function findObstacle(sides: Sides, group: Group): string | undefined {
   const found = [
-    ...group.instances.map(judgeInstance),
-    ...group.volumes.map((one) => judgeVolume(sides, one, group)),
+    ...group.instances.map(evaluateInstance),
+    ...group.volumes.map((one) => evaluateVolume(sides, one, group)),
   ];
   return found.find((one) => one !== undefined);
 }
 
-function judgeInstance(instance: PlannedInstance): string | undefined {
+function evaluateInstance(instance: PlannedInstance): string | undefined {
   if (instance.original.ephemeral === true)
-    return `${sayDisk(instance)} is ephemeral, and a stop would delete it; change that with "lxc config edit"`;
+    return `${describeDisk(instance)} is ephemeral, and a stop would delete it; change that with "lxc config edit"`;
   return isApplication(instance.original)
-    ? `${sayDisk(instance)} runs an OCI image; detach its volumes, adopt them with --all, and run the image again with "muster launch"`
+    ? `${describeDisk(instance)} runs an OCI image; detach its volumes, adopt them with --all, and run the image again with "muster launch"`
     : undefined;
 }
 
-function judgeVolume(sides: Sides, volume: PlannedVolume, { instances }: Group): string | undefined {
-  // From another project, or by a folder within it: that one would go on writing to the original.
+function evaluateVolume(sides: Sides, volume: PlannedVolume, { instances }: Group): string | undefined {
+  // From another project, or by a directory within it: that one would go on writing to the original.
   const known = instances.map(({ project, original }) => `${project}/${original.name}`);
   const stranger = listUsers(volume).find((user) => !known.includes(user));
   if (stranger !== undefined)
-    return `volume ${sayDisk(volume)} is used by ${stranger} in a way that Muster does not support; detach it in the source first`;
+    return `volume ${describeDisk(volume)} is used by ${stranger} in a way that Muster does not support; detach it in the source first`;
   return volume.original.content_type === 'iso' && chooseWay(sides, volume) === 'export'
-    ? `volume ${sayDisk(volume)} is an ISO image, which cannot be exported; detach it, and import its file with "muster volume import"`
+    ? `volume ${describeDisk(volume)} is an ISO image, which cannot be exported; detach it, and import its file with "muster volume import"`
     : undefined;
 }
 

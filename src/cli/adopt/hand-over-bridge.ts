@@ -6,7 +6,7 @@ import { describeError } from '../../base/describe-error.ts';
 import type { LxdNetwork, Values } from '../lxd/lxd-objects.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitUntil, waitUntilReady } from '../wait-until-ready.ts';
-import { sayDisk } from './choose-groups.ts';
+import { describeDisk } from './choose-groups.ts';
 import { configAsItWas, keepAndChange, readKept } from './kept-config.ts';
 import { sourceLabel } from './marks.ts';
 import { waitUntilRunning } from './new-side.ts';
@@ -22,7 +22,7 @@ type Devices = Readonly<Record<string, InstanceDevice>>;
 /** On an instance that is stopped only for as long as its bridge changes sides. */
 const pausedAnnotation = 'muster.dev/paused-for-network';
 
-/** Gives the subnet of an old bridge to a Network of ours, with the cards on it. They keep their addresses, and restart. */
+/** Gives the subnet of an old bridge to a Network of ours, with the NICs on it. They keep their addresses, and restart. */
 export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge): Promise<void> {
   requireDeserted(adoption, bridge);
   const old = await readBridge(adoption, bridge);
@@ -101,7 +101,9 @@ function requireDeserted({ plan }: Adoption, { name }: PlannedBridge): void {
       ),
   );
   if (running.length > 0)
-    throw new UsageError(`${running.map(sayDisk).join(', ')} would lose the network: adopt or stop them`);
+    throw new UsageError(
+      `${running.map(describeDisk).join(', ')} would lose the network: adopt or stop them`,
+    );
 }
 
 function readBridge({ api, signal }: Adoption, { name }: PlannedBridge): Promise<LxdNetwork> {
@@ -118,7 +120,7 @@ function writeBridge(
   return api.change('PUT', `/networks/${encodeURIComponent(name)}`, { description, config }, signal);
 }
 
-/** Each adopted instance has its cards in its own spec, for their MAC addresses. */
+/** Each adopted instance has its NICs in its own spec, for their MAC addresses. */
 async function listUsers(
   { clusterApi, inventory, signal }: Adoption,
   network: string,
@@ -126,10 +128,10 @@ async function listUsers(
 ): Promise<readonly Instance[]> {
   const options = isAdoptedOnly ? { labelSelector: `${sourceLabel}=${inventory.server.id}` } : {};
   const { items } = await clusterApi.list(instances, options, signal);
-  return items.filter(({ spec }) => listCards(spec.devices, network).length > 0);
+  return items.filter(({ spec }) => listNics(spec.devices, network).length > 0);
 }
 
-function listCards(devices: Devices | undefined, network: string) {
+function listNics(devices: Devices | undefined, network: string) {
   return Object.entries(devices ?? {}).filter(([, { nic }]) => nic?.network === network);
 }
 
@@ -138,7 +140,7 @@ async function pauseUsers(adoption: Adoption, network: string, reserves: boolean
   const { clusterApi, signal } = adoption;
   const users = await listUsers(adoption, network);
   const reserved = new Set(
-    users.flatMap(({ spec }) => listCards(spec.devices, network).map(([, { nic }]) => nic?.ipv4Address)),
+    users.flatMap(({ spec }) => listNics(spec.devices, network).map(([, { nic }]) => nic?.ipv4Address)),
   );
   const paused = [];
   for (const user of users) {
@@ -166,7 +168,7 @@ function reserveAddresses(
 ): object {
   const own = status?.addresses?.filter((one) => one.family === 'inet' && one.network === network) ?? [];
   const devices: Record<string, object> = {};
-  for (const [device, { nic }] of listCards(spec.devices, network)) {
+  for (const [device, { nic }] of listNics(spec.devices, network)) {
     const { name = device, ipv4Address } = nic ?? {};
     // A machine names its interfaces as it likes.
     const address = own.find((one) => one.interface === name || own.length === 1)?.address;
@@ -185,7 +187,7 @@ async function replug(adoption: Adoption, from: string, to: string): Promise<voi
   const { clusterApi, inventory, signal } = adoption;
   const patchOf = (devices: Devices | undefined): object => ({
     spec: {
-      devices: Object.fromEntries(listCards(devices, from).map(([name]) => [name, { nic: { network: to } }])),
+      devices: Object.fromEntries(listNics(devices, from).map(([name]) => [name, { nic: { network: to } }])),
     },
   });
   const { items } = await clusterApi.list(
@@ -193,7 +195,7 @@ async function replug(adoption: Adoption, from: string, to: string): Promise<voi
     { labelSelector: `${sourceLabel}=${inventory.server.id}` },
     signal,
   );
-  for (const { metadata, spec } of items.filter((one) => listCards(one.spec.devices, from).length > 0))
+  for (const { metadata, spec } of items.filter((one) => listNics(one.spec.devices, from).length > 0))
     await clusterApi.mergePatch(profiles, metadata, patchOf(spec.devices), {}, signal);
   for (const { metadata, spec } of await listUsers(adoption, from))
     await clusterApi.mergePatch(instances, metadata, patchOf(spec.devices), {}, signal);
@@ -219,7 +221,7 @@ async function deleteIfUnused(adoption: Adoption, name: string): Promise<void> {
   const { clusterApi, signal } = adoption;
   const { items } = await clusterApi.list(profiles, {}, signal);
   const isUsed =
-    items.some(({ spec }) => listCards(spec.devices, name).length > 0) ||
+    items.some(({ spec }) => listNics(spec.devices, name).length > 0) ||
     (await listUsers(adoption, name, false)).length > 0;
   if (!isUsed) await clusterApi.delete(networks, { name }, {}, signal);
 }

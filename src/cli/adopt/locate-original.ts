@@ -26,9 +26,9 @@ export function locateOriginal(disk: Disk, snapshot?: string): string {
   const name =
     project === defaultProject && kind !== 'custom' ? original.name : `${project}_${original.name}`;
   const ending = !isInstance(disk) && disk.original.content_type === 'iso' ? '.iso' : '';
-  const folder =
+  const directory =
     snapshot === undefined ? `${kind}/${name}${ending}` : `${kind}-snapshots/${name}/${snapshot}`;
-  return `storage-pools/${pool}/${folder}${kind === 'containers' ? '/rootfs' : ''}`;
+  return `storage-pools/${pool}/${directory}${kind === 'containers' ? '/rootfs' : ''}`;
 }
 
 /** The id that files of root are stored with; undefined where `raw.idmap` has given some users ids out of line. */

@@ -55,22 +55,22 @@ export function createNames(
   borrowsBridges: boolean,
 ): NameOf {
   const usual = new Map<string, string>();
-  const add = (kind: NamedKind, olds: readonly (readonly [old: OldName, wished: string])[]): void => {
+  const add = (kind: NamedKind, olds: readonly (readonly [old: OldName, requested: string])[]): void => {
     const mapped = mapNames(
       kind,
-      olds.map(([, wished]) => wished),
+      olds.map(([, requested]) => requested),
     );
-    for (const [old, wished] of olds) usual.set(formatOldName(old), mapped.get(wished) ?? wished);
+    for (const [old, requested] of olds) usual.set(formatOldName(old), mapped.get(requested) ?? requested);
   };
   const addAll = (
     kind: NamedKind,
     names: readonly string[],
     project?: string,
-    wish = (name: string) => name,
+    desired = (name: string) => name,
   ): void =>
     add(
       kind,
-      names.map((name) => [{ kind, name, project }, wish(name)]),
+      names.map((name) => [{ kind, name, project }, desired(name)]),
     );
   const { server, pools, groups, projects } = inventory;
   addAll('pool', namesOf(pools));

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { judgeProgress, judgeRunning } from '../../api/instance/instance-progress.ts';
+import { classifyProgress, evaluateRunning } from '../../api/instance/instance-progress.ts';
 import type { Resource } from '../../api/resource.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';
 import { UsageError } from '../usage-error.ts';
@@ -62,15 +62,15 @@ export async function buildHeld(
     [stageAnnotation]: 'copying',
   };
   const metadata = { ...disk.object.metadata, annotations };
-  const wished = await findSize(adoption, disk, size !== false);
+  const requested = await findSize(adoption, disk, size !== false);
   if (!isInstance(disk))
-    return { ...disk.object, metadata, spec: { ...disk.object.spec, member, ...wished } };
+    return { ...disk.object, metadata, spec: { ...disk.object.spec, member, ...requested } };
   const { spec } = disk.object;
   const [root = 'root'] =
     Object.entries(disk.original.expanded_devices ?? {}).find(([, { path }]) => path === '/') ?? [];
   const pool = adoption.nameOf({ kind: 'pool', name: disk.pool });
-  const sized = wished && {
-    [root]: { type: 'disk', disk: { ...spec.devices?.[root]?.disk, path: '/', pool, ...wished } } as const,
+  const sized = requested && {
+    [root]: { type: 'disk', disk: { ...spec.devices?.[root]?.disk, path: '/', pool, ...requested } } as const,
   };
   return {
     ...disk.object,
@@ -142,7 +142,7 @@ function idOf(disk: Disk): string {
 /** Until its disk is made and nothing stands in the way of a start. */
 export async function waitUntilPrepared(adoption: Adoption, disk: Disk, object: Adopted): Promise<void> {
   if (isInstance(disk))
-    await waitForInstance(adoption, object as Instance, { judge: judgeProgress, done: 'is created' }); // as planned
+    await waitForInstance(adoption, object as Instance, { evaluate: classifyProgress, done: 'is created' }); // as planned
   else
     await waitAtMost(adoption, 'making', `volume ${object.metadata.name}`, (bounded) =>
       waitForVolume(bounded, object as StorageVolume),
@@ -161,5 +161,8 @@ export function setStage(
 
 export async function waitUntilRunning(adoption: Adoption, object: Adopted, running: boolean): Promise<void> {
   const done = running ? 'runs' : 'is stopped';
-  await waitForInstance(adoption, object as Instance, { judge: (seen) => judgeRunning(seen, running), done }); // only instances run
+  await waitForInstance(adoption, object as Instance, {
+    evaluate: (seen) => evaluateRunning(seen, running),
+    done,
+  }); // only instances run
 }

@@ -208,8 +208,8 @@ function refer(home: Home, location?: string) {
       if (volume !== undefined) volumes.add(volume);
       return volume?.object.metadata.name;
     },
-    networkOf(card) {
-      const network = networks.findFor(project, card);
+    networkOf(nic) {
+      const network = networks.findFor(project, nic);
       if (network !== undefined) needs.push(network);
       return network?.object.metadata.name;
     },

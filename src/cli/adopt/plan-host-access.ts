@@ -49,7 +49,7 @@ export function planHostAccess({ object, needs, allowedPaths }: PlannedInstance)
     : { instances: [`${namespace}/${name}`], ...Object.fromEntries<unknown>(granted) };
 }
 
-/** A granted path is trusted, links and all. One that a tenant has chosen is not, so the folder is granted that it had to be in. */
+/** A granted path is trusted, links and all. One that a tenant has chosen is not, so the directory is granted that it had to be in. */
 function findBase(source: string, allowedPaths: readonly string[]): string {
   const [path = '', ...allowed] = [source, ...allowedPaths].map((one) => one.replace(/(?<=.)\/+$/, ''));
   return (

@@ -14,7 +14,7 @@ export interface NetworkPlan {
   readonly bridges: readonly PlannedBridge[];
   readonly others: readonly string[];
   /** A NIC that names a host interface gets its own Network. */
-  findFor(project: OldProject, card: Values): Planned | undefined;
+  findFor(project: OldProject, nic: Values): Planned | undefined;
   /** Includes the networks that `findFor` has added. */
   list(): readonly Planned[];
 }
@@ -59,11 +59,11 @@ export function planNetworks(planning: Planning): NetworkPlan {
   }
   return {
     ...{ bridges, others, list: () => [...used.values()] },
-    findFor(project, card) {
-      const { network = card['nictype'] === 'bridged' ? card['parent'] : undefined } = card;
+    findFor(project, nic) {
+      const { network = nic['nictype'] === 'bridged' ? nic['parent'] : undefined } = nic;
       const managed = used.get(keyOf(findNetworkHome(planning, project), network ?? ''));
-      if (managed !== undefined || card['nictype'] === undefined) return managed;
-      const made = planParent(planning, project, card);
+      if (managed !== undefined || nic['nictype'] === undefined) return managed;
+      const made = planParent(planning, project, nic);
       if (made === undefined) return undefined;
       if (!used.has(made.object.metadata.name)) used.set(made.object.metadata.name, made);
       return used.get(made.object.metadata.name);
@@ -122,11 +122,11 @@ function planManaged(
   });
 }
 
-function planParent(planning: Planning, project: OldProject, card: Values): Planned | undefined {
-  const { nictype, parent, vlan } = card;
+function planParent(planning: Planning, project: OldProject, nic: Values): Planned | undefined {
+  const { nictype, parent, vlan } = nic;
   try {
-    const spec = describeParentNetwork(card, planning.nameOf({ kind: 'project', name: project.name }), '');
-    // What is granted differs from card to card.
+    const spec = describeParentNetwork(nic, planning.nameOf({ kind: 'project', name: project.name }), '');
+    // What is granted differs from NIC to NIC.
     const hasGrants = spec.grants !== undefined || spec.unfilteredInstances !== undefined;
     const words = [nictype, parent, vlan, hasGrants && JSON.stringify(spec)].filter(Boolean).join('-');
     const old = { kind: 'network', name: mapName('network', words) } as const;

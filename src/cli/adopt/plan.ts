@@ -28,7 +28,7 @@ interface PlannedDisk<T extends KubernetesObject, Original> extends Planned<T> {
 export type PlannedVolume = PlannedDisk<StorageVolume, LxdVolume>;
 export type PlannedInstance = PlannedDisk<Instance, LxdInstance> & {
   readonly volumes: readonly PlannedVolume[];
-  /** The folders of the host that its project is held to. */
+  /** The directories of the host that its project is held to. */
   readonly allowedPaths: readonly string[];
 };
 export type Disk = PlannedInstance | PlannedVolume;

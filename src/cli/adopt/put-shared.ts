@@ -14,7 +14,7 @@ import type { Planned, PlannedInstance } from './plan.ts';
 /** Nothing that an instance has depends on what these say. */
 const usedAsFound = [namespaces.kind, storagePools.kind, clusterGroups.kind];
 
-/** Makes what is missing, and changes nothing that is there: a person may have mended it since. */
+/** Makes what is missing, and changes nothing that is there: a person may have fixed it since. */
 export async function putShared(adoption: Adoption, planned: Iterable<Planned>): Promise<void> {
   const { asked, clusterApi, inventory, signal } = adoption;
   for (const one of planned) {

@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { bringDiskByExport, bringSnapshotsByExport } from './bring-by-export.ts';
-import { listDisks, sayDisk, sayGroup, type Group } from './choose-groups.ts';
+import { listDisks, describeDisk, describeGroup, type Group } from './choose-groups.ts';
 import { fillDisk, fillSnapshots } from './fill-disk.ts';
 import { giveBack } from './give-back.ts';
 import { readKept } from './kept-config.ts';
@@ -39,11 +39,11 @@ export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFla
   );
   if (late !== undefined)
     throw new Error(
-      `${sayDisk(late)} uses the original of a volume that was already adopted; detach the volume in the source`,
+      `${describeDisk(late)} uses the original of a volume that was already adopted; detach the volume in the source`,
     );
   for (const disk of listDisks(rest)) await copyAhead(adoption, disk, flags);
   if (flags.prepare === true) {
-    console.error(`${sayGroup(group)}: prepared; nothing was stopped`);
+    console.error(`${describeGroup(group)}: prepared; nothing was stopped`);
     return;
   }
   const startMs = performance.now();
@@ -54,15 +54,15 @@ export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFla
     await release(adoption, rest, ran);
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
     console.error(
-      `${sayGroup(group)}: adopted ${isShared ? 'without copying' : 'by copying'}, with ${seconds} s of downtime`,
+      `${describeGroup(group)}: adopted ${isShared ? 'without copying' : 'by copying'}, with ${seconds} s of downtime`,
     );
   } catch (error) {
-    console.error(`${sayGroup(group)}: ${describeError(error)}; rolling back`);
+    console.error(`${describeGroup(group)}: ${describeError(error)}; rolling back`);
     const lasting = { ...adoption, signal: adoption.lasting };
     // The cluster may be what has failed, and is not needed while all of ours is held.
     if (isReleased) await giveBack(lasting, group);
     else for (const instance of group.instances) await unpark(lasting, instance);
-    throw new Error(`${sayGroup(group)}: not adopted; the source is unchanged`);
+    throw new Error(`${describeGroup(group)}: not adopted; the source is unchanged`);
   }
 }
 
@@ -89,13 +89,13 @@ async function copyAhead(adoption: Adoption, disk: Disk, flags: TakeFlags): Prom
   await waitUntilPrepared(adoption, disk, made).catch((error: unknown) => {
     if (!describeError(error).includes('project quotas')) throw error;
     throw new Error(
-      `${sayDisk(disk)} has a size, and its target pool has no quotas; pass --no-size, or choose another pool with --map`,
+      `${describeDisk(disk)} has a size, and its target pool has no quotas; pass --no-size, or choose another pool with --map`,
     );
   });
   if (stageOf(found) === 'undone') {
     const name = `undone-${Math.round(systemClock.now() / 1_000)}`;
     await keepSnapshot(adoption, disk, { name, description: 'State after "muster adopt undo".' });
-    console.error(`${sayDisk(disk)}: its previous content is in the snapshot ${name}`);
+    console.error(`${describeDisk(disk)}: its previous content is in the snapshot ${name}`);
     await setStage(adoption, disk, 'copying');
   }
   if (flags.snapshots !== false) await bringSnapshots(adoption, disk);

@@ -25,7 +25,7 @@ export function formatRow(entry: AuditEntry): string {
       .replace(/\s/gu, '\\u0020')
       .padEnd(width),
   );
-  return [...cells, plainLine(sayResult(entry))].join('  ');
+  return [...cells, plainLine(describeResult(entry))].join('  ');
 }
 
 export function formatJson(entry: AuditEntry): string {
@@ -38,7 +38,7 @@ function nameObject({ resource, name, subresource, uri }: AuditEntry): string | 
     : [resource, name, subresource].filter((part) => part !== undefined).join('/');
 }
 
-function sayResult({ code, isBegin, isDryRun, message }: AuditEntry): string {
+function describeResult({ code, isBegin, isDryRun, message }: AuditEntry): string {
   if (isBegin === true) return 'begun';
   return [code, isDryRun && '(dry run)', message].filter((part) => part !== undefined).join(' ');
 }

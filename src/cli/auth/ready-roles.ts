@@ -42,7 +42,7 @@ export function findRole(word: string, { namespace, instance }: Scope): RoleBind
     return { apiGroup, kind: 'Role', name: `muster:${word}:${instance}` };
   const words = [...(instance === undefined ? clusterRoles : ofInstance).keys()].join(', ');
   throw new UsageError(
-    `there is no role "${word}" for ${sayScope({ namespace, instance })}; use one of ${words}`,
+    `there is no role "${word}" for ${describeScope({ namespace, instance })}; use one of ${words}`,
   );
 }
 
@@ -68,7 +68,7 @@ export function nameRole(
   };
 }
 
-export function sayScope({ namespace, instance }: Scope): string {
+export function describeScope({ namespace, instance }: Scope): string {
   if (namespace === undefined) return 'the cluster';
   return instance === undefined ? `namespace ${namespace}` : `instance ${namespace}/${instance}`;
 }

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { awaitsBackupReason, backupLabel } from '../../api/cluster/backup.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
-import { sayBytes } from '../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../api/formats/quantity.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { images, members } from '../../api/generated/resources.ts';
@@ -127,12 +127,12 @@ async function withContent(
   const { clusterApi, backup, signal } = restoring;
   const { digest, metadataBytes, type } = item;
   const name = `restore-${randomBytes(4).toString('hex')}`;
-  console.error(`${nameSubject(item)}: sending ${sayBytes(item.sizeBytes)} to ${member}`);
+  console.error(`${nameSubject(item)}: sending ${humanizeBytes(item.sizeBytes)} to ${member}`);
   try {
     await sendImage({ ...restoring, namespace: systemNamespace }, name, {
       ...{ digest, metadataBytes, type, member, file: name, labels: { [backupLabel]: item.uid } },
       expiresAt: formatTimestamp(systemClock.now() + imageLifeMs),
-      open: () => Readable.from(backup.folder.read(item, signal), { objectMode: false }),
+      open: () => Readable.from(backup.directory.read(item, signal), { objectMode: false }),
     });
     await use();
   } finally {

@@ -1,9 +1,9 @@
-import { sayBytes } from '../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
 import type { BackupLabel } from '../../backup/backup-index.ts';
-import { listBackups, splitBackupFolder } from '../../backup/catalog.ts';
-import { openShelf, readBucketAccess } from '../../backup/open-shelf.ts';
+import { listBackups, splitBackupDirectory } from '../../backup/catalog.ts';
+import { openBackupStore, readBucketAccess } from '../../backup/open-backup-store.ts';
 import { withCluster } from '../cluster-connection.ts';
 import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
@@ -22,9 +22,9 @@ export async function listSchedulesOrBackups(
     process.stdout.write(formatObjects(items, scheduleColumns, output));
     return;
   }
-  const one = splitBackupFolder(place);
+  const one = splitBackupDirectory(place);
   const labels = await listBackups(
-    await openShelf(one?.place ?? place, () => readBucketAccess(process.env)),
+    await openBackupStore(one?.place ?? place, () => readBucketAccess(process.env)),
     AbortSignal.timeout(listingMs),
   );
   const rows = labels
@@ -51,14 +51,17 @@ const scheduleColumns: readonly Column<BackupSchedule>[] = [
     cell: ({ status }) => (status?.running === undefined ? status?.lastRun?.state : 'Running'),
   },
   { title: 'LAST COMPLETE', cell: ({ status }) => status?.lastComplete?.startedAt },
-  { title: 'SIZE', cell: ({ status }) => status?.lastComplete && sayBytes(status.lastComplete.sizeBytes) },
+  {
+    title: 'SIZE',
+    cell: ({ status }) => status?.lastComplete && humanizeBytes(status.lastComplete.sizeBytes),
+  },
   { title: 'MESSAGE', cell: ({ status }) => (status?.running ?? status?.lastRun)?.message, isWide: true },
 ];
 
 const backupColumns: readonly Column<BackupLabel>[] = [
   { title: 'ID', cell: ({ id }) => id },
   { title: 'STATE', cell: ({ state }) => state },
-  { title: 'SIZE', cell: ({ sizeBytes }) => (sizeBytes === undefined ? '' : sayBytes(sizeBytes)) },
+  { title: 'SIZE', cell: ({ sizeBytes }) => (sizeBytes === undefined ? '' : humanizeBytes(sizeBytes)) },
   { title: 'ENCRYPTED', cell: ({ isEncrypted }) => (isEncrypted ? 'yes' : 'no') },
   { title: 'CLUSTER', cell: ({ clusterId }) => clusterId },
 ];

@@ -23,7 +23,7 @@ export async function restoreDisks(
   flags: RestoreFlags,
 ): Promise<void> {
   const { clusterApi, signal } = connection;
-  const backup = await openBackup(place, flags, { environment: process.env, tell: console.error }, signal);
+  const backup = await openBackup(place, flags, { environment: process.env, report: console.error }, signal);
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
   if (cluster?.status?.id !== backup.label.clusterId)
     throw new UsageError(

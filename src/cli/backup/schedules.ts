@@ -8,8 +8,8 @@ import { backupSchedules, members } from '../../api/generated/resources.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { createKeyText, parseKey } from '../../backup/encryption.ts';
-import { readBucketAccess } from '../../backup/open-shelf.ts';
-import { isBucket } from '../../backup/shelf.ts';
+import { readBucketAccess } from '../../backup/open-backup-store.ts';
+import { isBucket } from '../../backup/backup-store.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { getMember } from '../members/member-access.ts';
 import type { WaitFlags } from '../program/flags.ts';
@@ -117,7 +117,7 @@ export async function runSchedule(
     // One that somebody else has asked for since is as good.
     if (request === spec.run && running === undefined && lastRun !== undefined) {
       line.clear();
-      tellRun(lastRun);
+      reportRun(lastRun);
       return;
     }
     if (
@@ -129,7 +129,7 @@ export async function runSchedule(
   }
 }
 
-function tellRun({
+function reportRun({
   id,
   state,
   message,

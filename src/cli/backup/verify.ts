@@ -1,4 +1,4 @@
-import { sayBytes } from '../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../api/formats/quantity.ts';
 import { nameSubject } from '../../backup/backup-index.ts';
 import { openBackup, type BackupChoice } from '../../backup/open-backup.ts';
 import { whileMoving } from '../../backup/while-moving.ts';
@@ -9,10 +9,10 @@ import { openProgressLine } from '../progress-line.ts';
 /** Whether a backup is still what it was when the cluster checked it. Goes on behind what is damaged. */
 export async function verifyBackup(place: string, choice: BackupChoice): Promise<void> {
   const { signal } = new AbortController();
-  const { label, index, folder } = await openBackup(
+  const { label, index, directory } = await openBackup(
     place,
     choice,
-    { environment: process.env, tell: console.error },
+    { environment: process.env, report: console.error },
     signal,
   );
   const files = [
@@ -23,7 +23,7 @@ export async function verifyBackup(place: string, choice: BackupChoice): Promise
   using line = openProgressLine();
   for (const [at, file] of files.entries()) {
     line.show(`${Math.floor((100 * at) / files.length)} %, ${file.what}`);
-    await whileMoving(systemClock, (moved, until) => folder.check(file, until, moved), signal).catch(
+    await whileMoving(systemClock, (moved, until) => directory.check(file, until, moved), signal).catch(
       (error: unknown) => failures.push(`${file.what}: ${describeError(error)}`),
     );
   }
@@ -34,5 +34,5 @@ export async function verifyBackup(place: string, choice: BackupChoice): Promise
         '\n',
       ),
     );
-  console.log(`all ${files.length} files of ${label.id}, ${sayBytes(label.sizeBytes)}, are intact`);
+  console.log(`all ${files.length} files of ${label.id}, ${humanizeBytes(label.sizeBytes)}, are intact`);
 }

@@ -4,10 +4,10 @@ import { confirm } from '../ask.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
-import { checkWish } from './check-wish.ts';
+import { validateSetup } from './validate-setup.ts';
 import { formatPlan, planCloud, type Change } from './plan.ts';
 import { askMember, type Survey } from './survey.ts';
-import type { CloudWish } from './wish.ts';
+import type { CloudSetup } from './setup.ts';
 
 export interface PlanFlags extends GlobalFlags {
   readonly dryRun?: true;
@@ -17,11 +17,11 @@ export interface PlanFlags extends GlobalFlags {
 const limitMs = 10 * 60_000;
 
 /** Shows the plan and asks before anything is touched. False after a dry run. */
-export async function carryOutWish(wish: CloudWish, survey: Survey, flags: PlanFlags): Promise<boolean> {
-  const problems = checkWish(wish, survey);
+export async function applySetup(desired: CloudSetup, survey: Survey, flags: PlanFlags): Promise<boolean> {
+  const problems = validateSetup(desired, survey);
   if (problems.length > 0)
     throw new UsageError(`no disk was changed, because\n${problems.map((one) => `  ${one}`).join('\n')}`);
-  const plan = planCloud(wish, survey);
+  const plan = planCloud(desired, survey);
   const { disks, changes } = plan;
   process.stdout.write(
     changes.length === 0 ? 'There is nothing to add.\n' : `\nThe plan:\n${formatPlan(plan)}\n`,

@@ -3,10 +3,10 @@ import { isApiError } from '../../api/api-error.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { withCluster } from '../cluster-connection.ts';
-import type { Conditioned } from '../doctor/judge-cluster.ts';
+import type { Conditioned } from '../doctor/evaluate-cluster.ts';
 import { openProgressLine } from '../progress-line.ts';
 import { findNamed, readObjects, type CloudObjects } from './survey.ts';
-import { cloudNames } from './wish.ts';
+import { cloudNames } from './setup.ts';
 
 /** One object that the command waits for. */
 export interface Awaited {

@@ -28,7 +28,7 @@ interface Self {
   readonly address: string;
 }
 
-const tell = (line: string): void => {
+const report = (line: string): void => {
   console.error(line);
 };
 
@@ -55,7 +55,7 @@ export async function gatherMembers(
     clientAddresses: [],
     objects: [],
   } as const;
-  await carryOut(plan, { daemon: findDaemon(), dataDir, tell, isPartOfMore: true });
+  await carryOut(plan, { daemon: findDaemon(), dataDir, report, isPartOfMore: true });
   const kubeconfig = path.join(dataDir, 'admin.kubeconfig');
   const known = (await withCluster(kubeconfig, readObjects)).members.map(({ metadata }) => metadata.name);
   const names = preseed?.systems.map(({ name }) => name).filter((name) => !known.includes(name));
@@ -67,7 +67,7 @@ export async function gatherMembers(
       `preseed: session_passphrase is missing, and ${names?.join(', ') ?? ''} cannot join without it`,
     );
   await openSession({
-    ...{ kubeconfig, name: self.name, host: interfaceAddressOf(self.address), expected, names, tell },
+    ...{ kubeconfig, name: self.name, host: interfaceAddressOf(self.address), expected, names, report },
     ...{ timeoutSeconds: preseed?.sessionTimeout ?? 3_600, passphrase: preseed?.passphrase, isUnasked: true },
     joinCommand: preseed === undefined ? 'muster cloud join' : 'muster cloud join --preseed FILE',
   });

@@ -8,7 +8,7 @@ import { UsageError } from '../usage-error.ts';
 import type { PlanFlags } from './carry-out.ts';
 import { follow } from './follow.ts';
 import { findNamed, readObjects, takeSurvey, type Survey } from './survey.ts';
-import { cloudNames } from './wish.ts';
+import { cloudNames } from './setup.ts';
 
 const forced = { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } } };
 

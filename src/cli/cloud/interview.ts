@@ -11,25 +11,25 @@ import {
   findProgramProblem,
   findRangeProblem,
   findSubnetProblem,
-} from './check-wish.ts';
+} from './validate-setup.ts';
 import { describeDisks, diskColumns, findDisk, findNamed, type CloudHost, type Survey } from './survey.ts';
 import {
   cloudNames,
   localDrivers,
-  type CephWish,
-  type CloudWish,
-  type DiskWish,
+  type CephSetup,
+  type CloudSetup,
+  type DiskSetup,
   type LocalDriver,
-  type LocalWish,
-  type OvnWish,
-} from './wish.ts';
+  type LocalSetup,
+  type OvnSetup,
+} from './setup.ts';
 import { lacksParent } from '../../api/network/parent-network.ts';
 
 interface Talk {
   readonly asker: Asker;
   readonly survey: Survey;
   /** Chosen so far, for whatever. */
-  readonly taken: DiskWish[];
+  readonly taken: DiskSetup[];
   /** Whether parts that the cloud does not have are offered. */
   readonly offersParts: boolean;
 }
@@ -37,7 +37,7 @@ interface Talk {
 const none = 'none';
 
 /** Asks only for what is missing: a part of the cloud, or a member's share in one. */
-export async function interview(asker: Asker, survey: Survey, offersParts: boolean): Promise<CloudWish> {
+export async function interview(asker: Asker, survey: Survey, offersParts: boolean): Promise<CloudSetup> {
   const talk: Talk = { asker, survey, taken: [], offersParts };
   const { hosts } = survey;
   const disks = hosts.flatMap((host) =>
@@ -48,12 +48,12 @@ export async function interview(asker: Asker, survey: Survey, offersParts: boole
       .filter(({ master }) => master === undefined)
       .map((one) => [name, plainLine(one.name), one.addresses.join(' ') || 'free']),
   );
-  asker.tell(`\n${disks.length === 0 ? 'No member has an unused disk.' : formatTable(diskColumns, disks)}`);
-  asker.tell(`\n${formatTable(['MEMBER', 'INTERFACE', 'ADDRESSES'], links)}\n`);
+  asker.report(`\n${disks.length === 0 ? 'No member has an unused disk.' : formatTable(diskColumns, disks)}`);
+  asker.report(`\n${formatTable(['MEMBER', 'INTERFACE', 'ADDRESSES'], links)}\n`);
   return { local: await askLocal(talk), ceph: await askCeph(talk), ovn: await askOvn(talk) };
 }
 
-async function askLocal(talk: Talk): Promise<LocalWish | undefined> {
+async function askLocal(talk: Talk): Promise<LocalSetup | undefined> {
   const { asker, survey } = talk;
   const stored = findNamed(survey.pools, cloudNames.localPool);
   const lacking = survey.hosts.filter(
@@ -70,7 +70,7 @@ async function askLocal(talk: Talk): Promise<LocalWish | undefined> {
       return undefined;
   }
   const driver = localDrivers.find((one) => one === stored?.spec.driver) ?? (await askDriver(talk));
-  const disks: DiskWish[] = [];
+  const disks: DiskSetup[] = [];
   for (const host of lacking) {
     // Its only disk is of more use to Ceph.
     const suggested = hasTwo(host) ? listSuggested(host, talk).slice(0, 1) : [];
@@ -97,7 +97,7 @@ async function askDriver({ asker, survey: { hosts } }: Talk): Promise<LocalDrive
   })) as LocalDriver; // it is checked
 }
 
-async function askCeph(talk: Talk): Promise<CephWish | undefined> {
+async function askCeph(talk: Talk): Promise<CephSetup | undefined> {
   const { asker, survey } = talk;
   const { hosts, ceph, cephDisks } = survey;
   const lacking = hosts.filter(
@@ -110,7 +110,7 @@ async function askCeph(talk: Talk): Promise<CephWish | undefined> {
     if (!(await asker.yesNo('Set up Ceph, so that disks survive the loss of a member?', isSuggested)))
       return undefined;
   }
-  const disks: DiskWish[] = [];
+  const disks: DiskSetup[] = [];
   for (const host of lacking)
     disks.push(
       ...(await askDisks(talk, host, `Disks of ${host.name} for Ceph`, {
@@ -124,7 +124,7 @@ async function askCeph(talk: Talk): Promise<CephWish | undefined> {
 }
 
 /** Only where there is a choice. */
-async function askCephNetworks({ asker, survey: { hosts } }: Talk): Promise<Partial<CephWish>> {
+async function askCephNetworks({ asker, survey: { hosts } }: Talk): Promise<Partial<CephSetup>> {
   const all = hosts.flatMap(({ interfaces }) =>
     interfaces.flatMap(({ addresses }) => addresses.map(canonicalSubnet)),
   );
@@ -151,10 +151,10 @@ async function askDisks(
   host: CloudHost,
   question: string,
   { suggested, most }: { readonly suggested: readonly HostDisk[]; readonly most: number },
-): Promise<readonly DiskWish[]> {
+): Promise<readonly DiskSetup[]> {
   const { asker, survey, taken } = talk;
   if (listAvailable(host, talk).length === 0) return [];
-  const read = (answer: string): DiskWish[] =>
+  const read = (answer: string): DiskSetup[] =>
     answer === none
       ? []
       : answer.split(/[\s,]+/).map((path) => ({
@@ -163,10 +163,10 @@ async function askDisks(
           wipe: true,
         }));
   const check = (answer: string): string | undefined => {
-    const wishes = read(answer);
-    if (wishes.length > most) return `name ${most} disk`;
-    const problems = wishes.map((wish, index) =>
-      findDiskProblem(wish, survey, [...taken, ...wishes.slice(0, index)]),
+    const requests = read(answer);
+    if (requests.length > most) return `name ${most} disk`;
+    const problems = requests.map((desired, index) =>
+      findDiskProblem(desired, survey, [...taken, ...requests.slice(0, index)]),
     );
     return problems.find((problem) => problem !== undefined);
   };
@@ -200,7 +200,7 @@ function listSuggested(host: CloudHost, talk: Talk): readonly HostDisk[] {
     .toSorted((a, b) => a.sizeBytes - b.sizeBytes);
 }
 
-async function askOvn({ asker, survey, offersParts }: Talk): Promise<OvnWish | undefined> {
+async function askOvn({ asker, survey, offersParts }: Talk): Promise<OvnSetup | undefined> {
   const { hosts, networks } = survey;
   const stored = findNamed(networks, cloudNames.uplink);
   if (stored === undefined) {
@@ -230,7 +230,7 @@ async function askOvn({ asker, survey, offersParts }: Talk): Promise<OvnWish | u
     : { parents, ...(await askUplink(asker, hosts)) };
 }
 
-async function askUplink(asker: Asker, hosts: readonly CloudHost[]): Promise<Partial<OvnWish>> {
+async function askUplink(asker: Asker, hosts: readonly CloudHost[]): Promise<Partial<OvnSetup>> {
   const ipv4Gateway = await asker.text('IPv4 gateway of the uplink, such as 192.0.2.1/24', {
     check: (answer) => findGatewayProblem(answer, 4),
   });

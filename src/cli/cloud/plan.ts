@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import type { HostDisk } from '../../api/cluster/host-resources.ts';
-import { sayBytes } from '../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { NetworkSpec } from '../../api/generated/network.ts';
 import {
   cephClusters,
@@ -17,12 +17,12 @@ import { overlaps } from '../../base/net/subnets.ts';
 import { findDisk, findNamed, type Survey } from './survey.ts';
 import {
   cloudNames,
-  type CephWish,
-  type CloudWish,
-  type DiskWish,
-  type LocalWish,
-  type OvnWish,
-} from './wish.ts';
+  type CephSetup,
+  type CloudSetup,
+  type DiskSetup,
+  type LocalSetup,
+  type OvnSetup,
+} from './setup.ts';
 
 /** One object to create, or to change with a merge patch. */
 export interface Change {
@@ -47,9 +47,9 @@ export interface CloudPlan {
   readonly changes: readonly Change[];
 }
 
-/** Of a wish in which `checkWish` has found nothing. */
-export function planCloud(wish: CloudWish, survey: Survey): CloudPlan {
-  const { local, ceph, ovn } = wish;
+/** Of a request in which `validateSetup` has found nothing. */
+export function planCloud(desired: CloudSetup, survey: Survey): CloudPlan {
+  const { local, ceph, ovn } = desired;
   const ofLocal = take(local?.disks, `pool ${cloudNames.localPool} (${local?.driver ?? ''})`, survey);
   const ofCeph = take(ceph?.disks, 'Ceph', survey);
   const changes = [
@@ -57,14 +57,14 @@ export function planCloud(wish: CloudWish, survey: Survey): CloudPlan {
     ...(ceph === undefined ? [] : planCeph(ceph, ofCeph, survey)),
     ...(ovn === undefined ? [] : planOvn(ovn, survey)),
   ];
-  return { disks: [...ofLocal, ...ofCeph], changes: [...changes, ...planProfile(wish, survey)] };
+  return { disks: [...ofLocal, ...ofCeph], changes: [...changes, ...planProfile(desired, survey)] };
 }
 
 export function formatPlan({ disks, changes }: CloudPlan): string {
   const lines = [
     ...disks.map(({ member, disk: { path, sizeBytes, content }, purpose }) => {
       const act = content === undefined ? 'format' : `WIPE the ${content} on, and format,`;
-      return `${act} ${path} of ${member} (${sayBytes(sizeBytes)}) for ${purpose}`;
+      return `${act} ${path} of ${member} (${humanizeBytes(sizeBytes)}) for ${purpose}`;
     }),
     ...changes.flatMap(({ resource, name, stored, what }) =>
       what === '' ? [] : [`${stored === undefined ? 'make' : 'change'} ${resource.kind} ${name}: ${what}`],
@@ -73,8 +73,8 @@ export function formatPlan({ disks, changes }: CloudPlan): string {
   return lines.map((line) => `  ${line}\n`).join('');
 }
 
-function take(wishes: readonly DiskWish[] = [], purpose: string, { hosts }: Survey): readonly TakenDisk[] {
-  return wishes.flatMap(({ member, path }) =>
+function take(requests: readonly DiskSetup[] = [], purpose: string, { hosts }: Survey): readonly TakenDisk[] {
+  return requests.flatMap(({ member, path }) =>
     hosts.flatMap((host) => {
       const disk = host.name === member ? findDisk(host, path) : undefined;
       return disk === undefined ? [] : [{ member, disk, purpose }];
@@ -83,7 +83,7 @@ function take(wishes: readonly DiskWish[] = [], purpose: string, { hosts }: Surv
 }
 
 function planLocal(
-  { driver }: LocalWish,
+  { driver }: LocalSetup,
   disks: readonly TakenDisk[],
   { hosts, pools }: Survey,
 ): readonly Change[] {
@@ -105,8 +105,8 @@ function planLocal(
   return [{ resource: storagePools, name, stored, spec: { ...own, members: [...had, ...added] }, what }];
 }
 
-function planCeph(wish: CephWish, disks: readonly TakenDisk[], survey: Survey): readonly Change[] {
-  const { fileSystem, publicNetwork, clusterNetwork, config } = wish;
+function planCeph(desired: CephSetup, disks: readonly TakenDisk[], survey: Survey): readonly Change[] {
+  const { fileSystem, publicNetwork, clusterNetwork, config } = desired;
   const { ceph: stored, pools } = survey;
   const changes: Change[] = [];
   const cluster = { resource: cephClusters, name: cephName, stored };
@@ -114,7 +114,7 @@ function planCeph(wish: CephWish, disks: readonly TakenDisk[], survey: Survey): 
     changes.push({
       ...cluster,
       spec: { fileSystem, publicNetwork, clusterNetwork, config },
-      what: sayRedundancy(disks),
+      what: describeRedundancy(disks),
     });
   else if (fileSystem === true && stored.spec.fileSystem !== true)
     changes.push({ ...cluster, spec: { fileSystem }, what: 'with a CephFS' });
@@ -145,15 +145,15 @@ function planCeph(wish: CephWish, disks: readonly TakenDisk[], survey: Survey): 
   return changes;
 }
 
-function sayRedundancy(disks: readonly TakenDisk[]): string {
+function describeRedundancy(disks: readonly TakenDisk[]): string {
   const hosts = new Set(disks.map(({ member }) => member)).size;
   if (hosts >= 3) return '3 copies of all data, each on a different member';
   return `it does NOT survive the loss of ${disks.length === 1 ? 'its disk' : 'a member'} until three members have disks`;
 }
 
-function planOvn(wish: OvnWish, survey: Survey): readonly Change[] {
+function planOvn(desired: OvnSetup, survey: Survey): readonly Change[] {
   const { uplink, network: name } = cloudNames;
-  const tunnels = [...(wish.tunnelAddresses ?? [])].flatMap(([member, tunnelAddress]) => {
+  const tunnels = [...(desired.tunnelAddresses ?? [])].flatMap(([member, tunnelAddress]) => {
     const stored = findNamed(survey.members, member);
     const change = {
       resource: members,
@@ -169,11 +169,11 @@ function planOvn(wish: OvnWish, survey: Survey): readonly Change[] {
     findNamed(survey.networks, name) === undefined
       ? [{ resource: networks, name, spec, what: `OVN, with the uplink ${uplink}` }]
       : [];
-  return [...tunnels, ...planUplink(wish, survey), ...own];
+  return [...tunnels, ...planUplink(desired, survey), ...own];
 }
 
-function planUplink(wish: OvnWish, survey: Survey): readonly Change[] {
-  const { parents, ipv4Gateway, ipv4Range, ipv6Gateway, nameservers } = wish;
+function planUplink(desired: OvnSetup, survey: Survey): readonly Change[] {
+  const { parents, ipv4Gateway, ipv4Range, ipv6Gateway, nameservers } = desired;
   const name = cloudNames.uplink;
   const stored = findNamed(survey.networks, name);
   const had = stored?.spec.members ?? [];
@@ -224,7 +224,7 @@ function chooseSubnet({ hosts, networks: all }: Survey): string {
 }
 
 /** Only what still says what a new cluster says. */
-function planProfile({ local, ceph, ovn }: CloudWish, { freeProfile: stored }: Survey): readonly Change[] {
+function planProfile({ local, ceph, ovn }: CloudSetup, { freeProfile: stored }: Survey): readonly Change[] {
   const { root, eth0 } = stored?.spec.devices ?? {};
   const best = ceph === undefined ? local && cloudNames.localPool : cloudNames.remotePool;
   const pool = root?.disk?.pool === 'local' ? best : undefined;

@@ -3,7 +3,7 @@ import { Fields } from '../init/fields.ts';
 import { UsageError } from '../usage-error.ts';
 import { parseYaml } from '../yaml.ts';
 import { parseDiskFilter, type DiskFilter } from './disk-filter.ts';
-import { localDrivers, type CephWish, type DiskWish, type LocalDriver, type OvnWish } from './wish.ts';
+import { localDrivers, type CephSetup, type DiskSetup, type LocalDriver, type OvnSetup } from './setup.ts';
 import { parseRange } from '../../base/net/address-ranges.ts';
 import { describeError } from '../../base/describe-error.ts';
 
@@ -18,9 +18,9 @@ export interface CloudPreseed {
   readonly systems: readonly PreseedSystem[];
   readonly localDriver: LocalDriver | undefined;
   readonly filters: Readonly<Record<'ceph' | 'local', readonly PreseedFilter[]>>;
-  readonly ceph: Omit<CephWish, 'disks'>;
+  readonly ceph: Omit<CephSetup, 'disks'>;
   /** Absent without the key `ovn`. */
-  readonly ovn: Omit<OvnWish, 'parents'> | undefined;
+  readonly ovn: Omit<OvnSetup, 'parents'> | undefined;
 }
 
 export interface PreseedSystem {
@@ -28,7 +28,7 @@ export interface PreseedSystem {
   readonly address: string | undefined;
   readonly uplink: string | undefined;
   readonly tunnelAddress: string | undefined;
-  readonly disks: Readonly<Record<'ceph' | 'local', readonly DiskWish[]>>;
+  readonly disks: Readonly<Record<'ceph' | 'local', readonly DiskSetup[]>>;
 }
 
 export interface PreseedFilter {
@@ -114,10 +114,10 @@ function readYaml(text: string): unknown {
 function readSystem(system: Fields): PreseedSystem {
   const name = system.requireText('name');
   const storage = system.map('storage');
-  const readDisk = (disk: Fields): DiskWish => {
-    const wish = { member: name, path: disk.requireText('path'), wipe: readWipe(disk) };
+  const readDisk = (disk: Fields): DiskSetup => {
+    const desired = { member: name, path: disk.requireText('path'), wipe: readWipe(disk) };
     disk.finish();
-    return wish;
+    return desired;
   };
   const read = {
     name,

@@ -1,6 +1,6 @@
 import type { HostDisk, HostResources } from '../../api/cluster/host-resources.ts';
 import { isTrue } from '../../api/conditions.ts';
-import { sayBytes } from '../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -140,6 +140,6 @@ export function describeDisks({ name, disks }: CloudHost): readonly (readonly st
   return disks.map(({ names: [path = ''], sizeBytes, type, model, content, inUse }) => {
     const state =
       inUse === undefined ? (content === undefined ? 'empty' : `holds ${content}`) : `in use: ${inUse}`;
-    return [name, path, sayBytes(sizeBytes), type, model, state];
+    return [name, path, humanizeBytes(sizeBytes), type, model, state];
   });
 }

@@ -2,7 +2,7 @@ import { members } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { bringImage } from '../adopt/bring-images.ts';
-import { chooseGroups, listDisks, sayGroup, type Group } from '../adopt/choose-groups.ts';
+import { chooseGroups, listDisks, describeGroup, type Group } from '../adopt/choose-groups.ts';
 import { findAddress } from '../adopt/find-daemon.ts';
 import { findObstacle } from '../adopt/find-obstacle.ts';
 import { formatPlan, listLeft } from '../adopt/format-plan.ts';
@@ -93,17 +93,18 @@ export function undo(
       choose(adoption, names, flags).map((group) => async () => {
         const stages = await readStages(adoption, listDisks(group));
         if (stages.includes('confirmed'))
-          throw new UsageError(`${sayGroup(group)}: already confirmed, so it cannot be undone`);
+          throw new UsageError(`${describeGroup(group)}: already confirmed, so it cannot be undone`);
         const isParked = group.instances.some(({ original }) => readKept(original) !== undefined);
         if (!isParked && !stages.includes('taken')) {
-          if (flags.all !== true) console.error(`${sayGroup(group)}: not adopted; there is nothing to undo`);
+          if (flags.all !== true)
+            console.error(`${describeGroup(group)}: not adopted; there is nothing to undo`);
           return;
         }
         for (const instance of group.instances) await requireNoTwin(adoption, instance);
         requireOldBridges(adoption, group);
         await giveBack(adoption, group);
         console.error(
-          `${sayGroup(group)}: the original is back as it was at adoption; later writes remain in the stopped copy in Muster`,
+          `${describeGroup(group)}: the original is back as it was at adoption; later writes remain in the stopped copy in Muster`,
         );
       }),
     ),
@@ -121,12 +122,12 @@ export function confirm(
       choose(adoption, names, flags).map((group) => async () => {
         if (!(await readStages(adoption, listDisks(group))).every(isOurs)) {
           if (flags.all === true) return;
-          throw new UsageError(`${sayGroup(group)}: not adopted; run "muster adopt take" first`);
+          throw new UsageError(`${describeGroup(group)}: not adopted; run "muster adopt take" first`);
         }
         for (const volume of group.volumes) await setStage(adoption, volume, 'confirmed');
         for (const instance of group.instances)
           await setStage(adoption, instance, 'confirmed', { placement: { member: null } });
-        console.error(`${sayGroup(group)}: confirmed; the original stays until you delete it`);
+        console.error(`${describeGroup(group)}: confirmed; the original stays until you delete it`);
       }),
     ),
   );
@@ -189,10 +190,10 @@ async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promis
   const untaken = [];
   for (const group of groups) {
     if (listDisks(await findUntaken(adoption, group)).length === 0)
-      console.error(`${sayGroup(group)}: already adopted`);
+      console.error(`${describeGroup(group)}: already adopted`);
     else if (await wasDeleted(adoption, group))
       console.error(
-        `${sayGroup(group)}: was adopted and then deleted here; "muster adopt undo" unblocks the original, without any later writes`,
+        `${describeGroup(group)}: was adopted and then deleted here; "muster adopt undo" unblocks the original, without any later writes`,
       );
     else untaken.push(group);
   }
@@ -235,12 +236,12 @@ function requireAccepted(planned: Iterable<Planned>, { acceptLosses }: LossFlags
 }
 
 function requireOldBridges({ inventory }: Adoption, { instances }: Group): void {
-  const cards = instances.flatMap(({ original }) => Object.values(original.expanded_devices ?? {}));
+  const nics = instances.flatMap(({ original }) => Object.values(original.expanded_devices ?? {}));
   const taken = inventory.projects
     .flatMap(({ networks }) => networks)
     .find(
       (one) =>
-        readKept(one) !== undefined && cards.some(({ network, parent }) => (network ?? parent) === one.name),
+        readKept(one) !== undefined && nics.some(({ network, parent }) => (network ?? parent) === one.name),
     );
   if (taken !== undefined)
     throw new UsageError(`it would have no network; run "muster adopt network ${taken.name} --undo" first`);

@@ -8,7 +8,7 @@ import {
   storageVolumes,
 } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
-import { judgeProgress, type Progress } from '../../api/instance/instance-progress.ts';
+import { classifyProgress, type Progress } from '../../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { Resource } from '../../api/resource.ts';
@@ -79,7 +79,7 @@ export async function importAnyInstance(
         { ...wanted, spec: { ...wanted.spec, image } },
         own.signal,
       );
-      return waitForInstance(own, created, { judge: judgeMaking, done: 'is created' });
+      return waitForInstance(own, created, { evaluate: evaluateMaking, done: 'is created' });
     });
     if (made === undefined) throw new Error(`${name} was deleted during the import`);
     await bringSnapshots(
@@ -95,8 +95,8 @@ export async function importAnyInstance(
 }
 
 /** A member tries for ever to unpack what it cannot. */
-function judgeMaking(instance: Instance): Progress {
-  const progress = judgeProgress(instance);
+function evaluateMaking(instance: Instance): Progress {
+  const progress = classifyProgress(instance);
   const hasFailed = findCondition(instance.status, readyCondition)?.reason === 'Failed';
   return progress.kind === 'waiting' && hasFailed ? { ...progress, isStalled: true } : progress;
 }

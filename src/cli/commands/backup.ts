@@ -13,7 +13,7 @@ import type { GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
 
 const limitMs = 3_600_000;
-const tellEveryBytes = 16 * 1024 * 1024;
+const reportEveryBytes = 16 * 1024 * 1024;
 
 /** `muster backup FILE`. At a terminal, a bare word is more likely an instance or a mistyped subcommand than a file. */
 export async function takeImpliedBackup(file: string, flags: GlobalFlags): Promise<void> {
@@ -63,9 +63,9 @@ async function save(response: IncomingMessage, file: string): Promise<void> {
     for await (const chunk of response as AsyncIterable<Buffer>) {
       await handle.writeFile(chunk);
       hash.update(chunk);
-      const before = Math.floor(receivedBytes / tellEveryBytes);
+      const before = Math.floor(receivedBytes / reportEveryBytes);
       receivedBytes += chunk.length;
-      if (Math.floor(receivedBytes / tellEveryBytes) > before) tellProgress(receivedBytes, expectedBytes);
+      if (Math.floor(receivedBytes / reportEveryBytes) > before) reportProgress(receivedBytes, expectedBytes);
     }
     if (receivedBytes !== expectedBytes) {
       throw new Error(`the backup ended after ${receivedBytes} of ${expectedBytes} bytes; try again`);
@@ -87,7 +87,7 @@ async function save(response: IncomingMessage, file: string): Promise<void> {
   );
 }
 
-function tellProgress(receivedBytes: number, expectedBytes: number): void {
+function reportProgress(receivedBytes: number, expectedBytes: number): void {
   const mib = (bytes: number): string => (bytes / mebibyte).toFixed(0);
   console.error(`${mib(receivedBytes)} of ${mib(expectedBytes)} MiB`);
 }

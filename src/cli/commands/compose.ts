@@ -10,18 +10,18 @@ import { formatYaml, parseYaml } from '../yaml.ts';
 
 /** Asks no cluster, and changes nothing. */
 export function printCompose(file: string, { storage }: { readonly storage: string }): Promise<void> {
-  const folder = dirname(resolve(file));
+  const directory = dirname(resolve(file));
   const readEnvFile = (path: string): Variables | undefined => {
     try {
-      return parseEnv(readFileSync(resolve(folder, path), 'utf8'));
+      return parseEnv(readFileSync(resolve(directory, path), 'utf8'));
     } catch {
       return undefined; // whoever needs it says so
     }
   };
   const variables = { ...readEnvFile('.env'), ...process.env };
   try {
-    const wishes = { project: basename(folder), pool: storage, variables, readEnvFile };
-    const { objects, notes } = translateCompose(parseYaml(readFileSync(file, 'utf8')), wishes);
+    const requests = { project: basename(directory), pool: storage, variables, readEnvFile };
+    const { objects, notes } = translateCompose(parseYaml(readFileSync(file, 'utf8')), requests);
     process.stdout.write(objects.map(formatYaml).join('---\n'));
     for (const note of notes) console.error(plainLine(note));
     if (objects.some(needsHost))

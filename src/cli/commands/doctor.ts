@@ -4,9 +4,9 @@ import { describeError } from '../../base/describe-error.ts';
 import { checkHostSettings } from '../../base/host-checks/check-host-settings.ts';
 import { withCluster } from '../cluster-connection.ts';
 import { bad, exitCodeOf, formatFindings, type Finding } from '../doctor/finding.ts';
-import { judgeCluster, quorumHelp } from '../doctor/judge-cluster.ts';
-import { judgeHostChecks } from '../doctor/judge-host-checks.ts';
-import { judgeHost } from '../doctor/judge-host.ts';
+import { evaluateCluster, quorumHelp } from '../doctor/evaluate-cluster.ts';
+import { evaluateHostChecks } from '../doctor/evaluate-host-checks.ts';
+import { evaluateHost } from '../doctor/evaluate-host.ts';
 import { isNoQuorum, readCluster } from '../doctor/read-cluster.ts';
 import { readHost, readLocalSettings } from '../doctor/read-host.ts';
 import { NoClusterNamed } from '../kubeconfig-files.ts';
@@ -37,7 +37,7 @@ export async function listFindings(flags: Omit<DoctorFlags, 'output'>): Promise<
   const ownName = host.member?.name;
   const instanceCount = members.find(({ metadata }) => metadata.name === ownName)?.status?.instanceCount ?? 0;
   const local = checkHostSettings(settings, instanceCount);
-  return [...judgeHost(host), ...findings, ...judgeHostChecks({ local, ownName, members })];
+  return [...evaluateHost(host), ...findings, ...evaluateHostChecks({ local, ownName, members })];
 }
 
 async function examineCluster({
@@ -45,13 +45,13 @@ async function examineCluster({
 }: GlobalFlags): Promise<{ readonly findings: readonly Finding[]; readonly members: readonly Member[] }> {
   try {
     const reading = await withCluster(kubeconfig, readCluster, patienceMs);
-    return { findings: judgeCluster(reading), members: reading.members };
+    return { findings: evaluateCluster(reading), members: reading.members };
   } catch (error) {
-    return { findings: [judgeFailure(error)], members: [] };
+    return { findings: [evaluateFailure(error)], members: [] };
   }
 }
 
-function judgeFailure(error: unknown): Finding {
+function evaluateFailure(error: unknown): Finding {
   if (error instanceof NoClusterNamed || isApiError(error, 'Forbidden'))
     return { subject: 'cluster', state: 'unknown', message: `not checked: ${error.message}` };
   if (isNoQuorum(error)) {

@@ -144,7 +144,7 @@ function isLookedAt({ metadata, status }: GitRepository): boolean {
   return status?.observedGeneration === metadata.generation;
 }
 
-/** Not until it is stalled: what was said before the request may be what the new commit mends. */
+/** Not until it is stalled: what was said before the request may be what the new commit fixes. */
 async function waitForSync(
   { clusterApi, signal }: ClusterConnection,
   repository: GitRepository,

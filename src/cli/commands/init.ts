@@ -44,14 +44,14 @@ export async function initHost(flags: InitFlags): Promise<void> {
   const { dataDir } = flags;
   const daemon = findDaemon();
   const host = detectHost();
-  const tell = (line: string): void => {
+  const report = (line: string): void => {
     console.error(line);
   };
   const plan = planHeldMember(flags) ?? planInit(await readPreseed(flags), host);
   if (flags.discover === true && flags.yes !== true && !process.stdin.isTTY) {
     throw new UsageError('stdin is not a terminal, so joining hosts cannot be confirmed: pass --yes');
   }
-  await carryOut(plan, { daemon, dataDir, tell });
+  await carryOut(plan, { daemon, dataDir, report });
   if (flags.discover !== true) return;
   const { openSession } = await import('../discovery/open-session.ts');
   await openSession({
@@ -61,7 +61,7 @@ export async function initHost(flags: InitFlags): Promise<void> {
     timeoutSeconds: flags.sessionTimeout,
     expected: flags.expect,
     isUnasked: flags.yes === true,
-    tell,
+    report,
   });
 }
 
@@ -112,7 +112,13 @@ function describeWays(asker: Asker): JoinWays {
     async discoverToken(name, address) {
       const { discoverToken } = await import('../discovery/discover-token.ts');
       const askPassphrase = (question: string): Promise<string> => asker.secret(question);
-      return discoverToken({ ...discovery, name, address, askPassphrase, tell: (line) => asker.tell(line) });
+      return discoverToken({
+        ...discovery,
+        name,
+        address,
+        askPassphrase,
+        report: (line) => asker.report(line),
+      });
     },
   };
 }

@@ -29,13 +29,13 @@ export async function joinHost(flags: JoinFlags): Promise<void> {
   const detected = detectHost();
   const address = withPort(flags.address ?? detected.address, '--address');
   const name = flags.name ?? detected.name;
-  const tell = (line: string): void => {
+  const report = (line: string): void => {
     console.error(line);
   };
   const by = {
-    token: token ?? (await discoverToken({ ...flags, name, address, tell, askPassphrase: readSecret })),
+    token: token ?? (await discoverToken({ ...flags, name, address, report, askPassphrase: readSecret })),
   };
-  await carryOut({ kind: 'join', by, address, memberConfig: [] }, { daemon: findDaemon(), dataDir, tell });
+  await carryOut({ kind: 'join', by, address, memberConfig: [] }, { daemon: findDaemon(), dataDir, report });
 }
 
 function refuseOtherName(granted: string, wanted = granted): void {

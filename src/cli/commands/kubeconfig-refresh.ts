@@ -80,7 +80,7 @@ function warnOfLogin(certPem: string | undefined, { certificates, endsAt }: Auth
   );
 }
 
-/** From members of earlier releases: in the last year of the cluster's authority there is a later certificate of it, for who may read it. */
+/** From members of earlier releases: in the last year of the cluster's CA there is a later certificate of it, for who may read it. */
 async function trustRenewed<T extends TrustingKubeconfig>(
   { clusterApi, signal }: ClusterConnection,
   file: T,

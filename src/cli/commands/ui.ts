@@ -47,15 +47,15 @@ async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): P
   const { user } = await askState(ways);
   if (user === undefined) throw new UsageError('the cluster rejected the credentials in this kubeconfig');
   const loopback = undo.use(await listenOnLoopback(Number(port)));
-  const tellLink = (link: string): void =>
+  const reportLink = (link: string): void =>
     console.log(
       `Single-use link that signs in as ${user.name}, valid until Ctrl-C: ${withNamespace(link, namespace)}`,
     );
-  const forwarder = new Forwarder({ ways, port: loopback.port, isByIp: ip, isOwnUser, tellLink });
+  const forwarder = new Forwarder({ ways, port: loopback.port, isByIp: ip, isOwnUser, reportLink });
   loopback.serve((request, response, head) => forwarder.handle(request, response, head));
-  tellLink(forwarder.link);
+  reportLink(forwarder.link);
   if (open) openBrowser(withNamespace(forwarder.link, namespace));
-  await ways.keepLooking();
+  await ways.pollMembers();
 }
 
 /** The API cannot tell tenants which namespace is theirs, and their kubeconfig can. */

@@ -10,7 +10,7 @@ import { UsageError } from '../usage-error.ts';
 import { interpolate, type Note } from './interpolate.ts';
 import { translateService, type Surroundings } from './service-keys.ts';
 
-export interface ComposeWishes extends Surroundings {
+export interface ComposeOptions extends Surroundings {
   /** Used if the file has no name. */
   readonly project: string;
   /** The pool for the volumes. */
@@ -29,26 +29,26 @@ export interface Composition {
 const projectLabel = 'app.kubernetes.io/part-of';
 
 /** The objects that a Compose file comes to, and what of it they lack. */
-export function translateCompose(document: unknown, wishes: ComposeWishes): Composition {
+export function translateCompose(document: unknown, requests: ComposeOptions): Composition {
   const notes: string[] = [];
   const note: Note = (key, why) => notes.push(`${key}: ${why}`);
   const {
-    name = wishes.project,
+    name = requests.project,
     services,
     volumes,
     version: _version,
     ...others
-  } = fieldsOf(interpolate(document, wishes.variables, note));
+  } = fieldsOf(interpolate(document, requests.variables, note));
   if (!isJsonObject(services)) throw new UsageError('it has no services, so it is not a Compose file');
   for (const key of Object.keys(others)) if (!key.startsWith('x-')) note(key, 'is not supported');
   const project = toName(String(name).slice(0, 63)) || 'compose';
   const made = Object.entries(services).flatMap(([service, fields]) =>
-    makeService(service, fieldsOf(fields), { ...wishes, project }, (key, why) =>
+    makeService(service, fieldsOf(fields), { ...requests, project }, (key, why) =>
       note(`services.${service}${key && `.${key}`}`, why),
     ),
   );
   const all = [
-    ...Object.entries(fieldsOf(volumes)).flatMap((volume) => makeVolume(volume, wishes.pool, note)),
+    ...Object.entries(fieldsOf(volumes)).flatMap((volume) => makeVolume(volume, requests.pool, note)),
     ...made,
   ];
   const objects = new Map<string, Made>();
@@ -68,10 +68,10 @@ export function translateCompose(document: unknown, wishes: ComposeWishes): Comp
 function makeService(
   service: string,
   fields: Readonly<Record<string, unknown>>,
-  wishes: ComposeWishes,
+  requests: ComposeOptions,
   note: Note,
 ): readonly Made[] {
-  const spec = translateService(fields, wishes, note);
+  const spec = translateService(fields, requests, note);
   if (typeof fields['image'] !== 'string') {
     note('', 'is skipped: it has no image');
     return [];
@@ -89,7 +89,7 @@ function makeService(
   const { host, alias } = splitImage(fields['image']);
   const source = { remote: host === undefined ? 'docker' : toName(host), alias };
   const image = nameRemoteImage(source);
-  const labels = { [projectLabel]: wishes.project };
+  const labels = { [projectLabel]: requests.project };
   // The usual network is one of each member, and a volume is on one.
   const affinity = [{ labelSelector: { matchLabels: labels }, topologyKey: 'kubernetes.io/hostname' }];
   const remote = {

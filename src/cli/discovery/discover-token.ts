@@ -18,24 +18,24 @@ export interface DiscoverTokenOptions {
   /** The command that runs on the other host. */
   readonly initiatorCommand?: string;
   readonly askPassphrase: (question: string) => Promise<string>;
-  readonly tell: (line: string) => void;
+  readonly report: (line: string) => void;
 }
 
 /** Finds the host that "muster init --discover" runs on, and has it let this one in; answers its token. */
 export async function discoverToken(options: DiscoverTokenOptions): Promise<string> {
-  const { name, address, initiatorAddress, lookupTimeout, sessionTimeout, askPassphrase, tell } = options;
+  const { name, address, initiatorAddress, lookupTimeout, sessionTimeout, askPassphrase, report } = options;
   const problem = findNameProblem(name);
   if (problem !== undefined) throw new UsageError(`${problem}; pass --name`);
-  tell(`Looking for "${options.initiatorCommand ?? 'muster init --discover'}" on the local network…`);
+  report(`Looking for "${options.initiatorCommand ?? 'muster init --discover'}" on the local network…`);
   const initiator = await findInitiator({
     host: interfaceAddressOf(address),
     timeoutMs: lookupTimeout * 1_000,
     ...(initiatorAddress === undefined ? {} : { initiatorAddress }),
   });
-  tell(`Found ${initiator.name} at ${initiator.address}.`);
+  report(`Found ${initiator.name} at ${initiator.address}.`);
   const passphrase =
     options.passphrase ?? readPassphrase(await askPassphrase('Passphrase shown there (four words)'));
   if (passphrase === undefined) throw new UsageError('a passphrase is four words of five letters each');
-  tell(`Waiting for ${initiator.name} to accept this host…`);
+  report(`Waiting for ${initiator.name} to accept this host…`);
   return askForToken(initiator, { passphrase, name, address, timeoutMs: sessionTimeout * 1_000 });
 }

@@ -26,7 +26,7 @@ export interface OpenSessionOptions {
   /** A passphrase that the hosts already know. It is not printed. */
   readonly passphrase?: string | undefined;
   readonly joinCommand?: string;
-  readonly tell: (line: string) => void;
+  readonly report: (line: string) => void;
 }
 
 const onlineMs = 120_000;
@@ -34,14 +34,14 @@ const lookEveryMs = 500;
 
 /** Lets hosts of the local network join that know the passphrase which it shows. */
 export async function openSession(options: OpenSessionOptions): Promise<void> {
-  const { name, host, timeoutSeconds, expected, tell } = options;
+  const { name, host, timeoutSeconds, expected, report } = options;
   const { passphrase = createPassphrase(), joinCommand = 'muster join --discover' } = options;
   const ended = new AbortController();
   const joined = new Set<string>();
   const asking = { last: Promise.resolve() };
-  tell(`\nOn each additional host: ${joinCommand}`);
-  if (options.passphrase === undefined) tell(`Passphrase: ${passphrase}`);
-  tell(`The session ends after ${timeoutSeconds} s, or with Ctrl-C.`);
+  report(`\nOn each additional host: ${joinCommand}`);
+  if (options.passphrase === undefined) report(`Passphrase: ${passphrase}`);
+  report(`The session ends after ${timeoutSeconds} s, or with Ctrl-C.`);
   const interrupt = (): void => ended.abort();
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
   const cancelTimer = systemClock.after(timeoutSeconds * 1_000, interrupt);
@@ -50,9 +50,9 @@ export async function openSession(options: OpenSessionOptions): Promise<void> {
     try {
       await waitUntilOnline(options.kubeconfig, member);
       joined.add(member);
-      tell(`${member} has joined.`);
+      report(`${member} has joined.`);
     } catch (error) {
-      tell(`${member} received its token, but did not join: ${describeError(error)}`);
+      report(`${member} received its token, but did not join: ${describeError(error)}`);
     }
     if (expected !== undefined && joined.size >= expected) ended.abort();
   };
@@ -71,21 +71,21 @@ export async function openSession(options: OpenSessionOptions): Promise<void> {
         answered.resolve(undefined);
       }
     };
-    await runTrustSession({ passphrase, name, host, admit, tell }, ended.signal);
+    await runTrustSession({ passphrase, name, host, admit, report }, ended.signal);
   } finally {
     cancelTimer();
     process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
   }
   await Promise.all(coming);
-  tell(`The session has ended; ${joined.size} hosts have joined.`);
+  report(`The session has ended; ${joined.size} hosts have joined.`);
 }
 
 async function admitHost(
-  { kubeconfig, isUnasked, names, tell }: OpenSessionOptions,
+  { kubeconfig, isUnasked, names, report }: OpenSessionOptions,
   member: string,
   address: string,
 ): Promise<string> {
-  tell(`${member} at ${address} knows the passphrase.`);
+  report(`${member} at ${address} knows the passphrase.`);
   if (names?.includes(member) === false) throw new UsageError(`only ${names.join(', ')} may join now`);
   if (!isUnasked && !(await confirm(`Accept ${member} at ${address} as a member?`, '--yes'))) {
     throw new UsageError('the operator declined');

@@ -24,7 +24,7 @@ export interface TrustSessionOptions {
   readonly host: string;
   /** Returns a join token for the host, or throws a `UsageError` with the reason. */
   readonly admit: (host: Pick<JoinIntent, 'address' | 'name'>) => Promise<string>;
-  readonly tell: (line: string) => void;
+  readonly report: (line: string) => void;
 }
 
 const mostFailures = 50;
@@ -43,14 +43,14 @@ export async function runTrustSession(options: TrustSessionOptions, signal: Abor
   const guesses = { count: 0 };
   const onWrong = (from: string): void => {
     guesses.count += 1;
-    options.tell(`A host at ${from} sent a wrong passphrase.`);
+    options.report(`A host at ${from} sent a wrong passphrase.`);
     if (guesses.count < mostFailures) return;
     failed.reject(new Error(`the session has ended after ${mostFailures} attempts with a wrong passphrase`));
   };
   await using stack = new AsyncDisposableStack();
   const server = await listen((socket) => {
     serve(socket, { ...options, seal, onWrong }).catch((error: unknown) => {
-      options.tell(`A host disconnected: ${describeError(error)}`);
+      options.report(`A host disconnected: ${describeError(error)}`);
       socket.destroy();
     });
   });
@@ -108,7 +108,7 @@ interface Serving extends TrustSessionOptions {
   readonly onWrong: (from: string) => void;
 }
 
-async function serve(socket: Socket, { seal, admit, onWrong, tell }: Serving): Promise<void> {
+async function serve(socket: Socket, { seal, admit, onWrong, report }: Serving): Promise<void> {
   const from = (socket.remoteAddress ?? 'an unknown address').replace(/^::ffff:/, '');
   socket.on('error', () => socket.destroy());
   const sealed = await readLine(socket, AbortSignal.timeout(requestMs));
@@ -125,7 +125,7 @@ async function serve(socket: Socket, { seal, admit, onWrong, tell }: Serving): P
     try {
       return { nonce, token: await admit({ name, address }) };
     } catch (error) {
-      tell(`${name} at ${from} was refused: ${describeError(error)}`);
+      report(`${name} at ${from} was refused: ${describeError(error)}`);
       return { nonce, refusal: describeError(error) };
     }
   };

@@ -19,7 +19,7 @@ import { clusterName } from '../../api/names.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import type { ClusterReading } from './judge-cluster.ts';
+import type { ClusterReading } from './evaluate-cluster.ts';
 
 const askMs = 3_000;
 

@@ -6,10 +6,10 @@ import { promisify } from 'node:util';
 import type { HostSettings } from '../../base/host-checks/check-host-settings.ts';
 import { readHostSettings } from '../../base/host-checks/read-host-settings.ts';
 import { findLxcfsDirectory } from '../../base/lxcfs.ts';
-import { makeFolder } from '../../base/make-folder.ts';
-import type { HostReading } from './judge-host.ts';
+import { makeDirectory } from '../../base/make-directory.ts';
+import type { HostReading } from './evaluate-host.ts';
 
-/** Program or folder, and the Debian package that has it. */
+/** Program or directory, and the Debian package that has it. */
 const programs: readonly (readonly [string, string])[] = [
   ['/usr/share/lxc/config', 'liblxc-common'],
   ['newuidmap', 'uidmap'],
@@ -60,10 +60,10 @@ export function readLocalSettings(dataDir: string): Promise<HostSettings> {
 }
 
 async function findMissing(wanted: typeof programs): Promise<readonly string[]> {
-  const folders = [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/sbin'];
+  const directories = [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/sbin'];
   const missing: string[] = [];
   for (const [program, debianPackage] of wanted) {
-    const places = folders.map((folder) => path.resolve(folder, program));
+    const places = directories.map((directory) => path.resolve(directory, program));
     const found = await Promise.all(places.map((place) => canRead(place, constants.X_OK)));
     if (!found.includes(true)) missing.push(debianPackage);
   }
@@ -84,7 +84,7 @@ async function readFreeBytes(directory: string): Promise<number> {
 /** What the database waits for with every change: a few kilobytes and fdatasync. */
 async function measureSync(dataDir: string): Promise<number> {
   const directory = path.join(dataDir, 'doctor');
-  await makeFolder(directory, 0o700);
+  await makeDirectory(directory, 0o700);
   try {
     const file = await open(path.join(directory, 'sync'), 'w');
     const times: number[] = [];

@@ -18,7 +18,7 @@ export interface Goal {
 export interface BringUpDeps {
   readonly source: HostSource;
   readonly clock: Clock;
-  readonly tell: (line: string) => void;
+  readonly report: (line: string) => void;
   /** The deadline, by the wall clock. */
   readonly endMs: number;
   readonly keepsFailed: boolean;
@@ -34,18 +34,18 @@ export async function bringUp(
   goal: Goal,
   deps: BringUpDeps,
 ): Promise<HostState | undefined> {
-  const tell = (line: string): void => deps.tell(`${host.name}: ${line}`);
+  const report = (line: string): void => deps.report(`${host.name}: ${line}`);
   const run = { isStartedHere: false };
   try {
-    return await follow(host, goal, { ...deps, tell }, run);
+    return await follow(host, goal, { ...deps, report }, run);
   } catch (error) {
-    tell(describeError(error));
+    report(describeError(error));
     const lines = await deps.source.explain(host).catch((cause: unknown) => [describeError(cause)]);
-    for (const line of lines) tell(`| ${line}`);
-    // What an earlier run has left may have been mended and used since.
+    for (const line of lines) report(`| ${line}`);
+    // What an earlier run has left may have been fixed and used since.
     const isWaste = error instanceof HostRefused && run.isStartedHere && !deps.keepsFailed;
-    const isGone = isWaste && (await giveBack(host, goal, { ...deps, tell }));
-    tell(
+    const isGone = isWaste && (await giveBack(host, goal, { ...deps, report }));
+    report(
       isGone
         ? 'the host was removed'
         : 'the host was kept: run the same command to continue, or "muster host delete" to remove it',
@@ -57,7 +57,7 @@ export async function bringUp(
 async function follow(
   host: HostRecord,
   goal: Goal,
-  { source, clock, tell, endMs }: BringUpDeps,
+  { source, clock, report, endMs }: BringUpDeps,
   run: { isStartedHere: boolean },
 ): Promise<HostState> {
   const { signal } = new AbortController();
@@ -70,9 +70,9 @@ async function follow(
     if (state?.kind === 'unstarted') {
       if (run.isStartedHere) throw new Error(`it was removed by another client: ${message}`);
       run.isStartedHere = true;
-      tell('requesting it');
+      report('requesting it');
       await source.start(host, await goal.buildUserData());
-    } else if (message !== told) tell((told = message));
+    } else if (message !== told) report((told = message));
     await clock.sleep(lookEveryMs, signal);
   }
   throw new Error('it was not ready within --timeout');
@@ -90,14 +90,14 @@ async function look(host: HostRecord, goal: Goal, source: HostSource) {
   }
 }
 
-async function giveBack(host: HostRecord, goal: Goal, { source, tell }: BringUpDeps): Promise<boolean> {
+async function giveBack(host: HostRecord, goal: Goal, { source, report }: BringUpDeps): Promise<boolean> {
   try {
     if (await goal.isUnderway()) return false;
     await source.remove(host);
     await goal.forget();
     return true;
   } catch (error) {
-    tell(`releasing it: ${describeError(error)}`);
+    report(`releasing it: ${describeError(error)}`);
     return false;
   }
 }

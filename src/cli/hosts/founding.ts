@@ -32,7 +32,7 @@ export async function readFounding(kubeconfig: string): Promise<Founding | undef
 
 export async function beginFounding(kubeconfig: string, host: HostRecord): Promise<Founding> {
   const key = randomBytes(32).toString('hex');
-  await writeAnew(fileOf(kubeconfig), JSON.stringify({ ...host, key }));
+  await rewrite(fileOf(kubeconfig), JSON.stringify({ ...host, key }));
   return { host, key };
 }
 
@@ -50,7 +50,7 @@ export function createFoundingGoal(
     async findMissing({ addresses = [] }) {
       const problems = await Promise.all(
         (existsSync(kubeconfig) ? [] : addresses.slice(0, mostAddresses)).map((address) =>
-          fetchKubeconfig({ key, port: handOverPort }, address, (text) => writeAnew(kubeconfig, text)).then(
+          fetchKubeconfig({ key, port: handOverPort }, address, (text) => rewrite(kubeconfig, text)).then(
             () => '',
             (error: unknown) => `no kubeconfig from ${address} yet (${briefLine(describeError(error), 120)})`,
           ),
@@ -64,7 +64,7 @@ export function createFoundingGoal(
 }
 
 /** Whole or not at all, and never over another file. */
-async function writeAnew(file: string, text: string): Promise<void> {
+async function rewrite(file: string, text: string): Promise<void> {
   const draft = `${file}.${randomBytes(4).toString('hex')}`;
   try {
     await writeFile(draft, text, { mode: 0o600, flag: 'wx', flush: true });

@@ -11,13 +11,13 @@ import {
   readMaasServer,
   type MaasServer,
 } from './maas/maas-server.ts';
-import { openMaasSource, type MaasWishes } from './maas/maas-source.ts';
+import { openMaasSource, type MaasOptions } from './maas/maas-source.ts';
 import { openMachineSource } from './vm/machine-source.ts';
 import { readMachineShape, type MachineFlags } from './vm/read-machine-shape.ts';
 
 /** The flags that identify a host source. */
 export interface PlaceFlags extends GlobalFlags {
-  /** The kubeconfig of the cluster that runs the virtual machines. */
+  /** The kubeconfig of the cluster that runs the VMs. */
   readonly on?: string;
   readonly onContext?: string;
   readonly maasUrl?: string;
@@ -58,7 +58,7 @@ export async function withSource<T>(flags: SourceFlags, run: (source: HostSource
       `--${foreign.replace(/[A-Z]/g, '-$&').toLowerCase()} cannot be used with --from ${flags.from}`,
     );
   if (flags.from === 'maas')
-    return run(await openMaasSource(await findMaasServer(flags), readMaasWishes(flags)));
+    return run(await openMaasSource(await findMaasServer(flags), readMaasOptions(flags)));
   return withCluster(
     { file: flags.on ?? flags.kubeconfig, context: flags.onContext },
     async (own) => {
@@ -124,7 +124,7 @@ async function readKeyFile(file: string): Promise<string> {
   }
 }
 
-function readMaasWishes({ tag, zone, pool, cpus, memory, image }: SourceFlags): MaasWishes {
+function readMaasOptions({ tag, zone, pool, cpus, memory, image }: SourceFlags): MaasOptions {
   const mem = memory === undefined ? undefined : Math.ceil(parseBytes(memory) / 1024 ** 2);
   const given = Object.entries({ zone, pool, cpu_count: cpus, mem }).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, String(value)] as const],

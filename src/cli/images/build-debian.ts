@@ -30,7 +30,7 @@ const basePackages = [
 const longestStepMs = 3_600_000;
 const linesKept = 10;
 
-/** Written for each instance: no two share a name or a machine id, which systemd makes anew where the file is empty. */
+/** Written for each instance: no two share a name or a machine id, which systemd makes again where the file is empty. */
 const templates = [
   { name: 'hostname', when: ['create', 'copy', 'rename'], text: '{{ instance.name }}\n' },
   {
@@ -42,7 +42,7 @@ const templates = [
 ];
 
 /**
- * Gets the new system's folder, then the packages. With apt, because debootstrap resolves neither virtual packages nor alternatives.
+ * Gets the new system's directory, then the packages. With apt, because debootstrap resolves neither virtual packages nor alternatives.
  * No service is started, and names are resolved as on this host.
  */
 const installing = `
@@ -94,13 +94,13 @@ fi
 `;
 
 /**
- * Writes a Debian that boots systemd, for the architecture of this host: a unified image, or for a virtual machine a qcow2 disk.
+ * Writes a Debian that boots systemd, for the architecture of this host: a unified image, or for a VM a qcow2 disk.
  * The file is whole or not there.
  */
 export async function buildDebianImage(
   image: DebianImage,
   file: string,
-  tell: (line: string) => void,
+  report: (line: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const { suite, mirror, isMachine } = image;
@@ -108,7 +108,7 @@ export async function buildDebianImage(
   if (isMachine && machine() !== 'x86_64')
     throw new UsageError(`virtual machines are x86_64, and this host is ${machine()}`);
   if (process.getuid?.() !== 0) throw new UsageError('debootstrap needs root: run this with sudo');
-  const run = (...words: readonly string[]): Promise<void> => runApart(words, tell, signal);
+  const run = (...words: readonly string[]): Promise<void> => runApart(words, report, signal);
   for (const [program, from] of Object.entries({
     debootstrap: 'debootstrap',
     ...(isMachine ? diskTools : {}),
@@ -131,7 +131,7 @@ export async function buildDebianImage(
     );
     if (packages.length > 0) await run('sh', '-ec', installing, rootfs, ...packages);
     await run('chroot', rootfs, 'sh', '-ec', finishing + (isMachine ? finishingMachine : finishingContainer));
-    tell('Packing the image');
+    report('Packing the image');
     const packed = path.join(work, 'image');
     if (isMachine) {
       await run('sh', '-ec', packingDisk, work, packed);
@@ -147,7 +147,7 @@ export async function buildDebianImage(
   }
 }
 
-async function writeMetadata(folder: string, { suite, nowMs }: DebianImage): Promise<void> {
+async function writeMetadata(directory: string, { suite, nowMs }: DebianImage): Promise<void> {
   const architecture = machine();
   const metadata = {
     architecture,
@@ -157,16 +157,16 @@ async function writeMetadata(folder: string, { suite, nowMs }: DebianImage): Pro
       templates.map(({ name, when }) => [`/etc/${name}`, { when, template: `${name}.tpl` }]),
     ),
   };
-  await writeFile(path.join(folder, 'metadata.yaml'), JSON.stringify(metadata, undefined, 2));
-  await mkdir(path.join(folder, 'templates'));
+  await writeFile(path.join(directory, 'metadata.yaml'), JSON.stringify(metadata, undefined, 2));
+  await mkdir(path.join(directory, 'templates'));
   for (const { name, text } of templates)
-    await writeFile(path.join(folder, 'templates', `${name}.tpl`), text);
+    await writeFile(path.join(directory, 'templates', `${name}.tpl`), text);
 }
 
-/** With mounts and processes of its own: however it ends, nothing stays mounted in the folder that is then removed. */
+/** With mounts and processes of its own: however it ends, nothing stays mounted in the directory that is then removed. */
 async function runApart(
   words: readonly string[],
-  tell: (line: string) => void,
+  report: (line: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const child = spawn('unshare', ['--mount-proc', '--pid', '--kill-child', ...words], {
@@ -179,7 +179,7 @@ async function runApart(
   for (const input of [child.stdout, child.stderr]) {
     createInterface({ input }).on('line', (line) => {
       if (lines.push(line) > linesKept) lines.shift();
-      if (line.startsWith('I: ')) tell(line.slice(3));
+      if (line.startsWith('I: ')) report(line.slice(3));
     });
   }
   await once(child, 'close');

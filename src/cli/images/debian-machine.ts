@@ -1,4 +1,4 @@
-// What a Debian needs, beyond that of a container, to be a virtual machine.
+// What a Debian needs, beyond that of a container, to be a VM.
 
 /** cloud-init gives it its name, starts the guest agent, and grows the root partition with cloud-guest-utils. */
 export const machinePackages = [
@@ -15,7 +15,7 @@ export const diskTools = {
   'qemu-img': 'qemu-utils',
 };
 
-// The kernel's check of its timer can fail on an emulated processor.
+// The kernel's check of its timer can fail on an emulated CPU.
 const kernelOptions = 'console=tty0 console=ttyS0,115200 no_timer_check';
 
 /** Runs inside the new system. update-grub needs the real disk: it replaces this first grub.cfg when a kernel is installed. */
@@ -42,7 +42,7 @@ printf '127.0.0.1\\tlocalhost\\n::1\\tlocalhost ip6-localhost ip6-loopback\\n' >
 `;
 
 /**
- * Gets the folder that has `rootfs`, then the file to make. It needs no mount and no loop device. The root partition is the last, so
+ * Gets the directory that has `rootfs`, then the file to make. It needs no mount and no loop device. The root partition is the last, so
  * that it can grow. Firmware finds shim by its name, shim finds GRUB beside itself, and the signed GRUB reads EFI/debian.
  */
 export const packingDisk = `

@@ -23,7 +23,7 @@ export interface Backup {
 export interface Reading {
   readonly spool: Spool;
   readonly leaveOut: LeaveOut;
-  readonly tell: (how: string) => void;
+  readonly report: (how: string) => void;
 }
 
 /** The content of an Image. */

@@ -41,8 +41,8 @@ export function fitInstance(original: LxdInstance, flags: FitFlags, here: Here):
     throw new UsageError(
       'it runs an OCI image; import its volumes, and run the image again with "muster launch"',
     );
-  const wished = withWishes(flags.profiles ? original : withoutProfiles(original), flags);
-  const { spec, left } = translateInstance(wished);
+  const requested = withOptions(flags.profiles ? original : withoutProfiles(original), flags);
+  const { spec, left } = translateInstance(requested);
   const profiles = flags.profile.length > 0 ? [...flags.profile] : (spec.profiles ?? []);
   const known = here.profiles?.map(({ metadata }) => metadata.name);
   for (const name of profiles)
@@ -54,13 +54,13 @@ export function fitInstance(original: LxdInstance, flags: FitFlags, here: Here):
     );
   const find = (name: string) => here.profiles?.find(({ metadata }) => metadata.name === name);
   const usual = expandPresent({ spec: { profiles } }, find).devices;
-  const notes = flags.profiles ? describeInherited(wished) : [];
+  const notes = flags.profiles ? describeInherited(requested) : [];
   const fitting = { flags, here, usual, notes };
   const devices = Object.entries(spec.devices ?? {}).map(([name, device]) => {
-    const isOwn = Object.hasOwn(wished.devices ?? {}, name);
+    const isOwn = Object.hasOwn(requested.devices ?? {}, name);
     return [
       name,
-      device.nic === undefined ? fitDisk(name, device, fitting) : fitCard(name, device, isOwn, fitting),
+      device.nic === undefined ? fitDisk(name, device, fitting) : fitNic(name, device, isOwn, fitting),
     ] as const;
   });
   if (flags.network !== undefined && !devices.some(([, { nic }]) => nic !== undefined))
@@ -80,7 +80,7 @@ function withoutProfiles(instance: LxdInstance): LxdInstance {
 }
 
 /** `--config` and `--device`, in the words of LXD. An empty value takes a key away. */
-function withWishes(instance: LxdInstance, flags: FitFlags): LxdInstance {
+function withOptions(instance: LxdInstance, flags: FitFlags): LxdInstance {
   let devices: LxdDevices = instance.devices ?? {};
   for (const text of flags.device) {
     const [name = '', ...words] = text.split(',');
@@ -123,14 +123,14 @@ interface Fitting {
   readonly notes: string[];
 }
 
-/** A card that a profile brought goes where its namesake in the profiles here is, unless its network is here too. */
-function fitCard(
+/** A NIC that a profile brought goes where its namesake in the profiles here is, unless its network is here too. */
+function fitNic(
   name: string,
-  card: InstanceDevice,
+  nic: InstanceDevice,
   isOwn: boolean,
   { flags, here, usual, notes }: Fitting,
 ): InstanceDevice {
-  const was = card.nic?.network ?? '';
+  const was = nic.nic?.network ?? '';
   const standIn = isOwn || here.networks?.includes(was) === true ? undefined : usual.get(name)?.nic?.network;
   const network = flags.network ?? standIn ?? was;
   requireHere(
@@ -141,7 +141,7 @@ function fitCard(
   );
   if (network !== was && flags.network === undefined)
     notes.push(`NIC ${name} was on ${was}, and is now on ${network}`);
-  return { ...card, nic: { ...card.nic, network } };
+  return { ...nic, nic: { ...nic.nic, network } };
 }
 
 function fitDisk(

@@ -18,7 +18,7 @@ export interface Source {
   readonly file: string;
   readonly signal: AbortSignal;
   /** Receives the read progress. */
-  readonly tell?: (how: string) => void;
+  readonly report?: (how: string) => void;
 }
 
 const xz = ['xz', '-dc', '--memlimit=1GiB'];
@@ -38,7 +38,7 @@ const compressions = [
   },
 ] as const;
 
-export async function openContent({ file, signal, tell }: Source): Promise<Content> {
+export async function openContent({ file, signal, report }: Source): Promise<Content> {
   const { handle, sizeBytes, start } = await openFile(file);
   const hex = start.toString('hex', 0, 8);
   const compression = isTarHeader(start) ? undefined : compressions.find(({ magic }) => magic.test(hex));
@@ -46,7 +46,7 @@ export async function openContent({ file, signal, tell }: Source): Promise<Conte
     let doneBytes = 0;
     for await (const chunk of chunks) {
       signal.throwIfAborted();
-      tell?.(say((doneBytes += chunk.length)));
+      report?.(say((doneBytes += chunk.length)));
       yield chunk;
     }
   }

@@ -9,15 +9,15 @@ import { createTreeWriter } from './tree-writer.ts';
 
 /** A raw disk is sent without its holes. Other formats go as they are: qemu-img reads them in the jail of a member, and never here. */
 export function openMachineDisk(source: Source, name: string, format: DiskFormat): Backup {
-  async function readDisk({ spool, leaveOut, tell }: Reading): Promise<Disk> {
-    await using content = await openContent({ ...source, tell });
+  async function readDisk({ spool, leaveOut, report }: Reading): Promise<Disk> {
+    await using content = await openContent({ ...source, report });
     if (format !== 'raw') {
       if (content.compression === undefined) return { open: () => createReadStream(source.file) };
       const range = await spoolAll(spool, readRest(content.reader));
       return { open: () => spool.read([range]) };
     }
     const writer = createTreeWriter(spool, leaveOut);
-    const sizeBytes = content.sizeBytes ?? (await measure({ ...source, tell }));
+    const sizeBytes = content.sizeBytes ?? (await measure({ ...source, report }));
     await writer.add(describeFile(diskFile, sizeBytes, readPieces(content.reader, sizeBytes)));
     return spooledDisk(spool, await writer.end(), packMetadata({ architecture: 'x86_64' }));
   }

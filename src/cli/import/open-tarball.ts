@@ -43,11 +43,11 @@ export function openFiles(source: Source, name: string): Backup {
 
 async function readTree(
   source: Source,
-  { spool, leaveOut, tell }: Reading,
+  { spool, leaveOut, report }: Reading,
   { architecture = machine() }: Pick<LxdInstance, 'architecture'>,
   isWanted: (entry: Entry) => boolean,
 ): Promise<ReadonlyMap<string, Disk>> {
-  await using content = await openContent({ ...source, tell });
+  await using content = await openContent({ ...source, report });
   const writer = createTreeWriter(spool, leaveOut);
   for await (const entry of readEntries(content.reader)) if (isWanted(entry)) await writer.add(entry);
   return new Map([['', spooledDisk(spool, await writer.end(), packMetadata({ architecture }))]]);

@@ -20,12 +20,12 @@ export function parsePctConfig(
   const left: string[] = [];
   const config: Record<string, string> =
     said.get('unprivileged') === '1' ? {} : { 'security.privileged': 'true' };
-  const cards: Record<string, Values> = {};
+  const nics: Record<string, Values> = {};
   for (const [key, value] of said) {
     if (/^net\d+$/.test(key)) {
       const fields = splitFields(value);
-      cards[fields.get('name') ?? key] = describeCard(fields);
-      left.push(...[...fields].filter(isLeftOfCard).map((field) => `${key}: ${field.join('=')}`));
+      nics[fields.get('name') ?? key] = describeNic(fields);
+      left.push(...[...fields].filter(isLeftOfNic).map((field) => `${key}: ${field.join('=')}`));
     } else if (key === 'features') {
       const { true: nesting, false: others = [] } = Object.groupBy(
         value.split(','),
@@ -47,7 +47,7 @@ export function parsePctConfig(
     profiles: ['default'],
     config,
     // As if a profile had brought them: on a bridge that is not here, they go where the profiles here say.
-    expanded_devices: cards,
+    expanded_devices: nics,
   };
   return { instance, left };
 }
@@ -68,12 +68,12 @@ function describeLeft(key: string, value: string): string {
   return `${key} (the files of ${fields.get('mp') ?? 'it'} ${fate})`;
 }
 
-function describeCard(fields: Fields): Values {
+function describeNic(fields: Fields): Values {
   const { bridge = 'none', name = '', hwaddr = '', mtu = '' } = Object.fromEntries(fields);
   return { type: 'nic', network: bridge, name, hwaddr, mtu };
 }
 
-function isLeftOfCard([key, value]: readonly [string, string]): boolean {
+function isLeftOfNic([key, value]: readonly [string, string]): boolean {
   const isKept = ['bridge', 'hwaddr', 'mtu', 'name', 'type'].includes(key);
   return !isKept && !['0', 'auto', 'dhcp', 'manual'].includes(value);
 }

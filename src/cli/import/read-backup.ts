@@ -26,7 +26,7 @@ export async function readBackup(
   let disks: ReadonlyMap<string, Disk>;
   try {
     using progress = openProgress(`Reading ${file}`);
-    disks = await backup.read({ spool, leaveOut, tell: progress.tell });
+    disks = await backup.read({ spool, leaveOut, report: progress.report });
   } catch (cause) {
     throw new Error(`cannot import ${file}`, { cause });
   }
@@ -41,7 +41,7 @@ export async function readBackup(
         using progress = openProgress(was === '' ? 'Sending its disk' : `Sending snapshot ${name}`);
         let sentBytes = 0;
         for await (const chunk of readDisk(whole)) {
-          progress.tell(`${Math.floor((100 * sentBytes) / sizeBytes)} %`);
+          progress.report(`${Math.floor((100 * sentBytes) / sizeBytes)} %`);
           yield chunk;
           sentBytes += chunk.length;
         }
@@ -61,7 +61,7 @@ function openProgress(doing: string) {
   const startMs = performance.now();
   let shownMs = -Infinity;
   return {
-    tell: (how: string): void => {
+    report: (how: string): void => {
       const nowMs = performance.now();
       if (!isWorthShowing(nowMs - startMs) || (!process.stderr.isTTY && nowMs - shownMs < quietLogMs)) return;
       shownMs = nowMs;

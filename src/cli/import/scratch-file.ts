@@ -1,7 +1,7 @@
 import { constants, open, statfs, type FileHandle } from 'node:fs/promises';
 
 /** Not /tmp, which is memory on many systems. */
-export function findScratchFolder(): string {
+export function findScratchDirectory(): string {
   return process.env['TMPDIR'] || '/var/tmp';
 }
 
@@ -12,21 +12,21 @@ const withoutName = 0o20_000_000 | constants.O_DIRECTORY;
 
 /** It never has a name, so nothing is left of it however this program ends. */
 export function openScratchFile(): Promise<FileHandle> {
-  const scratchFolder = findScratchFolder();
-  return open(scratchFolder, withoutName | constants.O_RDWR, 0o600).catch((cause: unknown) => {
-    throw new Error(`creating a temporary file in ${scratchFolder}; set TMPDIR to use another directory`, {
+  const scratchDirectory = findScratchDirectory();
+  return open(scratchDirectory, withoutName | constants.O_RDWR, 0o600).catch((cause: unknown) => {
+    throw new Error(`creating a temporary file in ${scratchDirectory}; set TMPDIR to use another directory`, {
       cause,
     });
   });
 }
 
 /** An archive may hold far more than it seems to, and must not fill this host. */
-export async function requireRoom(): Promise<number> {
-  const scratchFolder = findScratchFolder();
-  const { bavail, bsize } = await statfs(scratchFolder);
-  const roomBytes = bavail * bsize - keptFreeBytes;
-  if (roomBytes > 0) return roomBytes;
-  throw new Error(`not enough space in ${scratchFolder}; set TMPDIR to use another directory`);
+export async function requireSpace(): Promise<number> {
+  const scratchDirectory = findScratchDirectory();
+  const { bavail, bsize } = await statfs(scratchDirectory);
+  const spaceBytes = bavail * bsize - keptFreeBytes;
+  if (spaceBytes > 0) return spaceBytes;
+  throw new Error(`not enough space in ${scratchDirectory}; set TMPDIR to use another directory`);
 }
 
 export interface Range {
@@ -56,7 +56,7 @@ export async function openSpool(): Promise<Spool> {
   let [end, checkedEnd] = [0, 0];
   return {
     async append(bytes) {
-      if (end >= checkedEnd) checkedEnd = end + Math.min(await requireRoom(), 64 * chunkBytes);
+      if (end >= checkedEnd) checkedEnd = end + Math.min(await requireSpace(), 64 * chunkBytes);
       await file.appendFile(bytes);
       end += bytes.length;
       return { start: end - bytes.length, end };

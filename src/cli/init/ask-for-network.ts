@@ -8,7 +8,7 @@ import type { HostSurvey } from './survey-host.ts';
 export interface NetworkAnswers {
   readonly networks: readonly PreseedNetwork[];
   /** The NIC of the "default" profile, if it is not on "musterbr0". */
-  readonly card?: Readonly<Record<string, string>>;
+  readonly nic?: Readonly<Record<string, string>>;
 }
 
 /** LXD's questions for what instances are connected to. */
@@ -26,7 +26,7 @@ export async function askForNetwork(
           : `this host has no ${name}; it has ${[...interfaces.keys()].join(', ')}`,
     });
     const nictype = interfaces.get(parent) === 'bridge' ? 'bridged' : 'macvlan';
-    return { networks: [], card: { type: 'nic', name: 'eth0', nictype, parent } };
+    return { networks: [], nic: { type: 'nic', name: 'eth0', nictype, parent } };
   }
   if (await asker.yesNo('Would you like to create a new Fan overlay network?', hasFanKernel)) {
     const underlay = await asker.text('What subnet should be used as the Fan underlay?', {
@@ -36,7 +36,7 @@ export async function askForNetwork(
     const config = { 'bridge.mode': 'fan', 'fan.underlay_subnet': underlay };
     return {
       networks: [{ name: 'musterfan0', type: 'bridge', config }],
-      card: { type: 'nic', name: 'eth0', network: 'musterfan0' },
+      nic: { type: 'nic', name: 'eth0', network: 'musterfan0' },
     };
   }
   const address = await asker.text(

@@ -13,7 +13,7 @@ export async function askForPools(asker: Asker, survey: HostSurvey): Promise<rea
   const pools: PreseedPool[] = [];
   if (await asker.yesNo('Do you want to configure a new local storage pool?', true))
     pools.push(await askForLocal(asker, survey));
-  else asker.tell('The pool "local" will be a directory in the data directory.');
+  else asker.report('The pool "local" will be a directory in the data directory.');
   if (await asker.yesNo('Do you want to configure a new remote storage pool?', false))
     pools.push(...(await askForRemote(asker, survey)));
   return pools;
@@ -21,9 +21,9 @@ export async function askForPools(asker: Asker, survey: HostSurvey): Promise<rea
 
 async function askForLocal(asker: Asker, survey: HostSurvey): Promise<PreseedPool> {
   const offered = survey.drivers.filter((driver) => !remoteDrivers.includes(driver));
-  const liked = [...(survey.btrfsFolder === undefined ? [] : ['btrfs']), 'zfs', 'btrfs'];
+  const liked = [...(survey.btrfsDirectory === undefined ? [] : ['btrfs']), 'zfs', 'btrfs'];
   const driver = await askForDriver(asker, offered, liked.find((one) => offered.includes(one)) ?? 'dir');
-  if (driver === 'dir') return { name: 'local', driver, config: await askForFolder(asker) };
+  if (driver === 'dir') return { name: 'local', driver, config: await askForDirectory(asker) };
   const ground = (await offerRootPool(asker, survey, driver)) ?? (await askForGround(asker, survey, driver));
   const thickness = driver === 'lvm' && !survey.hasThinTools ? await askForThickness(asker) : {};
   return { name: 'local', driver, config: { ...ground, ...thickness } };
@@ -39,7 +39,7 @@ function askForDriver(asker: Asker, offered: readonly string[], byDefault: strin
   });
 }
 
-async function askForFolder(asker: Asker): Promise<Values> {
+async function askForDirectory(asker: Asker): Promise<Values> {
   const source = await asker.text('Directory for the pool ("own" keeps it with the rest of the data)', {
     byDefault: 'own',
     check: (path) => (path === 'own' ? undefined : checkAbsolute(path)),
@@ -50,10 +50,10 @@ async function askForFolder(asker: Asker): Promise<Values> {
 /** Where the host itself lies on such a pool, that is the nearest place. */
 async function offerRootPool(
   asker: Asker,
-  { btrfsFolder, hasRootZpool }: HostSurvey,
+  { btrfsDirectory, hasRootZpool }: HostSurvey,
   driver: string,
 ): Promise<Values | undefined> {
-  const source = { btrfs: btrfsFolder, zfs: hasRootZpool ? 'rpool' : undefined }[driver];
+  const source = { btrfs: btrfsDirectory, zfs: hasRootZpool ? 'rpool' : undefined }[driver];
   if (source === undefined) return undefined;
   const what = driver === 'btrfs' ? 'btrfs subvolume' : 'zfs dataset';
   const isTaken = await asker.yesNo(`Would you like to create a new ${what} under ${source}?`, true);
@@ -85,8 +85,10 @@ async function askForGround(asker: Asker, survey: HostSurvey, driver: string): P
 }
 
 async function askForThickness(asker: Asker): Promise<Values> {
-  asker.tell('The tools for thin provisioning are not installed. Without them each volume and each snapshot');
-  asker.tell('takes its whole size, and copies are slow.');
+  asker.report(
+    'The tools for thin provisioning are not installed. Without them each volume and each snapshot',
+  );
+  asker.report('takes its whole size, and copies are slow.');
   if (await asker.yesNo('Do you want to continue without thin provisioning?', true))
     return { 'lvm.use_thinpool': 'false' };
   throw new UsageError('install thin-provisioning-tools, and start again; nothing was changed');
@@ -96,7 +98,7 @@ async function askForRemote(asker: Asker, survey: HostSurvey): Promise<readonly 
   const offered = survey.drivers.filter((driver) => remoteDrivers.includes(driver));
   const [first] = offered;
   if (first === undefined) {
-    asker.tell(
+    asker.report(
       'That needs the package ceph-common. You can create such a pool later with "muster storage create".',
     );
     return [];

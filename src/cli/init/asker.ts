@@ -6,7 +6,7 @@ export interface Asker {
   secret(question: string): Promise<string>;
   yesNo(question: string, byDefault: boolean): Promise<boolean>;
   /** Prints one line. */
-  tell(line: string): void;
+  report(line: string): void;
 }
 
 export interface TextOptions {

@@ -23,7 +23,7 @@ import { waitUntilOnline, type StartupProbe } from './wait-until-online.ts';
 export interface CarryOutDeps {
   readonly daemon: Daemon;
   readonly dataDir: string;
-  readonly tell: (line: string) => void;
+  readonly report: (line: string) => void;
   /** The caller continues, and prints the next steps itself. */
   readonly isPartOfMore?: true;
 }
@@ -33,7 +33,7 @@ const applyAdvice = 'Create the rest manually, or with "muster init --preseed FI
 
 /** Does what the plan says. What is there already is left as it is, so that it can be repeated. */
 export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void> {
-  const { daemon, dataDir, tell } = deps;
+  const { daemon, dataDir, report } = deps;
   const name = nameOf(plan);
   const holder = readHeldMember(dataDir)?.name;
   if (holder !== undefined) {
@@ -43,7 +43,7 @@ export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void
           `${name}, remove ${holder} from its cluster first`,
       );
     }
-    tell(`${dataDir} already contains a member; continuing with it.`);
+    report(`${dataDir} already contains a member; continuing with it.`);
   } else {
     // Otherwise the member is made, and cannot start.
     const problem = await findListeningProblem(plan.address);
@@ -56,15 +56,17 @@ export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void
     else
       await daemon.run(['join', ...common, ...describeOwnParts(plan), '--token', '-'], await findToken(plan));
   }
-  if (!(await isServing(deps))) tell(`musterd ${await daemon.start(dataDir)}.`);
+  if (!(await isServing(deps))) report(`musterd ${await daemon.start(dataDir)}.`);
   await awaitMember(plan, deps);
   if (plan.kind === 'bootstrap') await putObjects(plan, deps);
   if (deps.isPartOfMore === true) {
-    tell(`${name} has joined.`);
+    report(`${name} has joined.`);
     return;
   }
-  tell(`\n${name} is ready. To list the members: muster --kubeconfig ${kubeconfigOf(dataDir)} cluster list`);
-  tell(`To add a member: muster --kubeconfig ${kubeconfigOf(dataDir)} cluster add NAME`);
+  report(
+    `\n${name} is ready. To list the members: muster --kubeconfig ${kubeconfigOf(dataDir)} cluster list`,
+  );
+  report(`To add a member: muster --kubeconfig ${kubeconfigOf(dataDir)} cluster add NAME`);
 }
 
 /** The pool "local" is in every new cluster, and stays what and where it is first made: the member has to know that before. */
@@ -108,14 +110,14 @@ async function isServing({ dataDir }: CarryOutDeps): Promise<boolean> {
   ).catch(() => false);
 }
 
-async function awaitMember(plan: InitPlan, { dataDir, tell }: CarryOutDeps): Promise<void> {
+async function awaitMember(plan: InitPlan, { dataDir, report }: CarryOutDeps): Promise<void> {
   const name = nameOf(plan);
-  tell('Waiting for the member to come up…');
+  report('Waiting for the member to come up…');
   const probe = async (): Promise<StartupProbe> => ({
     problem: await findStartupProblem(name, dataDir),
     activity: await readLastWrite(path.join(dataDir, 'dqlite')),
   });
-  const failure = await waitUntilOnline({ probe, clock: systemClock, tell });
+  const failure = await waitUntilOnline({ probe, clock: systemClock, report });
   if (failure === undefined) return;
   throw new Error(
     `${name} ${failure}. It keeps starting in the background unless musterd has failed; "musterd status" shows its state. ${describeAnswers(plan)}`,
@@ -160,20 +162,20 @@ async function readLastWrite(directory: string): Promise<string> {
 
 async function putObjects(
   { name, objects, trustPassword, maasServer, maasMachine }: BootstrapPlan,
-  { dataDir, tell }: CarryOutDeps,
+  { dataDir, report }: CarryOutDeps,
 ): Promise<void> {
   await withCluster(
     kubeconfigOf(dataDir),
     async ({ clusterApi, signal }) => {
       for (const object of objects) {
         const result = await putObject(clusterApi, object, signal);
-        tell(`${object.kind} ${keyOf(object)}: ${result === 'unchanged' ? 'unchanged' : result}`);
+        report(`${object.kind} ${keyOf(object)}: ${result === 'unchanged' ? 'unchanged' : result}`);
       }
       if (trustPassword !== undefined)
-        tell(`Trust password: ${await storeTrustPassword(clusterApi, trustPassword, signal)}`);
+        report(`Trust password: ${await storeTrustPassword(clusterApi, trustPassword, signal)}`);
       if (maasServer !== undefined) {
         await storeMaasServer(clusterApi, maasServer, signal);
-        tell(`MAAS server: ${maasServer.url}`);
+        report(`MAAS server: ${maasServer.url}`);
       }
       if (maasMachine !== undefined) {
         const patch = { metadata: { annotations: { [maasMachineAnnotation]: maasMachine } } };

@@ -16,7 +16,7 @@ const types: ReadonlyMap<string, Spec['type']> = new Map([
   ['routed', 'routed'],
 ] as const);
 
-/** In LXD a card names an interface of the host by itself. Here a Network does, and is made for each such card of the profiles. */
+/** In LXD a NIC names an interface of the host by itself. Here a Network does, and is made for each such NIC of the profiles. */
 export function extractNetworks({ networks, profiles }: Preseed): {
   readonly profiles: readonly PreseedProfile[];
   readonly specs: ReadonlyMap<string, Spec>;
@@ -45,7 +45,7 @@ export function extractNetworks({ networks, profiles }: Preseed): {
   return { profiles: changed, specs };
 }
 
-/** With what the card needs of it: who writes the preseed may write Networks. */
+/** With what the NIC needs of it: who writes the preseed may write Networks. */
 export function describeParentNetwork(device: Values, namespace: string, where: string): Spec {
   const { nictype = '', parent, vlan } = device;
   const type = types.get(nictype);

@@ -54,7 +54,7 @@ export async function interview(deps: InterviewDeps): Promise<Preseed> {
   const password = await askForPassword(asker);
   const storagePools = await askForPools(asker, survey);
   const maas = await askForMaas(asker, serverName);
-  const { networks, card } = await askForNetwork(asker, survey, host);
+  const { networks, nic } = await askForNetwork(asker, survey, host);
   const updates = await asker.yesNo('Would you like stale cached images to be updated automatically?', true);
   // The first pool holds the root disks, if it can.
   const [first] = storagePools;
@@ -70,7 +70,7 @@ export async function interview(deps: InterviewDeps): Promise<Preseed> {
     cluster: { enabled: true, serverName, memberConfig: [] },
     storagePools,
     networks,
-    profiles: changeProfile({ ...(root && { root }), ...(card && { eth0: card }) }),
+    profiles: changeProfile({ ...(root && { root }), ...(nic && { eth0: nic }) }),
   };
 }
 
@@ -110,7 +110,7 @@ async function askForSecret(
     const secret = await asker.secret(question);
     const problem = await check(secret);
     if (problem === undefined) return secret;
-    asker.tell(`That failed: ${problem}`);
+    asker.report(`That failed: ${problem}`);
   }
   throw new UsageError(`no valid answer after ${mostAttempts} attempts; nothing was changed`);
 }

@@ -27,10 +27,10 @@ const mostAttempts = 3;
 /** Every way into a cluster ends in a join token: one that somebody has copied, or one that is asked for here. */
 export async function askForJoinToken(deps: AskForTokenDeps, serverAddress: string): Promise<string> {
   const { asker, ways } = deps;
-  asker.tell(
+  asker.report(
     'Instead of a token, answer "password" to use the cluster\'s trust password, or "discover" to join',
   );
-  asker.tell('through a host on this network that runs "muster init --discover".');
+  asker.report('through a host on this network that runs "muster init --discover".');
   const answer = await asker.text('Please provide join token', { check: checkTokenOrWay });
   if (answer === 'password') return askWithPassword(deps);
   if (answer !== 'discover') return answer;
@@ -46,8 +46,8 @@ async function askWithPassword(deps: AskForTokenDeps): Promise<string> {
     const address = withPort(await asker.text(question, { check: checkAddress }), 'the address');
     return { addressOfMember: address, shown: await ways.fetchFingerprint(address) };
   });
-  asker.tell(`Cluster fingerprint: ${shown}`);
-  asker.tell('You can compare it with that of cluster.crt in the data directory of any member.');
+  asker.report(`Cluster fingerprint: ${shown}`);
+  asker.report('You can compare it with that of cluster.crt in the data directory of any member.');
   const answer = await asker.text('Is this the correct fingerprint? (yes/no/[fingerprint])', {
     byDefault: 'no',
     check: (text) => checkFingerprint(text, shown),
@@ -72,7 +72,7 @@ async function tryAgain<T>(asker: Asker, attempt: () => Promise<T>): Promise<T> 
     try {
       return await attempt();
     } catch (error) {
-      asker.tell(`That failed: ${describeError(error)}`);
+      asker.report(`That failed: ${describeError(error)}`);
     }
   }
   return attempt();

@@ -4,7 +4,7 @@ import { clusters, networks, profiles, storagePools } from '../../api/generated/
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { isSameWish } from '../../runtime/commit.ts';
+import { isSameRequest } from '../../runtime/commit.ts';
 
 const made: readonly Resource<KubernetesObject>[] = [
   clusters,
@@ -37,7 +37,7 @@ export async function putObject(
   }
   const options = { fieldManager: 'muster-init' };
   const after = await clusterApi.mergePatch(resource, objectName, object, options, signal);
-  return isSameWish(stored, after) ? 'unchanged' : 'changed';
+  return isSameRequest(stored, after) ? 'unchanged' : 'changed';
 }
 
 function resourceOf(kind: string): Resource<KubernetesObject> {

@@ -8,7 +8,7 @@ export interface HostSurvey {
   /** The storage drivers whose tools are installed and that the kernel supports. */
   readonly drivers: readonly string[];
   /** If the data directory is on btrfs, a directory beside it. */
-  readonly btrfsFolder: string | undefined;
+  readonly btrfsDirectory: string | undefined;
   /** Whether the zpool "rpool" exists, as on a host that boots from ZFS. */
   readonly hasRootZpool: boolean;
   readonly hasThinTools: boolean;
@@ -34,7 +34,7 @@ export async function surveyHost(dataDir: string): Promise<HostSurvey> {
   };
   return {
     drivers: Object.entries(usable).flatMap(([driver, isUsable]) => (isUsable ? [driver] : [])),
-    btrfsFolder: type === btrfsMagic ? `${path.resolve(dataDir)}-local` : undefined,
+    btrfsDirectory: type === btrfsMagic ? `${path.resolve(dataDir)}-local` : undefined,
     hasRootZpool: usable.zfs && (await succeeds('zpool', ['list', 'rpool'])),
     hasThinTools: hasProgram('thin_check'),
     freeBytes: bavail * bsize,
@@ -57,13 +57,13 @@ async function listInterfaces(): Promise<HostSurvey['interfaces']> {
   );
 }
 
-function findExisting(folder: string): string {
-  return existsSync(folder) ? folder : findExisting(path.dirname(folder));
+function findExisting(directory: string): string {
+  return existsSync(directory) ? directory : findExisting(path.dirname(directory));
 }
 
 function hasProgram(name: string): boolean {
-  const folders = [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/sbin'];
-  return folders.some((folder) => existsSync(path.join(folder, name)));
+  const directories = [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/sbin'];
+  return directories.some((directory) => existsSync(path.join(directory, name)));
 }
 
 async function hasFileSystem(name: string): Promise<boolean> {

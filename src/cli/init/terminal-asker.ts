@@ -56,7 +56,7 @@ export function openTerminalAsker(): Asker & Disposable {
       const answer = await text(`${question} (yes/no)`, { byDefault: byDefault ? 'yes' : 'no', check });
       return answer.toLowerCase().startsWith('y');
     },
-    tell: (line) => {
+    report: (line) => {
       console.error(line);
     },
     [Symbol.dispose]: close,

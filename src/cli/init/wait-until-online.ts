@@ -11,7 +11,7 @@ export interface StartupProbe {
 export interface StartupWait {
   readonly probe: () => Promise<StartupProbe>;
   readonly clock: Clock;
-  readonly tell: (line: string) => void;
+  readonly report: (line: string) => void;
 }
 
 const stalledMs = 2 * 60_000;
@@ -20,7 +20,7 @@ const pollMs = 200;
 const reportEveryMs = 30_000;
 
 /** Waits as long as the member makes progress. Returns undefined once it is online, and otherwise why the wait ended. */
-export async function waitUntilOnline({ probe, clock, tell }: StartupWait): Promise<string | undefined> {
+export async function waitUntilOnline({ probe, clock, report }: StartupWait): Promise<string | undefined> {
   const startMs = clock.monotonicMs();
   // Alternating between two known states is not progress.
   const seen = new Set<string>();
@@ -38,7 +38,7 @@ export async function waitUntilOnline({ probe, clock, tell }: StartupWait): Prom
       return `did not come up within ${seconds} s: ${problem}`;
     if (nowMs - reportedMs >= reportEveryMs) {
       reportedMs = nowMs;
-      tell(`Still waiting after ${seconds} s: ${problem}`);
+      report(`Still waiting after ${seconds} s: ${problem}`);
     }
     await clock.sleep(pollMs);
   }

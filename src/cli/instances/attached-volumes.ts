@@ -24,7 +24,7 @@ export function describeVolumes({ devices }: ExpandedInstance): readonly string[
 }
 
 /** For commands that take the root disk alone, where people may think of all that they see inside. */
-export async function tellOfVolumes(
+export async function reportVolumes(
   connection: ClusterConnection,
   instance: Instance,
   fate: string,

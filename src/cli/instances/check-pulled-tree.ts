@@ -6,7 +6,7 @@ const mostRecordBytes = 16_384;
 
 /**
  * Passes an archive on as long as it is what `hostagent/exec/session/tar.c` writes: one tree called `top`, of files, directories and
- * symbolic links. In a virtual machine, root writes the archive. Whatever tar could read otherwise than we do is refused.
+ * symbolic links. In a VM, root writes the archive. Whatever tar could read otherwise than we do is refused.
  */
 export async function* checkPulledTree(chunks: AsyncIterable<Buffer>, top: string): AsyncGenerator<Buffer> {
   const tree = new Tree(Buffer.from(top).toString('latin1'));

@@ -3,7 +3,7 @@ import { instances, profiles } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';
 import { nameKnown } from '../words/name-known.ts';
-import { tellHindrance } from './find-hindrance.ts';
+import { reportHindrance } from './find-hindrance.ts';
 import { getInstance } from './instance-access.ts';
 import { warnOfGit } from './warn-of-git.ts';
 
@@ -34,7 +34,7 @@ export async function openConfigured(
   const change = async (spec: object): Promise<void> => {
     const changed = await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
     warnOfGit(changed, 'changed');
-    await tellHindrance(connection, changed);
+    await reportHindrance(connection, changed);
   };
   return { name, command: 'muster config', spec: (await getInstance(connection, name)).spec, change };
 }

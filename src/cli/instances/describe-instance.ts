@@ -1,19 +1,19 @@
 import { findCondition } from '../../api/conditions.ts';
 import { instanceProfiles, instanceType } from '../../api/defaults.ts';
-import { sayBytes } from '../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { describeHealed } from '../../api/healing/describe-healed.ts';
 import type { ExpandedInstance } from '../../api/instance/expand-instance.ts';
-import { findDeferred, judgeProgress } from '../../api/instance/instance-progress.ts';
+import { findDeferred, classifyProgress } from '../../api/instance/instance-progress.ts';
 import type { DiskSpace } from '../../api/storage/disk-space.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { describeVolumes } from './attached-volumes.ts';
-import { findDueWishes } from './due-wishes.ts';
+import { findDueRequests } from './due-requests.ts';
 
 /** The same as `lxc info` in its order, and what is missing when something is. */
 export function describeInstance(instance: Instance, expanded: ExpandedInstance, space?: DiskSpace): string {
   const { metadata, spec, status } = instance;
-  const progress = judgeProgress(instance);
+  const progress = classifyProgress(instance);
   const lines: readonly (readonly [string, string | undefined])[] = [
     ['Name', metadata.name],
     ['Namespace', metadata.namespace],
@@ -28,11 +28,14 @@ export function describeInstance(instance: Instance, expanded: ExpandedInstance,
     ['Started', status?.startedAt],
     ...(status?.addresses ?? []).map((one) => ['Address', `${one.address} (${one.interface})`] as const),
     ...Object.entries(expanded.resources).map(([name, value]) => ['Limit', `${name} ${value}`] as const),
-    ['Disk', space && `${sayBytes(space.usedBytes)} of ${sayBytes(space.sizeBytes)} used`],
+    ['Disk', space && `${humanizeBytes(space.usedBytes)} of ${humanizeBytes(space.sizeBytes)} used`],
     ...describeVolumes(expanded).map((volume) => ['Volume', volume] as const),
-    ...Object.keys(findDueWishes(instance)).map(
-      (wish) =>
-        ['Due', `a ${wish} will replace its disk, unless spec.${wish} is removed before it begins`] as const,
+    ...Object.keys(findDueRequests(instance)).map(
+      (desired) =>
+        [
+          'Due',
+          `a ${desired} will replace its disk, unless spec.${desired} is removed before it begins`,
+        ] as const,
     ),
     ['Changed', findDeferred(instance)],
     ...describeHealing(instance),

@@ -18,7 +18,7 @@ export function readPublish(text: string): NamedDevice | undefined {
   return [name, { type: 'proxy', proxy }];
 }
 
-/** A volume or a folder as Docker mounts it. Undefined: it is not of `volumeForm`. */
+/** A volume or a directory as Docker mounts it. Undefined: it is not of `volumeForm`. */
 export function readMount(text: string): NamedDevice | undefined {
   const [, source, path = '', access] =
     /^(\/[^:]*|\w[\w.-]*):(\/[^:]*[^:/])\/?(?::(ro|rw))?$/.exec(text) ?? [];

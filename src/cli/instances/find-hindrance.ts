@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { judgeChange } from '../../api/instance/instance-progress.ts';
+import { evaluateChange } from '../../api/instance/instance-progress.ts';
 
 const lookEveryMs = 150;
 /** A change is stored whatever comes of it: nobody has to wait for a member that is slow, or off. */
@@ -18,7 +18,7 @@ export async function findHindrance(
   for (;;) {
     const instance = await clusterApi.get(instances, { namespace, name }, signal);
     if (instance === undefined) return undefined;
-    const progress = judgeChange(instance);
+    const progress = evaluateChange(instance);
     if (progress.kind === 'done') return progress.lacks;
     if (performance.now() > endMs) return progress.message;
     await sleep(lookEveryMs, undefined, { signal });
@@ -26,7 +26,7 @@ export async function findHindrance(
 }
 
 /** For commands that change an instance and are done with that. */
-export async function tellHindrance(
+export async function reportHindrance(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   changed: Instance,
 ): Promise<void> {

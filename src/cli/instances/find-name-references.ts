@@ -15,7 +15,7 @@ export async function findNameReferences(
 ): Promise<readonly string[]> {
   const { namespace } = connection;
   const isRename = to !== undefined && toNamespace === namespace;
-  const sayLost = (field: string, lists: readonly (readonly string[])[]): readonly string[] => {
+  const describeLost = (field: string, lists: readonly (readonly string[])[]): readonly string[] => {
     const said = `${field} names ${namespace}/${from}`;
     if (to === undefined)
       return lists.flat().includes(`${namespace}/${from}`)
@@ -41,14 +41,17 @@ export async function findNameReferences(
           `NetworkForward ${metadata.name} ${isRename ? `will target ${to}` : `loses its target ${from}`}`,
       ),
     ...allNetworks.flatMap(({ metadata, spec: { grants = [], unfilteredInstances = [] } }) => [
-      ...sayLost(
+      ...describeLost(
         `spec.grants of Network ${metadata.name}`,
         grants.map(({ instances }) => instances),
       ),
-      ...sayLost(`spec.unfilteredInstances of Network ${metadata.name}`, [unfilteredInstances]),
+      ...describeLost(`spec.unfilteredInstances of Network ${metadata.name}`, [unfilteredInstances]),
     ]),
     ...allClusters.flatMap(({ spec }) =>
-      sayLost('spec.hostAccess of the Cluster', spec?.hostAccess?.map(({ instances }) => instances) ?? []),
+      describeLost(
+        'spec.hostAccess of the Cluster',
+        spec?.hostAccess?.map(({ instances }) => instances) ?? [],
+      ),
     ),
   ];
 }

@@ -6,7 +6,7 @@ import { publishForm, readMount, readPublish, toName, volumeForm, type NamedDevi
 import { configChangeFor } from './instance-config.ts';
 
 /** The options of `lxc launch`, apart from image and name. */
-export interface LaunchWishes {
+export interface LaunchOptions {
   readonly config: readonly string[];
   readonly device: readonly string[];
   readonly profile: readonly string[];
@@ -32,23 +32,23 @@ export interface LaunchWishes {
 /** `findDevice` knows the devices that the profiles bring: one that is only changed here keeps the rest of itself. */
 export function buildLaunchSpec(
   image: string | undefined,
-  wishes: LaunchWishes,
+  requests: LaunchOptions,
   findDevice: (name: string) => InstanceDevice | undefined,
 ): InstanceSpec {
-  const profiles = namedProfiles(wishes);
-  const devices = [...readDevices(wishes, findDevice), ...readDockerDevices(wishes)];
+  const profiles = namedProfiles(requests);
+  const devices = [...readDevices(requests, findDevice), ...readDockerDevices(requests)];
   return {
     image,
-    ...(wishes.vm === true ? { type: 'virtual-machine' } : {}),
-    ...(wishes.start === false ? { running: false } : {}),
+    ...(requests.vm === true ? { type: 'virtual-machine' } : {}),
+    ...(requests.start === false ? { running: false } : {}),
     ...(profiles === undefined ? {} : { profiles: [...profiles] }),
-    ...readPlacement(wishes),
-    ...readSettings(wishes),
+    ...readPlacement(requests),
+    ...readSettings(requests),
     ...(devices.length === 0 ? {} : { devices: Object.fromEntries(devices) }),
   };
 }
 
-function readSettings({ config, env = [], args = [], rebuildOnImageUpdate }: LaunchWishes): InstanceSpec {
+function readSettings({ config, env = [], args = [], rebuildOnImageUpdate }: LaunchOptions): InstanceSpec {
   const variables = env.flatMap((one) => [...readKeyValues([one])]);
   const spec: InstanceSpec = configChangeFor([
     ...readKeyValues(config),
@@ -61,7 +61,7 @@ function readSettings({ config, env = [], args = [], rebuildOnImageUpdate }: Lau
   };
 }
 
-function readDockerDevices({ publish = [], volume = [] }: LaunchWishes): readonly NamedDevice[] {
+function readDockerDevices({ publish = [], volume = [] }: LaunchOptions): readonly NamedDevice[] {
   const refuse = (flag: string, text: string, form: string): never => {
     throw new UsageError(`${flag} "${text}": write ${form}`);
   };
@@ -76,14 +76,14 @@ function readDockerDevices({ publish = [], volume = [] }: LaunchWishes): readonl
 }
 
 /** Undefined: the default ones. */
-export function namedProfiles({ profile, profiles }: LaunchWishes): readonly string[] | undefined {
+export function namedProfiles({ profile, profiles }: LaunchOptions): readonly string[] | undefined {
   if (!profiles && profile.length > 0)
     throw new UsageError('--profile and --no-profiles cannot be used together');
   if (!profiles) return [];
   return profile.length === 0 ? undefined : profile;
 }
 
-function readPlacement({ target, placementGroup }: LaunchWishes): Pick<InstanceSpec, 'placement'> {
+function readPlacement({ target, placementGroup }: LaunchOptions): Pick<InstanceSpec, 'placement'> {
   const where = target === undefined ? undefined : readTarget(target);
   const placement = placementGroup === undefined ? where : { ...where, placementGroup };
   return placement === undefined ? {} : { placement };
@@ -94,7 +94,7 @@ export function readTarget(target: string): InstancePlacement {
 }
 
 export function readDevices(
-  { device, network, storage }: Pick<LaunchWishes, 'device' | 'network' | 'storage'>,
+  { device, network, storage }: Pick<LaunchOptions, 'device' | 'network' | 'storage'>,
   findDevice: (name: string) => InstanceDevice | undefined,
 ): readonly (readonly [string, InstanceDevice])[] {
   const asked = [

@@ -1,5 +1,5 @@
 import { storagePools } from '../../api/generated/resources.ts';
-import { sayNoRootPool } from '../../api/storage/say-no-root-pool.ts';
+import { describeNoRootPool } from '../../api/storage/describe-no-root-pool.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';
 import { listIfAllowed } from './require-existing.ts';
@@ -10,6 +10,6 @@ export async function requireRootPool(
   name: string | undefined,
 ): Promise<void> {
   const known = await listIfAllowed(connection, storagePools, '');
-  const refusal = sayNoRootPool(known?.find(({ metadata }) => metadata.name === name));
+  const refusal = describeNoRootPool(known?.find(({ metadata }) => metadata.name === name));
   if (refusal !== undefined) throw new UsageError(refusal);
 }

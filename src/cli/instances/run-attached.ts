@@ -49,11 +49,11 @@ function endAtFailedWrite(error: NodeJS.ErrnoException): never {
 }
 
 function followSize(program: RemoteProgram): () => void {
-  const tell = (): void => {
+  const report = (): void => {
     const { columns, rows } = process.stdout;
     if (columns > 0 && rows > 0) program.resize({ columns, rows });
   };
-  tell();
-  process.stdout.on('resize', tell);
-  return () => process.stdout.off('resize', tell);
+  report();
+  process.stdout.on('resize', report);
+  return () => process.stdout.off('resize', report);
 }

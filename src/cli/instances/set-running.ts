@@ -5,9 +5,9 @@ import type { ClusterConnection } from '../cluster-connection.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import {
   findUnresolved,
-  judgeFrozen,
-  judgeRunning,
-  judgeStopBegun,
+  evaluateFrozen,
+  evaluateRunning,
+  evaluateStopBegun,
 } from '../../api/instance/instance-progress.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitForInstance } from './wait-for-instance.ts';
@@ -35,7 +35,8 @@ export async function freeze(connection: Connection, instance: Instance, { wait 
   const { clusterApi, signal } = connection;
   const { name, namespace = '' } = instance.metadata;
   await clusterApi.mergePatch(instances, { namespace, name }, { spec: { frozen: true } }, {}, signal);
-  if (wait !== false) await waitForInstance(connection, instance, { judge: judgeFrozen, done: 'is frozen' });
+  if (wait !== false)
+    await waitForInstance(connection, instance, { evaluate: evaluateFrozen, done: 'is frozen' });
 }
 
 /**
@@ -54,7 +55,7 @@ export async function restart(
   const interruptible = { clusterApi, signal: AbortSignal.any([signal, interrupted]) };
   try {
     await writeRunning(connection, instance, false, flags);
-    await waitForInstance(interruptible, instance, { judge: judgeStopBegun, done: 'can be restarted' });
+    await waitForInstance(interruptible, instance, { evaluate: evaluateStopBegun, done: 'can be restarted' });
   } finally {
     await wantAgain(connection, instance);
   }
@@ -95,7 +96,7 @@ async function writeRunning(
 
 async function waitUntilRunning(connection: Connection, instance: Instance, running: boolean): Promise<void> {
   const left = await waitForInstance(connection, instance, {
-    judge: (current) => judgeRunning(current, running),
+    evaluate: (current) => evaluateRunning(current, running),
     done: running ? 'runs' : 'is stopped',
   });
   if (left === undefined) throw new Error(`${instance.metadata.name} was deleted during the import`);

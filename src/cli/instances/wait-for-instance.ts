@@ -14,7 +14,7 @@ const placementPatienceMs = 10_000;
 export const instanceCommandMs = 2 * patienceMs + 30_000;
 
 export interface Awaited {
-  readonly judge: (instance: Instance) => Progress;
+  readonly evaluate: (instance: Instance) => Progress;
   /** The awaited state, for messages, such as "is stopped". */
   readonly done: string;
 }
@@ -37,7 +37,7 @@ export async function waitForInstance(
 async function lookUntilDone(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   { metadata: { name, namespace = '', uid } }: Instance,
-  { judge, done }: Awaited,
+  { evaluate, done }: Awaited,
 ): Promise<Instance | undefined> {
   let endMs = performance.now() + patienceMs;
   using line = openProgressLine();
@@ -45,7 +45,7 @@ async function lookUntilDone(
   for (;;) {
     const instance = await clusterApi.get(instances, { namespace, name }, signal);
     if (instance === undefined || instance.metadata.uid !== uid) return undefined;
-    const progress = judge(instance);
+    const progress = evaluate(instance);
     if (progress.kind === 'done') {
       line.clear();
       if (progress.lacks !== undefined) console.error(`${name} ${done}, but: ${progress.lacks}`);

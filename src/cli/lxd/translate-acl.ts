@@ -31,7 +31,7 @@ export function translateAcl(acl: LxdAcl, user: Values = {}): Translation<Networ
   };
 }
 
-/** `user` is the config of the network or card that names it, which says what becomes of the rest. */
+/** `user` is the config of the network or NIC that names it, which says what becomes of the rest. */
 function translateRules(acl: LxdAcl, direction: Direction, user: Values) {
   const order = [...actions.values()];
   const all = (acl[direction] ?? [])

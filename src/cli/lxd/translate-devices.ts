@@ -8,7 +8,7 @@ import { mapName } from './map-name.ts';
 export interface Naming {
   nameOf(kind: 'acl' | 'pool' | 'profile', name: string): string;
   volumeOf(pool: string, name: string): string | undefined;
-  networkOf(card: Values): string | undefined;
+  networkOf(nic: Values): string | undefined;
   /** Whether LXD still manages the bridge. NICs on it have no ACLs, routes or NAT from Muster. */
   isBorrowed?(network: string): boolean;
 }
@@ -34,12 +34,12 @@ export function translateDevices(
   devices: LxdDevices,
   naming: Naming,
 ): Translation<Record<string, InstanceDevice>> {
-  const cards = Object.values(devices).filter(({ type }) => type === 'nic');
-  const isBorrowed = (card: Values): boolean => naming.isBorrowed?.(naming.networkOf(card) ?? '') === true;
+  const nics = Object.values(devices).filter(({ type }) => type === 'nic');
+  const isBorrowed = (nic: Values): boolean => naming.isBorrowed?.(naming.networkOf(nic) ?? '') === true;
   const translated = Object.entries(devices)
     .filter(([, { source = '' }]) => !ownDrives.includes(source))
     .map(([name, device]) => {
-      const lacking = device['type'] === 'proxy' && cards.some(isBorrowed) ? ['nat'] : [];
+      const lacking = device['type'] === 'proxy' && nics.some(isBorrowed) ? ['nat'] : [];
       const keys = device['type'] === 'nic' && isBorrowed(device) ? notOnBorrowed : lacking;
       return [name, translateOne(device, naming, keys)] as const;
     });
@@ -96,7 +96,7 @@ function inOurWords(device: Values, naming: Naming): Values | undefined {
     case 'nic': {
       const { nictype: _nictype, parent: _parent, vlan, hwaddr, ...rest } = device;
       const network = naming.networkOf(device);
-      // The VLAN of a card on a parent is part of its Network.
+      // The VLAN of a NIC on a parent is part of its Network.
       const isOwnVlan = vlan !== undefined && device['nictype'] === undefined;
       const own = { ...(hwaddr && { hwaddr: hwaddr.toLowerCase() }), ...(isOwnVlan && { vlan }) };
       return network === undefined ? undefined : { ...rest, ...own, network };
@@ -117,7 +117,7 @@ function diskInOurWords({ pool, source, ...rest }: Values, naming: Naming): Valu
   if (pool === undefined)
     return /^(\/|tmpfs:$)/.test(source ?? '') ? { ...rest, source: source ?? '' } : undefined;
   if (source === undefined) return { ...rest, pool: naming.nameOf('pool', pool) };
-  // With a slash it is a folder within a volume, or a snapshot.
+  // With a slash it is a directory within a volume, or a snapshot.
   const name = source.replace(/^custom\//, '');
   const volume = name.includes('/') ? undefined : naming.volumeOf(pool, name);
   return volume === undefined ? undefined : { ...rest, volume };

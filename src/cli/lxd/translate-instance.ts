@@ -36,7 +36,7 @@ export function translateProfile(profile: LxdProfile, naming: Naming): Translati
   return translateLayer(profile, profileRules, naming);
 }
 
-/** Without an image, and stopped. It keeps its MAC addresses, so the cards of its profiles become its own. */
+/** Without an image, and stopped. It keeps its MAC addresses, so the NICs of its profiles become its own. */
 export function translateInstance(instance: LxdInstance, naming = plainNaming): Translation<InstanceSpec> {
   const { architecture = '', ephemeral } = instance;
   const isMachine = instance.type === 'virtual-machine';

@@ -44,8 +44,10 @@ export function translatePool(
   const configs = Object.entries(pool.memberConfigs);
   const size = configs.map(([, config]) => config['size']).find(Boolean);
   const members = configs.flatMap(([member, { source = '' }]) => {
-    const folder = driver === 'btrfs' ? findFolderBeside(source) : undefined;
-    return folder === undefined ? [] : [{ name: nameMember(member), source: `${folder}/muster-${name}` }];
+    const directory = driver === 'btrfs' ? findDirectoryBeside(source) : undefined;
+    return directory === undefined
+      ? []
+      : [{ name: nameMember(member), source: `${directory}/muster-${name}` }];
   });
   return {
     spec: {
@@ -59,11 +61,11 @@ export function translatePool(
   };
 }
 
-/** Of a pool that is a folder on a btrfs: on the same one, disks can share their data. */
-function findFolderBeside(source: string): string | undefined {
+/** Of a pool that is a directory on a btrfs: on the same one, disks can share their data. */
+function findDirectoryBeside(source: string): string | undefined {
   if (!source.startsWith('/') || source.startsWith('/dev/') || source.endsWith('.img')) return undefined;
-  const folder = dirname(source.replace(/\/storage-pools\/[^/]+$/, ''));
+  const directory = dirname(source.replace(/\/storage-pools\/[^/]+$/, ''));
   // That goes with the snap.
-  if (folder.startsWith('/var/snap/')) return '/var/lib';
-  return folder === '/' ? undefined : folder;
+  if (directory.startsWith('/var/snap/')) return '/var/lib';
+  return directory === '/' ? undefined : directory;
 }

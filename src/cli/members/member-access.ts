@@ -23,7 +23,7 @@ export async function getMember(
 
 const attemptsMax = 5;
 
-/** Reads and decides anew when somebody has written in between, as the member itself does with its status. */
+/** Reads and decides again when somebody has written in between, as the member itself does with its status. */
 export async function changeMember(
   clusterApi: MemberApi,
   name: string,

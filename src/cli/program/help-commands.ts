@@ -33,7 +33,7 @@ export function addHelpCommands(program: Command): void {
     );
 }
 
-function sayUsage(command: Command): string {
+function formatUsage(command: Command): string {
   const hint = findUsageHint(pathOf(command).replace(/^muster /, ''));
   return `Usage: ${command.createHelp().commandUsage(command)}${hint === undefined ? '' : `\n${hint}`}`;
 }
@@ -41,7 +41,7 @@ function sayUsage(command: Command): string {
 function addToGroups(group: Command): void {
   for (const command of group.commands) {
     if (command.commands.length > 0) addToGroups(command);
-    else command.showHelpAfterError(sayUsage(command));
+    else command.showHelpAfterError(formatUsage(command));
   }
   group.on('command:*', ([word = '']: readonly string[]) => {
     refuseWord(group, word);

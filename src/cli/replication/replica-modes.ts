@@ -4,7 +4,7 @@ import { wantsRunning } from '../../api/defaults.ts';
 import { instances, replicators, storageVolumes } from '../../api/generated/resources.ts';
 import { heirAnnotation } from '../../api/link/failover.ts';
 import {
-  judgePromotion,
+  evaluatePromotion,
   readReplicaState,
   replicaClusterAnnotation,
   replicaModeLabel,
@@ -96,7 +96,7 @@ async function checkOther(
   try {
     const state = readReplicaState(await other.get(namespaces, { name }, signal));
     const [theirs, ours] = [await listDisks(other, name, signal), await listDisks(clusterApi, name, signal)];
-    const problem = judgePromotion({ ...state, ...roles, theirs, ours });
+    const problem = evaluatePromotion({ ...state, ...roles, theirs, ours });
     if (problem !== undefined) throw new UsageError(`in cluster ${link} ${problem}, or pass --force`);
   } catch (error) {
     if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;

@@ -15,7 +15,7 @@ import { waitUntil } from '../wait-until-ready.ts';
 
 const fields = ['cluster', 'schedule', 'pool', 'maxLagSeconds'] as const;
 
-function sayLag(copiedAt: string | undefined): string | undefined {
+function describeLag(copiedAt: string | undefined): string | undefined {
   return copiedAt && `${Math.max(0, Math.round((systemClock.now() - Date.parse(copiedAt)) / 1_000))}s`;
 }
 
@@ -25,14 +25,14 @@ const columns: readonly Column<Replicator>[] = [
   { title: 'CLUSTER', cell: ({ spec }) => spec.cluster },
   { title: 'LAST RUN', cell: ({ status }) => status?.lastRunAt },
   { title: 'STATUS', cell: ({ status }) => status?.lastRunStatus },
-  { title: 'LAG', cell: ({ status }) => sayLag(status?.copiedAt) },
+  { title: 'LAG', cell: ({ status }) => describeLag(status?.copiedAt) },
 ];
 
 const transferColumns: readonly Column<Transfer>[] = [
   { title: 'NAME', cell: ({ spec }) => spec.of.name },
   { title: 'KIND', cell: ({ spec }) => spec.of.kind },
   { title: 'PHASE', cell: ({ status }) => status?.phase },
-  { title: 'LAG', cell: ({ status }) => sayLag(status?.copiedAt) },
+  { title: 'LAG', cell: ({ status }) => describeLag(status?.copiedAt) },
   { title: 'MESSAGE', cell: ({ status }) => findCondition(status, 'Ready')?.message },
 ];
 
@@ -71,7 +71,7 @@ export async function printReplicatorInfo(connection: ClusterConnection, name: s
     Schedule: spec.schedule,
     'Last run': status?.lastRunAt,
     'Next run': status?.nextRunAt,
-    Lag: sayLag(status?.copiedAt),
+    Lag: describeLag(status?.copiedAt),
     Note: findCondition(status, 'Fresh')?.message,
   };
   for (const [title, value] of Object.entries(lines)) if (value) console.log(`${title}: ${value}`);

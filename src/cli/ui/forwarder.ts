@@ -18,7 +18,7 @@ export interface ForwarderDeps {
   /** Whether the connection belongs to the user who runs this command. */
   readonly isOwnUser: (socket: Socket) => Promise<boolean>;
   /** Receives the new sign-in link after a sign-out. */
-  readonly tellLink: (link: string) => void;
+  readonly reportLink: (link: string) => void;
 }
 
 const mostBodyBytes = 65_536;
@@ -91,7 +91,7 @@ export class Forwarder {
     if (request.method === 'DELETE' && this.#login.isOf(request)) {
       this.#login.end();
       this.#login = new LocalLogin(this.#deps.port);
-      this.#deps.tellLink(this.link);
+      this.#deps.reportLink(this.link);
     }
     const code = request.method === 'POST' ? await readCode(request) : undefined;
     // Before the code is spent: it is not lost when no member answers.

@@ -49,14 +49,14 @@ export class MemberWays {
     return this.#looking;
   }
 
-  async keepLooking(): Promise<void> {
+  async pollMembers(): Promise<void> {
     while (await pause(this.#clock, lookEveryMs, this.#signal)) await this.look();
   }
 
   async #look(): Promise<boolean> {
-    let fit = await this.#judge(this.#current);
+    let fit = await this.#evaluate(this.#current);
     const other = fit === fitness.ready ? undefined : await this.#chooseOther();
-    const otherFit = other === undefined ? fitness.silent : await this.#judge(other);
+    const otherFit = other === undefined ? fitness.silent : await this.#evaluate(other);
     if (other !== undefined && otherFit > fit) {
       leave(this.#current);
       [this.#current, fit] = [other, otherFit];
@@ -75,7 +75,7 @@ export class MemberWays {
     );
   }
 
-  async #judge({ connection }: Way): Promise<number> {
+  async #evaluate({ connection }: Way): Promise<number> {
     using deadline = createDeadline(this.#clock, patienceMs, "checking a member's readiness", this.#signal);
     try {
       const answer = await connection.send({ method: 'GET', path: '/readyz', headers: {} }, deadline.signal);

@@ -11,7 +11,7 @@ import type { Logger } from '../../base/logger.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import type { Peer } from '../membership/membership.ts';
 import type { DatabaseClient } from './database.ts';
-import { sendConnection, sendIdentity, sendMembers, type RaftIdentity } from './raft-door.ts';
+import { sendConnection, sendIdentity, sendMembers, type RaftIdentity } from './raft-listener.ts';
 import { createDatabaseClient } from './wire/connection.ts';
 
 export interface EngineOptions {

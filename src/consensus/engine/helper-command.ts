@@ -38,7 +38,7 @@ interface SoleVoter {
 
 const rewriteLimitMs = 60_000; // it reads the whole log
 
-/** Makes the log of a database that does not run begin anew with one voter. The entries stay. */
+/** Makes the log of a database that does not run begin again with one voter. The entries stay. */
 export async function makeSoleVoter({ helperPath, directory, id }: SoleVoter): Promise<void> {
   const address = `member:${id}`;
   const place = ['--dir', directory, '--id', id, '--address', address];

@@ -1,4 +1,4 @@
-/** What the front door has to know of a connection before it decides who terminates its TLS. */
+/** What the member listener has to know of a connection before it decides who terminates its TLS. */
 export type HelloScan =
   | { readonly kind: 'incomplete' }
   /** Not TLS, or damaged: whoever terminates TLS will say so to the client. */

@@ -3,7 +3,7 @@ import type { Server, Socket } from 'node:net';
 
 import type { Clock } from '../../base/clock.ts';
 import { ConsensusError } from '../consensus-error.ts';
-import { createFrontDoor, type FrontDoorRoutes } from './front-door.ts';
+import { createMemberListener, type MemberListenerRoutes } from './member-listener.ts';
 import type { HostPort } from './split-address.ts';
 
 /** The member's open port. */
@@ -18,9 +18,9 @@ export interface Link {
 const drainMs = 500;
 
 /** Resolves when the port is open. Rejects when it is taken, or an address is not this host's. */
-export async function startLink(listen: HostPort, routes: FrontDoorRoutes, clock: Clock): Promise<Link> {
+export async function startLink(listen: HostPort, routes: MemberListenerRoutes, clock: Clock): Promise<Link> {
   const sockets = new Set<Socket>();
-  const door = createFrontDoor(clock, {
+  const listener = createMemberListener(clock, {
     ...routes,
     raft(socket, hello) {
       // A socket that was given away is never heard of again.
@@ -28,21 +28,21 @@ export async function startLink(listen: HostPort, routes: FrontDoorRoutes, clock
       routes.raft(socket, hello);
     },
   });
-  door.on('connection', (socket: Socket) => {
+  listener.on('connection', (socket: Socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
   });
-  door.listen(listen.port, listen.host);
+  listener.listen(listen.port, listen.host);
   try {
-    await once(door, 'listening');
+    await once(listener, 'listening');
   } catch (cause) {
     throw new ConsensusError('Closed', `listening on ${listen.host}:${listen.port}`, { cause });
   }
   return {
-    port: portOf(door),
+    port: portOf(listener),
     async close() {
       // Its own end is not waited for: it would count sockets that were given to the database helper.
-      door.close();
+      listener.close();
       const drained = Promise.all([...sockets].map((socket) => ended(socket)));
       await Promise.race([drained, clock.sleep(drainMs)]);
       for (const socket of sockets) socket.destroy();

@@ -13,7 +13,7 @@ export interface LeaveOfficeOptions {
   /** On the leader: announces that this member is stopping. Returns whether its vote was handled within the limit. */
   readonly announce: (limitMs: number) => Promise<boolean>;
   /** Notifies the leader that this member is stopping. Returns whether the leader has handled its vote. */
-  readonly tellLeader: (isElecting: boolean, signal: AbortSignal) => Promise<boolean>;
+  readonly reportLeader: (isElecting: boolean, signal: AbortSignal) => Promise<boolean>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -36,7 +36,7 @@ export class LeaveOffice {
 
   /** Gives leadership and, where another can take it, the vote to others. */
   async leave(): Promise<void> {
-    const { clock, logger, membership, isLeading, tellLeader } = this.#options;
+    const { clock, logger, membership, isLeading, reportLeader } = this.#options;
     if (membership.peers.list().length < 2) return;
     const startedMs = clock.monotonicMs();
     using deadline = createDeadline(clock, leaveLimitMs, 'leaving office');
@@ -45,7 +45,7 @@ export class LeaveOffice {
       const wasLeading = isLeading();
       const isNewsToNext = !wasLeading || (await this.#replaceSelf(deadline.signal));
       await this.handOver();
-      const isSeenTo = !isNewsToNext || (await tellLeader(wasLeading, deadline.signal));
+      const isSeenTo = !isNewsToNext || (await reportLeader(wasLeading, deadline.signal));
       const tookMs = Math.round(clock.monotonicMs() - startedMs);
       logger.info({ isSeenTo, tookMs }, 'notified the other members that this member is stopping');
     } catch (error) {

@@ -10,7 +10,7 @@ export const epochKey = '/muster/epoch';
 export type TombstoneReason =
   /** The member was removed from the cluster. */
   | 'removed'
-  /** The member lives on under another id, because its database was lost or has to be filled anew. */
+  /** The member lives on under another id, because its database was lost or has to be filled again. */
   | 'replaced'
   /** The cluster was restored from a backup on another host. */
   | 'restored';

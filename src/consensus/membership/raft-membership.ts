@@ -3,7 +3,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import type { Logger } from '../../base/logger.ts';
 import { isNotLeader, type DatabaseClient, type RaftNode } from '../engine/database.ts';
 import { ConsensusError } from '../consensus-error.ts';
-import type { LeadershipKeeper } from '../store/leading/leadership-keeper.ts';
+import type { LeadershipManager } from '../store/leading/leadership-manager.ts';
 import type { WritableStore } from '../store/writable-store.ts';
 import type { Departures } from './departures.ts';
 import type {
@@ -30,7 +30,7 @@ export interface RaftMembershipOptions {
   readonly peers: PeerDirectory;
   readonly store: WritableStore;
   readonly database: DatabaseClient;
-  readonly keeper: LeadershipKeeper;
+  readonly keeper: LeadershipManager;
   readonly departures: Departures;
   readonly heardMs: () => ReadonlyMap<string, number>;
   readonly clock: Clock;

@@ -97,14 +97,14 @@ export class LeaderLink {
     const unsubscribe = this.#options.subscribe(() => {
       if (this.#options.isLeading()) this.#connection?.close(new Error('this member is now the leader'));
       this.#leaveDeposed();
-      this.#tellReplica();
+      this.#reportReplica();
       this.#wake?.();
     });
     this.#running = this.#run().finally(unsubscribe);
   }
 
-  /** The leader is told when it changes; whoever follows anew says it with that. */
-  tellDiskLevel(): void {
+  /** The leader is told when it changes; whoever follows again says it with that. */
+  reportDiskLevel(): void {
     const level = this.#options.diskLevel();
     this.#upstream?.connection.push(encodeFrame({ kind: 'push', topic: 'disk', level }));
   }
@@ -179,7 +179,7 @@ export class LeaderLink {
   }
 
   /** A spare that got a role may serve others, and the leader sends them here; one that lost it may not. */
-  #tellReplica(): void {
+  #reportReplica(): void {
     const hasReplica = this.#options.leaderHint() !== undefined;
     if (this.#upstream === undefined || hasReplica === this.#toldReplica) return;
     this.#toldReplica = hasReplica;

@@ -89,7 +89,7 @@ class ServerOfPeers implements PeerServer {
     const { state, clock, logger, upstream } = options;
     this.#options = options;
     this.#secureContext = createMemberContext(options.tls);
-    options.peers.subscribe(() => this.#dropStrangers());
+    options.peers.subscribe(() => this.#dropNonMembers());
     this.#hub = new Hub({ state, clock, logger, upstream, frames: this.#frames, heardMs: this.heardMs });
   }
 
@@ -303,7 +303,7 @@ class ServerOfPeers implements PeerServer {
   }
 
   /** A removed member is not served any longer, also on a connection that it opened before. */
-  #dropStrangers(): void {
+  #dropNonMembers(): void {
     for (const [connection, { name, publicKeySha256 }] of [...this.#connections]) {
       const current = this.#options.peers.findByPublicKey(publicKeySha256);
       if (current === undefined) connection.close(new Error('removed'));

@@ -25,7 +25,7 @@ export interface NewEpoch {
 }
 
 /**
- * The transaction with which a cluster is founded anew from one copy: all ids of before are buried, so that whoever
+ * The transaction with which a cluster is founded again from one copy: all ids of before are buried, so that whoever
  * still uses one is told. The number of the epoch is the time, and so above that of any other line of the cluster.
  */
 export function planEpoch(

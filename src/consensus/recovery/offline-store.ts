@@ -30,7 +30,7 @@ export interface OfflineStore {
    * Writes the operations far above all earlier revisions and compacts all history, so that every client must list
    * again. Returns the last revision written.
    */
-  readonly beginAnew: (operations: readonly WriteOperation[]) => Promise<number>;
+  readonly beginNewHistory: (operations: readonly WriteOperation[]) => Promise<number>;
 }
 
 const electionLimitMs = 30_000;
@@ -94,7 +94,7 @@ function createStore(
         await log.append(batch.map((committed) => ({ ...committed, transactionId: transactionIds.next() })));
       }
     },
-    async beginAnew(operations) {
+    async beginNewHistory(operations) {
       let revision = Math.max(state.revision, await readNewest(database, clock)) + revisionGap;
       // Each member takes three of them. Nobody reads before the last one is written.
       for (let start = 0; start < operations.length; start += rowsAtOnce) {

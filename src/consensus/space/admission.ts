@@ -19,7 +19,7 @@ export interface Admission {
  * comes back when it has room, and must not stop the others. The leader writes before anybody else, so it gives
  * its office away while it still can.
  */
-export function judgeAdmission(leader: VoterSpace, others: readonly VoterSpace[]): Admission {
+export function evaluateAdmission(leader: VoterSpace, others: readonly VoterSpace[]): Admission {
   const own = leader.level ?? 'ok';
   const voters = [leader, ...others];
   const levels = voters.map(({ level }) => level ?? 'full').toSorted((a, b) => (isWorse(a, b) ? 1 : -1));

@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { inStep } from '../../base/in-step.ts';
 import type { Logger } from '../../base/logger.ts';
-import { describeDisk, judgeDisk, type DiskMeasure, type DiskReport } from './disk-level.ts';
+import { describeDisk, evaluateDisk, type DiskMeasure, type DiskReport } from './disk-level.ts';
 import type { DiskReserve } from './disk-reserve.ts';
 
 export interface DiskGaugeOptions {
@@ -90,7 +90,7 @@ export class DiskGauge {
     const { measure, reserve, logger } = this.#options;
     try {
       const before = this.#report.level;
-      this.#report = judgeDisk(await measure(), before);
+      this.#report = evaluateDisk(await measure(), before);
       this.#hasComplained = false;
       if (this.#report.level !== before) this.#announce();
       // Not waited for: a disk that is slow has to be looked at all the same.

@@ -32,7 +32,7 @@ export function isWorse(one: DiskLevel, other: DiskLevel): boolean {
   return ranks[one] > ranks[other];
 }
 
-export function judgeDisk(measure: DiskMeasure, before: DiskLevel): DiskReport {
+export function evaluateDisk(measure: DiskMeasure, before: DiskLevel): DiskReport {
   const { freeBytes, snapshotBytes } = measure;
   const fullBytes = segmentsBytes + snapshotBytes;
   const neededBytes = fullBytes + marginBytes + snapshotBytes;

@@ -4,7 +4,7 @@ import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import type { StoredEntry, Transaction } from '../store/store.ts';
-import { judgeAdmission, type Admission } from './admission.ts';
+import { evaluateAdmission, type Admission } from './admission.ts';
 import type { DiskGauge } from './disk-gauge.ts';
 import { describeDisk, isWorse, type DiskLevel } from './disk-level.ts';
 import { findOversized, type KeptPrefixes } from './space-rules.ts';
@@ -114,7 +114,7 @@ export class SpaceGuard {
     const { logger, announce } = this.#options;
     const before = this.#admission.level;
     if (!this.#isLeading() || !this.#isAnyShort()) this.#admission = roomy;
-    else this.#admission = await this.#judge();
+    else this.#admission = await this.#evaluate();
     const { level, short, heirs } = this.#admission;
     if (this.#isLeading() && !this.#isInheriting()) announce(level);
     if (level !== before && level === 'ok') logger.info({}, 'writes of any size are accepted again');
@@ -124,7 +124,7 @@ export class SpaceGuard {
     if (heir !== undefined) await this.#handOver(heir);
   }
 
-  async #judge(): Promise<Admission> {
+  async #evaluate(): Promise<Admission> {
     const { self, gauge, levels, listVoters, clock, logger } = this.#options;
     const own = { name: self.name, level: gauge.report.level };
     using deadline = createDeadline(clock, lookLimitMs, 'listing the voters', this.#closing.signal);
@@ -132,13 +132,13 @@ export class SpaceGuard {
       const voters = await listVoters(deadline.signal);
       const known = levels();
       const others = voters.filter((name) => name !== self.name);
-      return judgeAdmission(
+      return evaluateAdmission(
         own,
         others.map((name) => ({ name, level: known.get(name) })),
       );
     } catch (error) {
       logger.debug({ cause: describeError(error) }, 'the voters could not be listed');
-      return judgeAdmission(own, []);
+      return evaluateAdmission(own, []);
     }
   }
 

@@ -1,5 +1,5 @@
 import { clusterLinks, storageVolumes } from '../../api/generated/resources.ts';
-import { findSilence, judgeFailover } from '../../reconcilers/clusterlink/failover.ts';
+import { findSilence, evaluateFailover } from '../../reconcilers/clusterlink/failover.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
 import { createWorkQueue } from '../../runtime/work-queue.ts';
 import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
@@ -30,7 +30,7 @@ export function createFailoverController(
       if (link?.spec.failover === undefined) silences.delete(key);
       else silences.set(key, { silence, sinceMs });
       if (link === undefined) return undefined;
-      const verdict = judgeFailover(link, {
+      const verdict = evaluateFailover(link, {
         getNamespace: (namespace) => informers.namespaces.get(namespace),
         instancesIn: indexes.instancesByNamespace.of,
         volumesOf: (instance) =>

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
-import { findCondition, setCondition, type Saying } from '../../api/conditions.ts';
+import { findCondition, setCondition, type ConditionText } from '../../api/conditions.ts';
 import type { HealingSettings } from '../../api/defaults.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -13,8 +13,8 @@ import { controllerComponent as fieldManager } from '../../api/names.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Draft } from '../../reconcilers/draft.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import { decideLease, judgeTakeover } from '../../reconcilers/healing/lease.ts';
-import { adviseFencing, judgeMember, type Healing } from '../../reconcilers/healing/member-healing.ts';
+import { decideLease, evaluateTakeover } from '../../reconcilers/healing/lease.ts';
+import { adviseFencing, evaluateMember, type Healing } from '../../reconcilers/healing/member-healing.ts';
 import { orderByTurns } from '../../reconcilers/healing/order-by-turns.ts';
 import { findRescue, healOn, type Rescue } from '../../reconcilers/healing/rescue.ts';
 import type { FindPlace } from '../../reconcilers/placement/place.ts';
@@ -32,7 +32,7 @@ export interface HealerDeps extends Pick<ControllerTools, 'clock' | 'clusterApi'
   readonly silentMsOf: (member: string) => number;
   readonly instancesOn: (member: string) => readonly Instance[];
   readonly devicesOf: (member: string) => readonly FenceDevice[];
-  readonly judgeHealable: (instance: Instance) => Saying | undefined;
+  readonly evaluateHealable: (instance: Instance) => ConditionText | undefined;
   readonly listBeingHealed: () => readonly Instance[];
   /** Returns the instances that have ever been healed. */
   readonly listHealed: () => readonly Instance[];
@@ -44,15 +44,15 @@ export interface HealerDeps extends Pick<ControllerTools, 'clock' | 'clusterApi'
 
 interface Case {
   readonly instance: Instance;
-  readonly healable: Saying | undefined;
+  readonly healable: ConditionText | undefined;
   /** Undefined when it is not to be healed. */
-  readonly takeover: ReturnType<typeof judgeTakeover> | undefined;
+  readonly takeover: ReturnType<typeof evaluateTakeover> | undefined;
 }
 
 /** Offers and revokes run leases, and gives away the instances whose leases have ended. One for each term, one look at a time. */
 export class Healer {
   readonly #deps: HealerDeps;
-  /** By member: when this leader first saw each revocation. A new leader knows none, and waits anew. */
+  /** By member: when this leader first saw each revocation. A new leader knows none, and waits again. */
   readonly #seenMs = new Map<string, ReadonlyMap<string, number>>();
   /** By member: since when another has been waiting behind its fencing. */
   readonly #fencingSinceMs = new Map<string, number>();
@@ -65,7 +65,7 @@ export class Healer {
     const { listMembers, powerCuts, settings, silentMsOf } = this.#deps;
     const { name } = member.metadata;
     const cases = this.#listCases(member);
-    const healing = judgeMember(member, {
+    const healing = evaluateMember(member, {
       settings: settings(),
       silentMs: silentMsOf(name),
       hasHealables: cases.some(({ takeover }) => takeover !== undefined),
@@ -76,15 +76,15 @@ export class Healer {
     const state = healing?.state;
     if (!isUnheard(member)) this.#fencingSinceMs.delete(name);
     // A new state is written down before anything follows from it.
-    if (state !== member.status?.healing?.state) return this.#tell(member, healing, signal);
-    for (const one of cases) await this.#keepLease(one, state, signal);
+    if (state !== member.status?.healing?.state) return this.#report(member, healing, signal);
+    for (const one of cases) await this.#reconcileLease(one, state, signal);
     if (healing === undefined || (state !== 'Fencing' && state !== 'Fenced'))
-      return this.#tell(member, healing, signal);
+      return this.#report(member, healing, signal);
 
     const { problem, ...proof } = isOff(member) ? {} : powerCuts.ensure(member);
     const notes = [healing.message, problem, ...(await this.#heal(member, cases, signal))];
     const message = notes.filter((note) => note !== undefined).join('; ');
-    return this.#tell(member, { ...healing, ...proof, message }, signal);
+    return this.#report(member, { ...healing, ...proof, message }, signal);
   }
 
   #measureFencingMs(member: string): number {
@@ -95,7 +95,7 @@ export class Healer {
   }
 
   #listCases(member: Member): readonly Case[] {
-    const { clock, devicesOf, instancesOn, judgeHealable, settings } = this.#deps;
+    const { clock, devicesOf, instancesOn, evaluateHealable, settings } = this.#deps;
     const { name } = member.metadata;
     const least = settings().requireFencing ? 'Watchdog' : 'Guard';
     const trusts = devicesOf(name).length > 0 ? 'Nothing' : least;
@@ -103,7 +103,7 @@ export class Healer {
     const cases = orderWaiting(instancesOn(name))
       .filter(({ metadata }) => !isDeleting(metadata))
       .map((instance): Case => {
-        const healable = judgeHealable(instance);
+        const healable = evaluateHealable(instance);
         if (healable?.status !== 'True') return { instance, healable, takeover: undefined };
         const lease = findRunLease(instance);
         if (lease?.revocation === undefined) return { instance, healable, takeover: 'MayRun' };
@@ -113,7 +113,7 @@ export class Healer {
         return {
           instance,
           healable,
-          takeover: judgeTakeover(lease, { revokedMs, trusts, isOff: isOff(member) }),
+          takeover: evaluateTakeover(lease, { revokedMs, trusts, isOff: isOff(member) }),
         };
       });
     if (seenMs.size === 0) this.#seenMs.delete(name);
@@ -121,7 +121,7 @@ export class Healer {
     return cases;
   }
 
-  async #keepLease(
+  async #reconcileLease(
     { instance, healable }: Case,
     state: Healing['state'] | undefined,
     signal: AbortSignal,
@@ -144,7 +144,7 @@ export class Healer {
     const isDue = cases.some(({ takeover }) => takeover === 'Stopped');
     const underWay = isDue ? listBeingHealed() : [];
     const waitsForOther = this.#orderByBoot(cases, underWay, isDue);
-    let room = settings().maxInstances - underWay.length;
+    let capacity = settings().maxInstances - underWay.length;
     for (const { instance, healable, takeover } of orderByTurns(cases, underWay)) {
       const key = keyOf(instance);
       if (takeover === 'Unproven')
@@ -154,11 +154,12 @@ export class Healer {
         notes.set('Boot', `${key} is waiting for instances with a higher boot priority`);
         continue;
       }
-      if (room <= 0) return [...notes.values(), 'more instances are waiting because of healing.maxInstances'];
+      if (capacity <= 0)
+        return [...notes.values(), 'more instances are waiting because of healing.maxInstances'];
       const place = findRescue(instance, healable, findPlace);
       if (place.kind === 'none') notes.set(place.kind, `no member can take ${key}: ${place.message}`);
       else {
-        room -= 1;
+        capacity -= 1;
         await this.#handOver(instance, place, signal);
       }
     }
@@ -215,7 +216,7 @@ export class Healer {
     }
   }
 
-  async #tell(stored: Member, healing: Healing | undefined, signal: AbortSignal): Promise<void> {
+  async #report(stored: Member, healing: Healing | undefined, signal: AbortSignal): Promise<void> {
     const { clusterApi, events } = this.#deps;
     const before = stored.status?.healing;
     if (isDeepStrictEqual(before, healing)) return;

@@ -10,7 +10,7 @@ import { clusterName } from '../../api/names.ts';
 import { evacuationMode } from '../../api/placement/evacuation.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
-import { judgeHealable, wantsHealing, type HealableFacts } from '../../reconcilers/healing/healable.ts';
+import { evaluateHealable, wantsHealing, type HealableFacts } from '../../reconcilers/healing/healable.ts';
 import { isBeingHealed } from '../../reconcilers/healing/lease.ts';
 import { findRootDisk, volumesOf } from '../../reconcilers/instance/devices.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
@@ -101,7 +101,7 @@ function viewWorld(
     listBeingHealed: () => instances.list().filter((one) => isBeingHealed(one, clock.now())),
     listHealed: () => instances.list().filter(({ status }) => status?.healed !== undefined),
     bootOf: (instance) => bootSettings(references.expand(instance).boot),
-    judgeHealable: (instance) => judgeHealable(instance, gatherFacts(world, instance, clock.now())),
+    evaluateHealable: (instance) => evaluateHealable(instance, gatherFacts(world, instance, clock.now())),
   };
 }
 

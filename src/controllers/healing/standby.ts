@@ -7,7 +7,7 @@ import { controllerComponent as fieldManager } from '../../api/names.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { listCopiedDisks, nameStandbySnapshot } from '../../api/healing/standby.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import { planStandby, sayStandby } from '../../reconcilers/healing/standby.ts';
+import { planStandby, describeStandby } from '../../reconcilers/healing/standby.ts';
 import { findRootDisk } from '../../reconcilers/instance/devices.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { commit } from '../../runtime/commit.ts';
@@ -38,9 +38,9 @@ export function createStandbyController(world: World, tools: Tools): Controller 
       const stored = informers.instances.get(key);
       const written =
         isConcerned(stored) && !isDeleting(stored.metadata)
-          ? await keepStatus(world, tools, stored, signal)
+          ? await reconcileStatus(world, tools, stored, signal)
           : undefined;
-      await keepSnapshots(tools, written, world.indexes.snapshotsByStandby.of(key), signal);
+      await reconcileSnapshots(tools, written, world.indexes.snapshotsByStandby.of(key), signal);
       return isConcerned(written) ? { recheckMs } : undefined;
     },
   });
@@ -58,7 +58,7 @@ function isConcerned(instance: Instance | undefined): instance is Instance {
   return (spec?.standby ?? status?.standby ?? findCondition(status, freshCondition)) !== undefined;
 }
 
-async function keepStatus(
+async function reconcileStatus(
   { informers, findPlace, references }: World,
   { clock, clusterApi, events }: Tools,
   stored: Instance,
@@ -78,7 +78,7 @@ async function keepStatus(
   });
   const status = { ...structuredClone(stored.status), standby };
   const draft = { ...stored, status };
-  const fresh = sayStandby(draft, problem, { nowMs, volumes });
+  const fresh = describeStandby(draft, problem, { nowMs, volumes });
   if (fresh === undefined)
     status.conditions = status.conditions?.filter(({ type }) => type !== freshCondition);
   else setCondition(status, { type: freshCondition, ...fresh }, nowMs);
@@ -88,7 +88,7 @@ async function keepStatus(
   return written;
 }
 
-async function keepSnapshots(
+async function reconcileSnapshots(
   { clusterApi, events }: Tools,
   instance: Instance | undefined,
   found: readonly Snapshot[],

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { namespaces } from '../../api/builtin.ts';
-import { findCondition, setCondition, type Saying } from '../../api/conditions.ts';
+import { findCondition, setCondition, type ConditionText } from '../../api/conditions.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import { clusterLinks } from '../../api/generated/resources.ts';
@@ -29,7 +29,7 @@ export interface TakeOverTools extends Pick<ControllerTools, 'clock' | 'events'>
 
 const longestMessage = 2_000;
 
-/** Says the verdict, and carries out a takeover that is due. Nothing is remembered: each try switches every host off anew. */
+/** Says the verdict, and carries out a takeover that is due. Nothing is remembered: each try switches every host off again. */
 export async function carryOutFailover(
   tools: TakeOverTools,
   stored: ClusterLink,
@@ -61,7 +61,8 @@ async function beginFencing(
     runOnEach(group, (device) => tools.readPower(device, signal));
   const message = await tryOnEach(takeover, readAll, signal);
   const current = await readUnchanged(tools, stored, signal);
-  const said: Saying = message === undefined ? saying : { status: 'False', reason: 'FenceFailed', message };
+  const said: ConditionText =
+    message === undefined ? saying : { status: 'False', reason: 'FenceFailed', message };
   return current && say(tools, current, said, signal);
 }
 
@@ -138,7 +139,7 @@ async function promote(
 async function say(
   { clock, clusterApi, events }: TakeOverTools,
   stored: ClusterLink,
-  saying: Saying | undefined,
+  saying: ConditionText | undefined,
   signal: AbortSignal,
 ): Promise<ClusterLink> {
   const draft = structuredClone(stored);

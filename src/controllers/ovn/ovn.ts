@@ -10,8 +10,8 @@ import { createWorkQueue } from '../../runtime/work-queue.ts';
 import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
 import type { ControllerInformers } from '../informers.ts';
 import { createAuthorityReader } from './authority.ts';
-import { keepDeployment } from './keep-deployment.ts';
-import { keepNetworks } from './keep-networks.ts';
+import { reconcileDeployment } from './reconcile-deployment.ts';
+import { reconcileNetworks } from './reconcile-networks.ts';
 import type { OvnTerm } from './ovn-term.ts';
 import { liveTargetOf } from './read-world.ts';
 
@@ -42,7 +42,7 @@ export function createOvnController(
     async handle(key, signal) {
       const cluster = informers.clusters.get(clusterName);
       if (cluster === undefined || !(isInUse() || informers.networks.list().some(isOvn))) return undefined;
-      return (key === 'deployment' ? keepDeployment : keepNetworks)(term, cluster, signal);
+      return (key === 'deployment' ? reconcileDeployment : reconcileNetworks)(term, cluster, signal);
     },
   });
   for (const key of both) queue.add(key);

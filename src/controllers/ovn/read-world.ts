@@ -1,6 +1,6 @@
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { cardOfPort } from '../../api/policy/card-of-port.ts';
+import { nicOfPort } from '../../api/policy/nic-of-port.ts';
 import { compilePolicy } from '../../api/policy/compile-policy.ts';
 import { acceptedCondition, compileForwards } from '../../api/policy/forwards.ts';
 import { formatKey } from '../../api/resource.ts';
@@ -22,15 +22,15 @@ export function readOvnWorld(informers: ControllerInformers, clusterId: string):
       return instance && liveTargetOf(instance);
     },
     compileRules(network, ports) {
-      const cards = ports.map((port) => cardOfPort(port, network));
+      const nics = ports.map((port) => nicOfPort(port, network));
       const policy = compilePolicy({
-        ...{ acls, cards, networkAcls: network.spec.acls ?? [] },
+        ...{ acls, nics, networkAcls: network.spec.acls ?? [] },
         getAddressSet: (namespace, name) => informers.addressSets.get(formatKey({ namespace, name })),
         getNamespaceLabels: (name) => informers.namespaces.get(name)?.metadata.labels,
       });
       return {
         policy,
-        forwards: compileForwards(network, forwardsOn.get(network.metadata.name) ?? [], cards),
+        forwards: compileForwards(network, forwardsOn.get(network.metadata.name) ?? [], nics),
       };
     },
   };

@@ -8,7 +8,7 @@ import {
   standbySinceAnnotation,
 } from '../../api/link/replica.ts';
 import { carryInstance, carryMarks, carryVolume } from '../../reconcilers/transfer/carry-over.ts';
-import { isAtRest, isInstance, sayDisk, type Disk } from '../../reconcilers/transfer/judge-plan.ts';
+import { isAtRest, isInstance, describeDisk, type Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { namePassSnapshot } from './fetch-disks.ts';
 import {
   listPairs,
@@ -41,7 +41,7 @@ export const apply: Phase = async (passage) => {
     pending.push(copy);
   }
   const [first] = pending;
-  if (first !== undefined) return waitFor(`${sayDisk(first)} to take its new disk`, target, first);
+  if (first !== undefined) return waitFor(`${describeDisk(first)} to take its new disk`, target, first);
   if (spec.mode !== 'Move') status.copiedAt = status.passAt;
   return 'Snapshots';
 };
@@ -49,7 +49,7 @@ export const apply: Phase = async (passage) => {
 function requireUnused({ spec, run, target }: Passage, copy: Disk, snapshot: string): void {
   if (copy.spec.hold === run || spec.mode === 'Replicate' || copy.spec.restore?.snapshot === snapshot) return;
   if (spec.mode !== 'Refresh' || (isInstance(copy) && !isAtRest(copy)))
-    throw new TransferRefused(`${sayDisk(copy)} came into use ${target.where} during the transfer`);
+    throw new TransferRefused(`${describeDisk(copy)} came into use ${target.where} during the transfer`);
 }
 
 async function describeCopy(passage: Passage, pair: Pair, original: Disk, existing: Disk): Promise<Disk> {
@@ -71,7 +71,7 @@ async function describeCopy(passage: Passage, pair: Pair, original: Disk, existi
     },
   };
   // A restore that is due comes before any start, so the hold can go with the same write.
-  const wish = {
+  const desired = {
     restore: { snapshot: namePassSnapshot(passage, pair.copy) },
     hold: spec.mode === 'Move' ? run : undefined,
   };
@@ -79,13 +79,13 @@ async function describeCopy(passage: Passage, pair: Pair, original: Disk, existi
     return {
       ...existing,
       metadata,
-      spec: { ...carryVolume(original as StorageVolume, { existing }), ...wish },
+      spec: { ...carryVolume(original as StorageVolume, { existing }), ...desired },
     }; // of one kind
   const carried = carryInstance(original as Instance, { existing }, await target.readProfiles()); // of one kind
   const isTwin = spec.mode !== 'Move' && spec.mode !== 'Replicate';
   return {
     ...existing,
     metadata,
-    spec: { ...fitAddresses(passage, carried), ...wish, ...(isTwin ? { running: false } : {}) },
+    spec: { ...fitAddresses(passage, carried), ...desired, ...(isTwin ? { running: false } : {}) },
   };
 }

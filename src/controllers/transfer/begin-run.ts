@@ -2,9 +2,14 @@ import { isApiError } from '../../api/api-error.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import { instances, replicators, storageVolumes, transfers } from '../../api/generated/resources.ts';
 import type { Transfer, TransferSpec } from '../../api/generated/transfer.ts';
-import { isMereReplica, judgeModes, replicaOfAnnotation, replicatorLabel } from '../../api/link/replica.ts';
+import {
+  isMereReplica,
+  evaluateModes,
+  replicaOfAnnotation,
+  replicatorLabel,
+} from '../../api/link/replica.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import { isMade, mapUsers, type Disk } from '../../reconcilers/transfer/judge-plan.ts';
+import { isMade, mapUsers, type Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { TransferRefused } from './passage.ts';
 import { Side } from './side.ts';
 import type { TransferTools } from './transfer.ts';
@@ -32,7 +37,7 @@ export async function beginRun(
       return undefined;
     throw error;
   });
-  const problem = judgeModes(
+  const problem = evaluateModes(
     { local: here.mode, remote: there === undefined ? 'standby' : there.mode, isRestore },
     cluster,
   );

@@ -163,10 +163,10 @@ async function fetchOne(
       metadata: { name, ...carryMarks(original.metadata) },
       spec: { of, description, expiresAt, from: pointAt(passage, original) },
     }));
-  return judgeFetched(passage, original, found);
+  return evaluateFetched(passage, original, found);
 }
 
-function judgeFetched(passage: Passage, original: Snapshot, found: Snapshot): Waiting | undefined {
+function evaluateFetched(passage: Passage, original: Snapshot, found: Snapshot): Waiting | undefined {
   const { spec, target } = passage;
   const isMove = spec.mode === 'Move';
   const { name } = found.metadata;

@@ -6,10 +6,10 @@ import { transferLabel } from '../../api/link/replica.ts';
 import {
   isAtRest,
   isInstance,
-  judgeOriginal,
-  sayDisk,
+  evaluateOriginal,
+  describeDisk,
   type Disk,
-} from '../../reconcilers/transfer/judge-plan.ts';
+} from '../../reconcilers/transfer/evaluate-plan.ts';
 import { namePassSnapshot } from './fetch-disks.ts';
 import {
   listPairs,
@@ -31,13 +31,13 @@ export const stop: Phase = async (passage) => {
   for (const pair of listPairs(passage)) {
     const original = await requireOriginal(passage, pair);
     if (original.spec.hold !== run) {
-      const problem = judgeOriginal(spec, original, origin);
+      const problem = evaluateOriginal(spec, original, origin);
       if (problem !== undefined) throw new TransferRefused(problem);
       await source.changeDisk(original, withHold(original, run));
-      if (isInstance(original)) return { waitsFor: `${sayDisk(original)} to stop ${source.where}` };
+      if (isInstance(original)) return { waitsFor: `${describeDisk(original)} to stop ${source.where}` };
     }
     if (isInstance(original) && !isAtRest(original))
-      return waitFor(`${sayDisk(original)} to stop`, source, original);
+      return waitFor(`${describeDisk(original)} to stop`, source, original);
   }
   Object.assign(status, { final: true, passAt: formatTimestamp(passage.nowMs) });
   return 'Copying';
@@ -48,7 +48,7 @@ export async function requireHeld(passage: Passage): Promise<void> {
   for (const pair of listPairs(passage)) {
     const original = await requireOriginal(passage, pair);
     if (original.spec.hold !== passage.run)
-      throw new TransferRefused(`the hold on ${sayDisk(original)} was removed ${passage.source.where}`);
+      throw new TransferRefused(`the hold on ${describeDisk(original)} was removed ${passage.source.where}`);
   }
 }
 
@@ -59,12 +59,12 @@ export const handOver: Phase = async (passage) => {
   const copies = await releaseAll(passage, target, 'copy');
   const wait = pairs.flatMap((pair, index) => {
     const copy = copies[index];
-    // Another one of that name, as a manifest makes it anew, has nothing of the original.
+    // Another one of that name, as a manifest makes it again, has nothing of the original.
     if (copy === undefined || !hasArrived(passage, pair, copy))
       return [
         { waitsFor: `${pair.copy.name}, which is gone or has another disk ${target.where}`, isTrouble: true },
       ];
-    return isThere(copy) ? [] : [waitFor(`${sayDisk(copy)} to start`, target, copy)];
+    return isThere(copy) ? [] : [waitFor(`${describeDisk(copy)} to start`, target, copy)];
   })[0];
   if (wait !== undefined && stored.metadata.deletionTimestamp === undefined) return wait;
   if (wait !== undefined) {

@@ -1,9 +1,9 @@
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
-import { findLiveReport, type LiveReport, type LiveWish } from '../../api/link/live-transfer.ts';
+import { findLiveReport, type LiveReport, type LiveRequest } from '../../api/link/live-transfer.ts';
 import { carryInstance, type Destination } from '../../reconcilers/transfer/carry-over.ts';
-import { isInstance, judgeOriginal, sayDisk } from '../../reconcilers/transfer/judge-plan.ts';
-import { judgeLive, withHwaddrs } from '../../reconcilers/transfer/live.ts';
+import { isInstance, evaluateOriginal, describeDisk } from '../../reconcilers/transfer/evaluate-plan.ts';
+import { evaluateLive, withHwaddrs } from '../../reconcilers/transfer/live.ts';
 import {
   listPairs,
   requireCopy,
@@ -25,7 +25,7 @@ export const moveLive: Phase = async (passage) => {
   const { original, copy } = await requireMachines(passage);
   if (original.spec.hold !== passage.run) await offer(passage, original);
   const [sent, got] = [readReport(passage, original, source), readReport(passage, copy, target)];
-  if (sent === undefined) return { waitsFor: `${sayDisk(original)} to be offered ${source.where}` };
+  if (sent === undefined) return { waitsFor: `${describeDisk(original)} to be offered ${source.where}` };
   if (got?.state === 'Received' && sent.state === 'Ended') {
     Object.assign(status, { final: true, passAt: formatTimestamp(passage.nowMs) });
     return 'Snapshots';
@@ -44,11 +44,11 @@ async function proceed(
   // Twice, so that it arrives with what its owner has changed meanwhile.
   if (copy.spec.live === undefined || isToEnd) {
     const { name, uid } = original.metadata;
-    const live: LiveWish = copy.spec.live ?? { step: 'Receive', cluster: passage.spec.from, name, uid };
+    const live: LiveRequest = copy.spec.live ?? { step: 'Receive', cluster: passage.spec.from, name, uid };
     const carried = await carrySpec(passage, original, { existing: copy });
     await passage.target.changeDisk(copy, { ...copy, spec: { ...carried, live } });
   }
-  if (isToEnd) await wish(passage, original, { ...original.spec.live, step: 'End' });
+  if (isToEnd) await desired(passage, original, { ...original.spec.live, step: 'End' });
 }
 
 /** The settings of the copy, where the original's are read afresh. */
@@ -72,21 +72,21 @@ async function requireMachines(passage: Passage): Promise<Machines> {
   if (!original || !copy || !isInstance(original) || !isInstance(copy))
     throw new TransferRefused('only an instance can move live');
   if (copy.spec.hold !== passage.run)
-    throw new TransferRefused(`the hold on ${sayDisk(copy)} was removed ${passage.target.where}`);
+    throw new TransferRefused(`the hold on ${describeDisk(copy)} was removed ${passage.target.where}`);
   return { original, copy };
 }
 
 async function offer(passage: Passage, original: Instance): Promise<void> {
   const { spec, run, source } = passage;
   if (findLiveReport(original, run) !== undefined)
-    throw new TransferRefused(`the hold on ${sayDisk(original)} was removed ${source.where}`);
+    throw new TransferRefused(`the hold on ${describeDisk(original)} was removed ${source.where}`);
   const origin = await source.readOriginOf(original, spec);
-  const problem = judgeOriginal(spec, original, origin) ?? judgeLive(original, origin.getProfile);
+  const problem = evaluateOriginal(spec, original, origin) ?? evaluateLive(original, origin.getProfile);
   if (problem !== undefined) throw new TransferRefused(problem);
-  await wish(passage, original, { step: 'Send', cluster: spec.to });
+  await desired(passage, original, { step: 'Send', cluster: spec.to });
 }
 
-function wish({ run, source }: Passage, original: Instance, live: LiveWish): Promise<void> {
+function desired({ run, source }: Passage, original: Instance, live: LiveRequest): Promise<void> {
   return source.changeDisk(original, { ...original, spec: { ...original.spec, hold: run, live } });
 }
 

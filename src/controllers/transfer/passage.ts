@@ -4,7 +4,7 @@ import type { Transfer, TransferSpec, TransferStatus } from '../../api/generated
 import type { Condition } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { nameSource } from '../../api/storage/snapshot-source.ts';
-import type { Disk } from '../../reconcilers/transfer/judge-plan.ts';
+import type { Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
 import type { Side } from './side.ts';
 
 /** One reconcile of a Transfer. Each phase is idempotent, because it checks both sides for what is already done. */

@@ -1,16 +1,16 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { isMereReplica, judgeModes } from '../../api/link/replica.ts';
+import { isMereReplica, evaluateModes } from '../../api/link/replica.ts';
 import { nameSource } from '../../api/storage/snapshot-source.ts';
 import {
   isAtRest,
   isInstance,
-  judgeExisting,
-  judgeOriginal,
+  evaluateExisting,
+  evaluateOriginal,
   listVolumesAlong,
   mapUsers,
   type Origin,
-} from '../../reconcilers/transfer/judge-plan.ts';
-import { judgeLive } from '../../reconcilers/transfer/live.ts';
+} from '../../reconcilers/transfer/evaluate-plan.ts';
+import { evaluateLive } from '../../reconcilers/transfer/live.ts';
 import { listPairs, TransferRefused, type Passage, type Phase } from './passage.ts';
 
 const mostVolumes = 100;
@@ -29,7 +29,7 @@ export const plan: Phase = async (passage) => {
   status.disks = originals.map(({ kind, name, found }) => ({ kind, name, uid: found.metadata.uid ?? '' }));
   for (const [index, { copy }] of listPairs(passage).entries()) {
     const [original, existing] = [originals[index]?.found, await target.getDisk(copy)];
-    refuse(original && existing && judgeExisting(spec, original, existing));
+    refuse(original && existing && evaluateExisting(spec, original, existing));
   }
   if (spec.mode === 'Refresh') await requireUnmounted(passage);
   return 'Preparing';
@@ -60,14 +60,14 @@ async function readOriginals({ spec, source }: Passage, origin: Origin) {
   for (const disk of [spec.of, ...volumes.map((name) => ({ kind: 'StorageVolume', name }) as const)]) {
     const found = await source.getDisk(disk);
     if (found === undefined) throw new TransferRefused(`there is no ${nameSource(disk)} ${source.where}`);
-    refuse(judgeOriginal(spec, found, origin));
-    if (spec.live === true && isInstance(found)) refuse(judgeLive(found, origin.getProfile));
+    refuse(evaluateOriginal(spec, found, origin));
+    if (spec.live === true && isInstance(found)) refuse(evaluateLive(found, origin.getProfile));
     originals.push({ ...disk, found });
   }
   return originals;
 }
 
-/** A copy that names a volume which nothing brings would wait for ever. The next run plans anew. */
+/** A copy that names a volume which nothing brings would wait for ever. The next run plans again. */
 export function requireSameVolumes({ spec, status }: Passage, origin: Origin): void {
   const planned = new Set(status.disks?.slice(1).map(({ name }) => name));
   const added = listVolumesAlong(spec, origin).find((name) => !planned.has(name));
@@ -84,7 +84,7 @@ export async function requireModes({ spec, source, target }: Passage) {
   const here = await source.readState();
   const isRestore = spec.from !== undefined;
   const [local, remote] = isRestore ? [there.mode, here.mode] : [here.mode, there.mode];
-  refuse(judgeModes({ local, remote, isRestore }, spec.from ?? spec.to ?? ''));
+  refuse(evaluateModes({ local, remote, isRestore }, spec.from ?? spec.to ?? ''));
   return { targetSince: there.since, sourceSince: here.since };
 }
 

@@ -9,10 +9,10 @@ import {
   isAtRest,
   isInstance,
   isMade,
-  sayDisk,
+  describeDisk,
   type Disk,
   type Origin,
-} from '../../reconcilers/transfer/judge-plan.ts';
+} from '../../reconcilers/transfer/evaluate-plan.ts';
 import { digestOf, nameOwnSnapshot, overwrittenLabel } from '../../reconcilers/transfer/name-snapshots.ts';
 import { carrySpec } from './move-live.ts';
 import {
@@ -50,7 +50,7 @@ export const prepare: Phase = async (passage) => {
     requireResolved(passage, copy);
     requireCreatable(passage, copy);
     if (copy.spec.hold !== passage.run) waits.push(await prepareExisting(passage, pair, original, copy));
-    if (!isMade(copy)) waits.push(waitFor(`${sayDisk(copy)} to be created`, target, copy));
+    if (!isMade(copy)) waits.push(waitFor(`${describeDisk(copy)} to be created`, target, copy));
     // A volume that is new to it is made where it is.
     if (isInstance(copy) && copy.spec.hold === undefined) member = copy.status?.member;
   }
@@ -127,9 +127,12 @@ async function prepareExisting(
 ): Promise<Waiting | undefined> {
   const { spec, status, target, run } = passage;
   if ((spec.mode !== 'Refresh' && spec.mode !== 'Replicate') || copy.spec.hold !== undefined)
-    throw new TransferRefused(`another client created ${sayDisk(copy)} ${target.where} during the transfer`);
+    throw new TransferRefused(
+      `another client created ${describeDisk(copy)} ${target.where} during the transfer`,
+    );
   if (!isExpendable(passage, pair, copy) && isMade(copy)) {
-    if (isInstance(copy) && !isAtRest(copy)) return { waitsFor: `${sayDisk(copy)} to stop ${target.where}` };
+    if (isInstance(copy) && !isAtRest(copy))
+      return { waitsFor: `${describeDisk(copy)} to stop ${target.where}` };
     const wait = await keepOverwritten(passage, pair, digestOf(status.targetSince ?? run, pair.original.uid));
     if (wait !== undefined) return wait;
   }

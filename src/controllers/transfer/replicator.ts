@@ -1,5 +1,5 @@
 import { isApiError } from '../../api/api-error.ts';
-import { findCondition, type Saying } from '../../api/conditions.ts';
+import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import { findDueMs, parseSchedule } from '../../api/formats/schedule.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Replicator, ReplicatorStatus } from '../../api/generated/replicator.ts';
@@ -11,7 +11,7 @@ import { keyBeside, parseKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import { findOldestCopy, judgeLag, reportRun } from '../../reconcilers/replicator/report.ts';
+import { findOldestCopy, evaluateLag, reportRun } from '../../reconcilers/replicator/report.ts';
 import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
 import { commit } from '../../runtime/commit.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
@@ -90,8 +90,8 @@ async function reconcile(
     );
   const { lastRunStatus, ready } = reportRun(status, own);
   const outgoing = own.filter((one) => one.spec.to !== undefined && !isDeleting(one.metadata));
-  const fresh: Saying = isLeader
-    ? judgeLag(stored, outgoing, { nowMs: clock.now(), earlierDueMs })
+  const fresh: ConditionText = isLeader
+    ? evaluateLag(stored, outgoing, { nowMs: clock.now(), earlierDueMs })
     : {
         status: 'Unknown',
         reason: 'NotLeader',
@@ -133,14 +133,14 @@ async function beginDue(
   signal: AbortSignal,
 ): Promise<void> {
   const nowMs = tools.clock.now();
-  const { run: wish } = stored.spec;
-  const isByHand = wish !== undefined && wish.request !== status.request;
+  const { run: desired } = stored.spec;
+  const isByHand = desired !== undefined && desired.request !== status.request;
   if (!isByHand && !(isLeader && Date.parse(status.nextRunAt ?? '') <= nowMs)) return;
   const run = {
-    id: digestOf(status.run?.id, isByHand ? wish.request : status.nextRunAt),
-    restore: isByHand && wish.restore,
+    id: digestOf(status.run?.id, isByHand ? desired.request : status.nextRunAt),
+    restore: isByHand && desired.restore,
   };
-  Object.assign(status, { request: wish?.request, lastRunAt: formatTimestamp(nowMs) });
+  Object.assign(status, { request: desired?.request, lastRunAt: formatTimestamp(nowMs) });
   try {
     status.run = { ...run, count: await beginRun(tools, stored, run, signal) };
   } catch (error) {
@@ -155,7 +155,7 @@ function announce(
   { events }: ReplicatorTools,
   stored: Replicator,
   { lastRunStatus }: ReplicatorStatus,
-  { ready, fresh }: { readonly ready: Saying; readonly fresh: Saying },
+  { ready, fresh }: { readonly ready: ConditionText; readonly fresh: ConditionText },
 ): void {
   if (lastRunStatus === 'Failed' && stored.status?.lastRunStatus !== 'Failed')
     events.record(stored, 'Warning', 'RunFailed', ready.message);

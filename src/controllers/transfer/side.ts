@@ -9,13 +9,13 @@ import { readReplicaState, type ReplicaState } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
-import { isInstance, mapUsers, type Disk, type Origin } from '../../reconcilers/transfer/judge-plan.ts';
+import { isInstance, mapUsers, type Disk, type Origin } from '../../reconcilers/transfer/evaluate-plan.ts';
 import {
-  judgeInstanceWeight,
-  judgeOriginWeight,
-  judgeProfileWeight,
-  judgeShape,
-} from '../../reconcilers/transfer/judge-weight.ts';
+  evaluateInstanceWeight,
+  evaluateOriginWeight,
+  evaluateProfileWeight,
+  evaluateShape,
+} from '../../reconcilers/transfer/evaluate-weight.ts';
 import type { ClusterApi, ListOptions } from '../../runtime/cluster-api.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 
@@ -54,13 +54,13 @@ export class Side {
     const found = await this.#ask(
       this.#api.get(resource, { namespace: this.#namespace, name }, this.#signal),
     );
-    this.#refuse(judgeShape(found));
+    this.#refuse(evaluateShape(found));
     return found;
   }
 
   async getDisk({ kind, name }: SnapshotOf): Promise<Disk | undefined> {
     const found = await this.get<Disk>(snapshotSources[kind], name);
-    if (found !== undefined && kind === 'Instance') this.#refuse(judgeInstanceWeight(found as Instance)); // as was asked for
+    if (found !== undefined && kind === 'Instance') this.#refuse(evaluateInstanceWeight(found as Instance)); // as was asked for
     // Whatever it claims to be.
     return found && { ...found, kind, metadata: { ...found.metadata, name } };
   }
@@ -71,19 +71,19 @@ export class Side {
   ): Promise<readonly T[]> {
     const options = { ...selectors, namespace: this.#namespace };
     const { items } = await this.#ask(this.#api.list(resource, options, this.#signal));
-    for (const item of items) this.#refuse(judgeShape(item));
+    for (const item of items) this.#refuse(evaluateShape(item));
     return items;
   }
 
   async readProfiles(): Promise<(name: string) => Profile | undefined> {
     const all = new Map((await this.list(profiles)).map((profile) => [profile.metadata.name, profile]));
-    for (const profile of all.values()) this.#refuse(judgeProfileWeight(profile));
+    for (const profile of all.values()) this.#refuse(evaluateProfileWeight(profile));
     return (name) => all.get(name);
   }
 
   async readOrigin(): Promise<Origin> {
     const origin = { instances: await this.list(instances), getProfile: await this.readProfiles() };
-    this.#refuse(judgeOriginWeight(origin));
+    this.#refuse(evaluateOriginWeight(origin));
     return origin;
   }
 
@@ -96,7 +96,7 @@ export class Side {
       ({ metadata }) => metadata.name !== own[0]?.metadata.name,
     );
     const origin = { ...alone, instances: [...own, ...others] };
-    this.#refuse(judgeOriginWeight(origin));
+    this.#refuse(evaluateOriginWeight(origin));
     return origin;
   }
 

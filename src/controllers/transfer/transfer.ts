@@ -1,5 +1,5 @@
 import { isApiError } from '../../api/api-error.ts';
-import type { Saying } from '../../api/conditions.ts';
+import type { ConditionText } from '../../api/conditions.ts';
 import { transfers as resource } from '../../api/generated/resources.ts';
 import type { Transfer, TransferStatus } from '../../api/generated/transfer.ts';
 import { controllerComponent, transferFinalizer } from '../../api/names.ts';
@@ -93,7 +93,7 @@ async function reconcile(
   return restAfter(saying, status);
 }
 
-function restAfter(saying: Saying, status: TransferStatus): WorkResult | undefined {
+function restAfter(saying: ConditionText, status: TransferStatus): WorkResult | undefined {
   const recheckMs = recheckStalledMs(saying, status);
   return recheckMs === undefined ? undefined : { recheckMs };
 }
@@ -174,7 +174,7 @@ function isLasting(error: unknown, { phase }: TransferStatus): boolean {
   );
 }
 
-function describe({ phase = 'Pending', failure }: TransferStatus, wait: Waiting | undefined): Saying {
+function describe({ phase = 'Pending', failure }: TransferStatus, wait: Waiting | undefined): ConditionText {
   if (phase === 'Completed') return { status: 'True', reason: phase, message: '' };
   if (phase === 'Failed') return { status: 'False', reason: phase, message: failure ?? '', isStalled: true };
   const words = [failure, wait && `waiting for ${wait.waitsFor}`].filter((word) => word !== undefined);
@@ -182,7 +182,7 @@ function describe({ phase = 'Pending', failure }: TransferStatus, wait: Waiting 
   return { status: 'False', reason: wait?.isTrouble === true ? 'Retrying' : phase, message };
 }
 
-function advise(saying: Saying, { metadata: { namespace = 'default' } }: Transfer): Saying {
+function advise(saying: ConditionText, { metadata: { namespace = 'default' } }: Transfer): ConditionText {
   const advice = adviseOnRights(saying.message, namespace);
   return advice === undefined ? saying : { ...saying, message: `${saying.message}; ${advice}` };
 }

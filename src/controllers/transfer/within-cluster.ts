@@ -2,7 +2,7 @@ import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { withoutAddresses } from '../../api/instance/without-history.ts';
-import { isMade, sayDisk, type Disk } from '../../reconcilers/transfer/judge-plan.ts';
+import { isMade, describeDisk, type Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { TransferRefused, type Passage } from './passage.ts';
 
 /** Within one cluster the copy exists beside its original, so it cannot have the same reserved addresses. */
@@ -18,7 +18,7 @@ export function requireResolved({ spec, target }: Passage, copy: Disk): void {
   const resolved = findCondition(copy.status, 'Resolved');
   if (spec.targetNamespace === undefined || resolved?.status !== 'False') return;
   if (!transientReasons.includes(resolved.reason))
-    throw new TransferRefused(`${sayDisk(copy)} cannot be created ${target.where}: ${resolved.message}`);
+    throw new TransferRefused(`${describeDisk(copy)} cannot be created ${target.where}: ${resolved.message}`);
 }
 
 /** Fails the transfer if the member cannot create the disk of the copy, as with a size in a pool without quotas. */
@@ -26,7 +26,7 @@ export function requireCreatable({ spec, target }: Passage, copy: Disk): void {
   const stalled = findCondition(copy.status, 'Stalled');
   if (spec.targetNamespace === undefined || stalled?.status !== 'True' || isMade(copy)) return;
   if (!transientReasons.includes(stalled.reason))
-    throw new TransferRefused(`${sayDisk(copy)} cannot be created ${target.where}: ${stalled.message}`);
+    throw new TransferRefused(`${describeDisk(copy)} cannot be created ${target.where}: ${stalled.message}`);
 }
 
 /** Fails the transfer if a snapshot that it waits for has failed for good, so that the original is released. */

@@ -45,26 +45,26 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
       applyFilter({ hosts: ledger.hosts, verdicts: [] }, ({ member }) => unfitness(member, need, partsOf)),
     );
 
-  return (instance, wish) => {
+  return (instance, desired) => {
     const expanded = references.expand(instance);
     const cluster = clusters.get(clusterName);
     const settings = cluster?.spec?.placement ?? {};
     // Nothing can be fetched from a member that has failed.
     const carried =
-      wish.reason === 'new' || (wish.reason === 'healing' && wish.hasCopies !== true)
+      desired.reason === 'new' || (desired.reason === 'healing' && desired.hasCopies !== true)
         ? []
         : listCarriedVolumes(instance, sources);
     const demand = demandOf(expanded);
     const isPoolShared = findSharedPool(informers, demand.pool) !== undefined;
-    return place(instance, wish, {
+    return place(instance, desired, {
       ledger,
       settings,
       partsOf,
       findFit,
       program: rememberProgram(clusterName, [cluster], () => compileProgram(settings, compile)),
       need: findNeed(instance, expanded.devices, carried, sources),
-      luggage: carried.map((volume) => ({ volume, namesakes: listNamesakes(volume, informers) })),
-      plannedVolumes: claimPlannedVolumes(wish.planned ?? [], sources),
+      attachedVolumes: carried.map((volume) => ({ volume, namesakes: listNamesakes(volume, informers) })),
+      plannedVolumes: claimPlannedVolumes(desired.planned ?? [], sources),
       demand,
       isPoolShared,
       group: placementGroups.get(keyBeside(instance, instance.spec.placement?.placementGroup ?? '')),

@@ -76,7 +76,7 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
 
   // Seven controllers ask about both sides of each change, one after the other.
   let listed = new WeakMap<Instance, readonly string[]>();
-  // Subscribed before the referrers, which ask anew when a profile changes.
+  // Subscribed before the referrers, which ask again when a profile changes.
   const stopForgetting = profiles.subscribe(() => {
     listed = new WeakMap();
   });

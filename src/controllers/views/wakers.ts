@@ -71,7 +71,7 @@ export function onReference<T extends KubernetesObject>(
 }
 
 /**
- * How long changes of instances are gathered before somebody counts them anew. Counting takes the longer the more there
+ * How long changes of instances are gathered before somebody counts them again. Counting takes the longer the more there
  * are, so it waits the longer: 5 s at 50,000. Its share of the leader's time then stays the same.
  */
 export function tallyQuietMs({ instanceCount }: World['ledger']): number {

@@ -41,7 +41,7 @@ export function createBackupRoute(deps: BackupRouteDeps): ExtraRoute {
   };
 }
 
-/** The store as it is now, with the authority. */
+/** The store as it is now, with the CA. */
 export async function packStore(deps: Omit<BackupRouteDeps, 'logger'>, signal: AbortSignal): Promise<Backup> {
   const { store, authority, clusterId, memberName, version, featureLevel, clock } = deps;
   // Nothing that was acknowledged before may be missing, also on a member that is behind.

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import { keepBackups, type BackupDeps } from '../../backup/keep-backups.ts';
+import { reconcileBackups, type BackupDeps } from '../../backup/reconcile-backups.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
 import { withOfflineStore } from '../../consensus/recovery/offline-store.ts';
 import type { Store } from '../../consensus/store/store.ts';
@@ -32,7 +32,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
   const clusterApi = createClusterApi(endpoint);
   let trying = Promise.resolve();
   try {
-    await keepBackups(
+    await reconcileBackups(
       {
         ...{ clusterApi, findEndpoint, member, clusterId, events, clock, random },
         logger: context.logger.child({ part: 'backups' }),
@@ -55,11 +55,11 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
 /** Loads it into a new database as a restore does, and opens that again as a member would. */
 async function tryStore(
   { dataDir, paths, clock, logger }: MemberContext,
-  folder: string,
+  dir: string,
   archive: Buffer,
 ): Promise<void> {
   const { entries } = openStore(archive);
-  const directory = path.join(dataDir.root, folder);
+  const directory = path.join(dataDir.root, dir);
   const offline = {
     helperPath: paths.helper,
     directory,
@@ -69,10 +69,10 @@ async function tryStore(
   };
   await rm(directory, { recursive: true, force: true });
   try {
-    await withOfflineStore(offline, async ({ load, beginAnew }) => {
+    await withOfflineStore(offline, async ({ load, beginNewHistory }) => {
       await load(entries);
       // Where a restore writes its new epoch, something has to be written.
-      await beginAnew(entries.slice(0, 1).map(({ key, value }) => ({ kind: 'put', key, value })));
+      await beginNewHistory(entries.slice(0, 1).map(({ key, value }) => ({ kind: 'put', key, value })));
     });
     const lost = await withOfflineStore(offline, ({ state }) =>
       Promise.resolve(

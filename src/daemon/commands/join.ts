@@ -14,7 +14,7 @@ import { removeMember, writeMember } from '../../membership/files/write-member.t
 import { joinCluster } from '../../membership/joining/join-cluster.ts';
 import { createPrivateKeyPem } from '../../membership/pki/keys.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
-import { tell } from '../tell.ts';
+import { report } from '../report.ts';
 import { describeListening, prepareMember, type PrepareFlags } from './prepare.ts';
 
 export interface JoinFlags extends PrepareFlags {
@@ -57,7 +57,7 @@ async function join(dataDir: DataDir, flags: JoinFlags, token: JoinToken): Promi
     const keyPem = await ensureKey(dataDir);
     const release = { version: readVersion(), featureLevels: readFeatureLevels() };
     const { clusterId, id, authority, exchange, certPem, peers } = await joinCluster(
-      { token, address, keyPem, ...release, memberConfig, clock: systemClock, tell },
+      { token, address, keyPem, ...release, memberConfig, clock: systemClock, report },
       stop.signal,
     );
     const name = token.serverName;
@@ -65,7 +65,7 @@ async function join(dataDir: DataDir, flags: JoinFlags, token: JoinToken): Promi
     const config = { clusterId, id, name, address, ...describeListening(flags) };
     const made = { config, authority, member: { certPem, keyPem } };
     await writeMember(dataDir, exchange === undefined ? made : { ...made, exchange }, systemClock);
-    tell(`joined cluster ${clusterId} as ${name}`);
+    report(`joined cluster ${clusterId} as ${name}`);
   } finally {
     process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
   }

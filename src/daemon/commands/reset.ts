@@ -10,9 +10,9 @@ import { lockDataDir } from '../../membership/files/lock.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { askStanding } from '../../membership/standing/ask-standing.ts';
 import { ExpelledError } from '../../membership/standing/expelled-error.ts';
-import { decideStart } from '../../membership/standing/judge-standing.ts';
+import { decideStart } from '../../membership/standing/evaluate-standing.ts';
 import { openHost } from '../open-host.ts';
-import { tell } from '../tell.ts';
+import { report } from '../report.ts';
 import { withStoppedMember, type StoppedMember } from './cluster/stopped-member.ts';
 
 export interface ResetFlags {
@@ -43,19 +43,19 @@ export async function resetReleased(flags: ResetFlags, expelled: ExpelledError):
 export async function resetMember(flags: ResetFlags & { readonly yes?: true }): Promise<void> {
   await withStoppedMember(flags.dataDir, async (member) => {
     const { dataDir, config, logger } = member;
-    const consequence = await judgeReset(member);
+    const consequence = await evaluateReset(member);
     const what = `${dataDir.root} with the member ${config.name}, its instances, their disks and its images`;
     if (flags.yes !== true) {
       throw new OperatorError(`this would remove ${what}; ${consequence}. Pass --yes to confirm`);
     }
-    tell(`removing ${what}; ${consequence}`);
+    report(`removing ${what}; ${consequence}`);
     await reset(dataDir, { ...flags, mayRemoveInstances: true, logger });
-    tell('this host is clean');
+    report('this host is clean');
   });
 }
 
 /** Completes "…; ". Refuses where the cluster counts on this member. */
-async function judgeReset({ config, identity, peers, logger }: StoppedMember): Promise<string> {
+async function evaluateReset({ config, identity, peers, logger }: StoppedMember): Promise<string> {
   const others = peers.filter(({ id }) => id !== config.id);
   if (others.length === 0) return `it is the only member, so the cluster ${config.clusterId} is lost with it`;
   const answers = await askStanding({ config, identity, logger }, others);

@@ -1,9 +1,9 @@
 import { clusters, members } from '../../api/generated/resources.ts';
-import { keepAddresses } from '../../membership/addresses/keep-addresses.ts';
+import { reconcileAddresses } from '../../membership/addresses/reconcile-addresses.ts';
 import type { AddressesDeps } from '../../membership/addresses/whereabouts.ts';
-import { keepKubeconfig } from '../../membership/addresses/keep-kubeconfig.ts';
+import { reconcileKubeconfig } from '../../membership/addresses/reconcile-kubeconfig.ts';
 import type { KubeconfigEditor } from '../../membership/files/kubeconfig-file.ts';
-import { keepName } from '../../membership/renaming/keep-name.ts';
+import { reconcileName } from '../../membership/renaming/reconcile-name.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
@@ -38,11 +38,11 @@ export async function followSelf(deps: SelfDeps, signal: AbortSignal): Promise<s
   const either = AbortSignal.any([signal, named.signal]);
   const self = { store, peers: membership.peers, clusterApi, stopWork, self: { id, name }, clock, logger };
   const [known] = await Promise.all([
-    keepName({ ...self, members: informers.members }, signal).finally(() =>
+    reconcileName({ ...self, members: informers.members }, signal).finally(() =>
       named.abort(new Error('the member is restarting')),
     ),
-    keepAddresses({ ...deps, ...informers, context }, either),
-    keepKubeconfig({ ...informers, kubeconfig, memberName: name, clock, logger }, either),
+    reconcileAddresses({ ...deps, ...informers, context }, either),
+    reconcileKubeconfig({ ...informers, kubeconfig, memberName: name, clock, logger }, either),
   ]);
   return known;
 }

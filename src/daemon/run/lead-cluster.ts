@@ -5,19 +5,19 @@ import type { RunHook } from '../../controllers/healing/fence-agents.ts';
 import type { ControllerInformers } from '../../controllers/informers.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
 import type { Store } from '../../consensus/store/store.ts';
-import { keepRepositories } from '../../manifests/git/keep-repositories.ts';
-import { keepApplied } from '../../manifests/keep-applied.ts';
+import { reconcileRepositories } from '../../manifests/git/reconcile-repositories.ts';
+import { reconcileManifests } from '../../manifests/reconcile-manifests.ts';
 import { createCrdSync, readCrds } from '../../manifests/sync-definitions.ts';
 import { openDnsHook } from '../../membership/acme/dns-hook.ts';
-import { keepAcme } from '../../membership/acme/keep-acme.ts';
+import { reconcileAcme } from '../../membership/acme/reconcile-acme.ts';
 import { createAuthorityControl } from '../../membership/authority/authority-control.ts';
 import { replaceLeakedKeys } from '../../membership/authority/replace-leaked-keys.ts';
-import type { StoredExchange } from '../../membership/authority/stored-exchange.ts';
+import type { StoredRotation } from '../../membership/authority/stored-rotation.ts';
 import { ensureJoinToken } from '../../membership/client/issue-join-token.ts';
 import { createEssentialObjects, createGivenPool } from '../../membership/founding/essential-objects.ts';
-import { keepEssentials } from '../../membership/founding/keep-essentials.ts';
-import { voidJoinTokens } from '../../membership/joining/sweep-tokens.ts';
-import { keepLinks } from '../../membership/links/keep-links.ts';
+import { reconcileEssentials } from '../../membership/founding/reconcile-essentials.ts';
+import { revokeJoinTokens } from '../../membership/joining/sweep-tokens.ts';
+import { reconcileLinks } from '../../membership/links/reconcile-links.ts';
 import { ovnSigner } from '../../membership/pki/ovn-signer.ts';
 import { runBetweenRenamings } from '../../membership/renaming/run-under-one-name.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
@@ -34,7 +34,7 @@ export interface LeadDeps {
   readonly endpoint: ApiEndpoint;
   readonly membership: Membership;
   readonly store: Store;
-  readonly record: StoredExchange;
+  readonly record: StoredRotation;
   /** Started with the first term and kept afterwards. A member that never leads does not need them. */
   readonly informers: ControllerInformers;
   readonly events: EventRecorder;
@@ -77,7 +77,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
         compileExpression: compilePlacementExpression,
         offerJoinToken: (name, either) =>
           ensureJoinToken({ ...common, caPem: authority.certPem }, name, either),
-        voidJoinTokens: (name, either) => voidJoinTokens(common, name, either),
+        revokeJoinTokens: (name, either) => revokeJoinTokens(common, name, either),
         clusters,
         ovnSigner,
         runHook: deps.runHook,
@@ -90,12 +90,12 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
     await runTogether(signal, [
       (until) => replaceLeakedKeys({ ...common, record, authority, term }, until),
       (until) => runBetweenRenamings({ ...common, members: informers.members }, control, until),
-      (until) => keepApplied({ ...common, events, revision: () => store.revision }, seeds, until),
-      (until) => keepLinks({ ...common, members: informers.members, memberName: config.name }, until),
-      (until) => keepRepositories({ ...common, events, connectAs, git: deps.git }, until),
+      (until) => reconcileManifests({ ...common, events, revision: () => store.revision }, seeds, until),
+      (until) => reconcileLinks({ ...common, members: informers.members, memberName: config.name }, until),
+      (until) => reconcileRepositories({ ...common, events, connectAs, git: deps.git }, until),
       (until) =>
-        keepAcme({ ...common, clusters: informers.clusters, memberName: config.name, dnsHook }, until),
-      (until) => keepEssentials({ ...common, syncDefinitions, hasArrived, authority }, until),
+        reconcileAcme({ ...common, clusters: informers.clusters, memberName: config.name, dnsHook }, until),
+      (until) => reconcileEssentials({ ...common, syncDefinitions, hasArrived, authority }, until),
       (until) => runBackups({ ...deps, member: undefined }, until),
     ]);
   } finally {

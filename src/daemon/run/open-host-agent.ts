@@ -32,7 +32,7 @@ import { createEventRecorder, type EventRecorder } from '../../runtime/record-ev
 import { createAskMember } from '../../subresources/ask-member.ts';
 import { createMemberResources } from '../../subresources/member-resources.ts';
 import { createNetworkState } from '../../subresources/network-state.ts';
-import { createUsageReader, keepHistory, type UsageReader } from '../../subresources/read-usage.ts';
+import { createUsageReader, recordHistory, type UsageReader } from '../../subresources/read-usage.ts';
 import { createInstanceSubresources } from '../../subresources/instance-subresources.ts';
 import { createUploads } from '../../hostagent/image/uploads.ts';
 import type { Surroundings } from '../../subresources/forward-request.ts';
@@ -192,7 +192,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
             until,
           ),
         (until) => sessionEvents.run(until),
-        (until) => keepHistory(usage, context, until),
+        (until) => recordHistory(usage, context, until),
       ]);
       await held.work;
     },

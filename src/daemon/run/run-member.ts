@@ -10,9 +10,12 @@ import type { Peer } from '../../consensus/membership/membership.ts';
 import type { LeadershipView } from '../../consensus/store/store.ts';
 import { createControllerInformers } from '../../controllers/informers.ts';
 import { serveAcme } from '../../membership/acme/serve-acme.ts';
-import { followExchange } from '../../membership/authority/follow-exchange.ts';
-import { openStoredExchange, type StoredExchange } from '../../membership/authority/stored-exchange.ts';
-import { keepCertificates, type CertificatesDeps } from '../../membership/certificates/keep-certificates.ts';
+import { followRotation } from '../../membership/authority/follow-rotation.ts';
+import { openStoredRotation, type StoredRotation } from '../../membership/authority/stored-rotation.ts';
+import {
+  reconcileCertificates,
+  type CertificatesDeps,
+} from '../../membership/certificates/reconcile-certificates.ts';
 import { createKubeconfigEditor } from '../../membership/files/kubeconfig-file.ts';
 import type { KeyedCertificate } from '../../membership/pki/certificates.ts';
 import { isMemberOf } from '../../membership/pki/is-member-of.ts';
@@ -58,7 +61,7 @@ export async function startMember(context: MemberContext): Promise<RunningMember
   starting.defer(() => consensus.close());
   starting.use(useProxySettings(() => readProxySettings(consensus.store)));
   const { peers } = consensus.membership;
-  const record = openStoredExchange(consensus.store);
+  const record = openStoredRotation(consensus.store);
 
   // The API server needs clients of itself, for routes that ask on behalf of the cluster.
   const served: { apiServer?: ApiServer } = {};
@@ -122,7 +125,7 @@ interface PartsDeps extends CertificatesDeps {
   readonly context: MemberContext;
   readonly apiServer: ApiServer;
   readonly consensus: Consensus;
-  readonly record: StoredExchange;
+  readonly record: StoredRotation;
   readonly hostAgent: HostAgentPart;
   readonly agentApi: ClusterApi;
   readonly agentEndpoint: ApiEndpoint;
@@ -161,9 +164,9 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Readonly<Record<string
     'host agent': underOwnName((until) =>
       hostAgent.run({ clusterApi: agentApi, endpoint: agentEndpoint, peers, isOffline, disk }, until),
     ),
-    certificates: (until) => keepCertificates(deps, until),
+    certificates: (until) => reconcileCertificates(deps, until),
     acme: underOwnName((until) => serveAcme(deps, until)),
-    authority: (until) => followExchange(deps, until),
+    authority: (until) => followRotation(deps, until),
     manifests: underOwnName((until) =>
       applyOwnManifests(context, { clusterApi, events, revision: () => store.revision }, until),
     ),

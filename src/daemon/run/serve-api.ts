@@ -8,7 +8,7 @@ import { createReachRoute } from '../../membership/addresses/reach-route.ts';
 import { createNameResolver } from '../../membership/addresses/resolve-names.ts';
 import { createAuthorityRoutes } from '../../membership/authority/authority-routes.ts';
 import { describeShown } from '../../membership/authority/shown-identity.ts';
-import type { StoredExchange } from '../../membership/authority/stored-exchange.ts';
+import type { StoredRotation } from '../../membership/authority/stored-rotation.ts';
 import { createJoinRoute } from '../../membership/joining/join-route.ts';
 import { createLinkProxy } from '../../membership/links/link-proxy.ts';
 import { createLinkRoute } from '../../membership/links/link-route.ts';
@@ -32,7 +32,7 @@ import { findReleasePaths } from './paths.ts';
 export interface ServeApiDeps {
   readonly context: MemberContext;
   readonly consensus: Consensus;
-  readonly record: StoredExchange;
+  readonly record: StoredRotation;
   /** Authenticates as a controller. */
   readonly clusterApi: ClusterApi;
   readonly hostAgent: Pick<
@@ -67,7 +67,7 @@ export async function serveApi(
     authorities: () => authority.trusted,
     tokenKeys: () => authority.tokenKeys,
     signCertificate: (request) => signClientCertificate(authority, { ...request, groups: [] }, clock.now()),
-    webFolder: findReleasePaths().web,
+    webDirectory: findReleasePaths().web,
     subresources: [...hostAgent.subresources, linkProxy],
     readUsage: hostAgent.usage.read,
     readSamples: hostAgent.usage.readSamples,

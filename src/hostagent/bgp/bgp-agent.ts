@@ -73,14 +73,14 @@ export class BgpAgent {
     return this.#passwords;
   }
 
-  #report({ peersOf }: SpeakerPlan, judge: (address: string) => Omit<Sessions[number], 'address'>): void {
+  #report({ peersOf }: SpeakerPlan, evaluate: (address: string) => Omit<Sessions[number], 'address'>): void {
     const before = this.#sessions;
     this.#sessions = new Map(
       [...peersOf].map(([network, peers]) => [
         network,
         peers.map(({ address, refusal }) => ({
           address,
-          ...(refusal === undefined ? judge(address) : ({ state: 'Failed', message: refusal } as const)),
+          ...(refusal === undefined ? evaluate(address) : ({ state: 'Failed', message: refusal } as const)),
         })),
       ]),
     );

@@ -56,7 +56,7 @@ export class BgpSpeaker {
       const told = await this.#open(spec.asn, deadline.signal);
       using vty = new Vty(join(this.#deps.directory, 'bgpd.vty'), deadline.signal);
       await vty.ask('enable');
-      await this.#tell(vty, told, renderSpeaker(spec));
+      await this.#report(vty, told, renderSpeaker(spec));
       return parseEstablished(await vty.ask('show bgp summary json'));
     } catch (error) {
       // One that hangs or has lost its socket would go on saying what is no longer so.
@@ -98,7 +98,7 @@ export class BgpSpeaker {
     return found && identifyProcess(found.pid);
   }
 
-  async #tell(vty: Vty, told: Told, wanted: readonly Setting[]): Promise<void> {
+  async #report(vty: Vty, told: Told, wanted: readonly Setting[]): Promise<void> {
     const digests = new Set(wanted.map(({ digest }) => digest));
     const kept = told.settings.filter(({ digest, isSure }) => isSure && digests.has(digest));
     const sure = new Set(kept.map(({ digest }) => digest));
@@ -131,7 +131,7 @@ function parseTold(text: string): Told | undefined {
   try {
     return JSON.parse(text) as Told; // written above
   } catch {
-    return undefined; // then nobody knows what a running one says, and it is started anew
+    return undefined; // then nobody knows what a running one says, and it is restarted
   }
 }
 

@@ -18,7 +18,7 @@ export interface BgpWorld {
   readonly networks: readonly Network[];
   readonly forwards: readonly NetworkForward[];
   /** Returns the NICs of the instances that run on this member. */
-  readonly listCards: (network: Network) => readonly NetworkHost[];
+  readonly listNics: (network: Network) => readonly NetworkHost[];
 }
 
 /**
@@ -62,18 +62,16 @@ function listShared(network: Network, world: BgpWorld): readonly string[] {
 
 function listLocal(network: Network, world: BgpWorld): readonly string[] {
   const { bgp, type } = network.spec;
-  const cards = world
-    .listCards(network)
-    .filter(({ card, isBarred }) => card?.refusal === undefined && !isBarred);
+  const nics = world.listNics(network).filter(({ nic, isBarred }) => nic?.refusal === undefined && !isBarred);
   const open = spansMembers(network) ? listSubnets(network, world).filter(({ hasNat }) => !hasNat) : [];
   const forwards = spansMembers(network) ? [] : listForwards(network, world);
   return [
-    ...cards
+    ...nics
       .flatMap(({ ipv4Address, ipv6Address }) =>
         [ipv4Address, ipv6Address].filter((one) => one !== undefined),
       )
       .filter((one) => type === 'routed' || open.some(({ address }) => containsSubnet(address, one))),
-    ...cards
+    ...nics
       .flatMap(({ routes = [] }) => routes)
       .filter((route) => bgp?.routes?.some((subnet) => containsSubnet(subnet, route))),
     ...forwards

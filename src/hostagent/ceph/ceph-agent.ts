@@ -15,7 +15,7 @@ import { findOwnIp } from '../member/find-own-ip.ts';
 import { createVersionReader } from '../member/program-versions.ts';
 import type { CephHost, CephKeys } from './ceph-host.ts';
 import type { Daemon, Upkeep } from './daemons.ts';
-import { createDiskKeeper } from './keep-disks.ts';
+import { createDiskReconciler } from './reconcile-disks.ts';
 import { describeHelper, describeMonitor } from './monitor.ts';
 import { isAtRest, readState } from './read-report.ts';
 
@@ -39,7 +39,7 @@ const lookEveryMs = 5_000;
 export function createCephAgent(deps: CephAgentDeps): Reconcile {
   const { ceph, cephClusters, cephDisks, memberName, members } = deps;
   const readVersion = createVersionReader(ceph.tools.commands);
-  const keepDisks = createDiskKeeper(ceph);
+  const reconcileDisks = createDiskReconciler(ceph);
 
   async function keep(pass: Pass, signal: AbortSignal): Promise<void> {
     const { cluster, report } = pass;
@@ -60,10 +60,10 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
     const mayRestart = async (name: string): Promise<boolean> =>
       cluster.status?.restart === name && readState(ceph.tools, signal).then(isAtRest, () => false);
     const upkeep = { revision, mayRestart };
-    const ofSeat = await keepSeat(pass, upkeep, signal);
+    const ofSeat = await reconcileSeat(pass, upkeep, signal);
     const wanted = own.filter((disk) => !released.includes(disk));
     const isFounded = cluster.status?.founded === true;
-    const { daemons, disks } = await keepDisks(isFounded ? wanted : [], upkeep, signal);
+    const { daemons, disks } = await reconcileDisks(isFounded ? wanted : [], upkeep, signal);
     report.disks.push(...disks);
     if (ofSeat.length + daemons.length > 0) report.daemons = [...ofSeat, ...daemons];
   }
@@ -95,7 +95,7 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
   };
 }
 
-/** Answers what daemons have to be started anew for. */
+/** Answers what daemons have to be restarted for. */
 async function configure(pass: Pass, signal: AbortSignal): Promise<string> {
   const { ceph, cluster, member, memberName, report } = pass;
   const { publicNetwork, clusterNetwork, config: options = {} } = cluster.spec;
@@ -129,7 +129,11 @@ async function fetchKeys({ clusterApi }: Pass, signal: AbortSignal): Promise<Cep
   );
 }
 
-async function keepSeat({ ceph, cluster, memberName, report }: Pass, upkeep: Upkeep, signal: AbortSignal) {
+async function reconcileSeat(
+  { ceph, cluster, memberName, report }: Pass,
+  upkeep: Upkeep,
+  signal: AbortSignal,
+) {
   const { monitors = [], founded = false, report: seen } = cluster.status ?? {};
   const seat = monitors.find(({ member }) => member === memberName);
   const had = report.monitor;

@@ -43,7 +43,7 @@ export class CephHost {
       const { admin, mon } = await fetchKeys();
       await rm(directory, { recursive: true, force: true });
       await mkdir(directory, { recursive: true, mode: 0o700 });
-      for (const folder of ['crash', 'run']) await mkdir(file(folder), { recursive: true });
+      for (const dir of ['crash', 'run']) await mkdir(file(dir), { recursive: true });
       const ofAdmin = formatKeyring('client.admin', admin, ['mon', 'mgr', 'osd', 'mds']);
       await writeFileAtomic(file('admin.keyring'), ofAdmin);
       await writeFileAtomic(file('mon.keyring'), formatKeyring('mon.', mon, ['mon']) + ofAdmin);
@@ -72,7 +72,7 @@ export class CephHost {
     }
   }
 
-  /** Uids of the disks of which it has a folder. */
+  /** Uids of the disks of which it has a directory. */
   async listOsds(): Promise<readonly string[]> {
     return (await listDirectory(placeOf(this.tools, 'osd'))).filter((name) => !name.includes('.'));
   }

@@ -51,7 +51,7 @@ export class Daemons {
     const running = await findService(this.#serviceOf(name));
     if (running === undefined && ageMs < shortLifeMs)
       this.#failures.set(name, await this.#readLastWords(name));
-    if (ageMs < startMs) return this.#sayStarting(name);
+    if (ageMs < startMs) return this.#describeStarting(name);
     if (running !== undefined) {
       this.#failures.delete(name);
       await this.#rotateLog(name, running.pid);
@@ -62,7 +62,7 @@ export class Daemons {
     await daemon.prepare?.();
     await writeFileAtomic(this.#fileOf(name, 'started'), wanted);
     await this.#start(daemon, name, program?.path ?? `ceph-${daemon.kind}`, signal);
-    return this.#sayStarting(name);
+    return this.#describeStarting(name);
   }
 
   /** Those that were started, and not stopped since. */
@@ -78,7 +78,7 @@ export class Daemons {
     this.#failures.delete(name);
   }
 
-  #sayStarting(name: string): MemberStatusCephDaemon {
+  #describeStarting(name: string): MemberStatusCephDaemon {
     const message = this.#failures.get(name);
     return message === undefined ? { name, state: 'Starting' } : { name, state: 'Failed', message };
   }

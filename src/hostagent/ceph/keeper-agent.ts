@@ -32,7 +32,7 @@ export interface KeeperDeps extends AgentTools {
 // Each look starts Python.
 const restingMs = 20_000;
 const busyMs = 4_000;
-/** What a second look does not mend is for a person. */
+/** What a second look does not fix is for a person. */
 const scrubAgainMs = 3_600_000;
 
 /** On the one member that the controller has chosen: looks at Ceph as a whole, gives it its orders, and reports. */
@@ -82,7 +82,7 @@ async function look(
   const report = { by, ...summarize(state), ...readLayout(cluster) };
   try {
     // First, so that a pool that is made gets the layout that is reported.
-    Object.assign(report, await keepLayout(deps, cluster, state, signal));
+    Object.assign(report, await reconcileLayout(deps, cluster, state, signal));
     await carryOut(deps, planUpkeep(cluster, deps.cephDisks.list(), state), signal);
     await purgeEmptied(deps, state, signal);
     await carryOut(deps, planScrubs(state).filter(deps.isScrubDue), signal);
@@ -93,7 +93,7 @@ async function look(
   }
 }
 
-async function keepLayout(
+async function reconcileLayout(
   deps: KeeperDeps,
   cluster: CephCluster,
   state: CephState,

@@ -68,7 +68,7 @@ export async function prepareOsd(tools: CephTools, disk: CephDisk, signal: Abort
   await writeFileAtomic(join(data, preparedFile), id);
 }
 
-/** The disk has all that its folder held. */
+/** The disk has all that its directory held. */
 async function takeUp(tools: CephTools, disk: CephDisk, data: string, signal: AbortSignal): Promise<void> {
   const device = await requireDisk(tools, uidOf(disk), disk.spec.path, signal);
   await mkdir(data, { recursive: true });

@@ -57,7 +57,7 @@ export function summarize(state: CephState) {
   return {
     monitors: namesOf(monmap.mons),
     quorum: namesOf(monmap.mons.filter(({ rank }) => quorum.includes(rank))),
-    data: judgeData(state),
+    data: evaluateData(state),
     misplaced: counts.num_objects_degraded + counts.num_objects_misplaced,
     fileSystem: servers && Object.values(servers).some((server) => server.state === 'up:active'),
     warnings: Object.values(health.checks).flatMap(({ muted, summary }) =>
@@ -74,10 +74,10 @@ export function summarize(state: CephState) {
 /** Whether one more daemon may be away for a moment. */
 export function isAtRest(state: CephState): boolean {
   const isMissed = state.osdmap.osds.some((osd) => osd.in === 1 && osd.up === 0);
-  return !isMissed && state.quorum.length === state.monmap.mons.length && judgeData(state) === 'Clean';
+  return !isMissed && state.quorum.length === state.monmap.mons.length && evaluateData(state) === 'Clean';
 }
 
-function judgeData({ health, num_pg_by_state: groups }: CephState): 'Clean' | 'Inactive' | 'Moving' {
+function evaluateData({ health, num_pg_by_state: groups }: CephState): 'Clean' | 'Inactive' | 'Moving' {
   const all = groups.filter(({ num }) => num > 0).map(({ state }) => state.split('+'));
   const idle = all.filter((words) => !words.includes('active') || words.includes('stale'));
   const isPassing = (words: readonly string[]): boolean =>

@@ -111,7 +111,7 @@ export async function thawBelow(
   signal: AbortSignal,
 ): Promise<void> {
   const path = findFile(directories, 'freezer.state');
-  // A folder without folders has two links.
+  // A directory without directories has two links.
   if (path === undefined || (await stat(dirname(path))).nlink === 2) return;
   const thaw = ['-execdir', 'sh', '-c', 'echo THAWED >freezer.state', ';'];
   await commands.run({ program: 'find', args: [dirname(path), '-name', 'freezer.state', ...thaw] }, signal);

@@ -3,7 +3,7 @@ import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { describeCephFuse, describeMachineFuse, locateInCephfs } from '../storage/ceph/fs/ceph-fuse.ts';
-import { volumesFolder } from '../storage/pool-files.ts';
+import { volumesDirectory } from '../storage/pool-files.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
 import type { DeviceTrouble, ResolvedDisk } from './driver.ts';
 import { resolveVolume } from './volume.ts';
@@ -28,7 +28,12 @@ export function resolveCephfsVolume(
       message: `volume ${volume.metadata.name} is on CephFS and can only be mounted, so its disk device needs a path`,
     };
   const { cephfs } = pool.spec;
-  const base = join(locateInCephfs(pool.metadata.name, cephfs), volumesFolder, volumeIdOf(volume), 'rootfs');
+  const base = join(
+    locateInCephfs(pool.metadata.name, cephfs),
+    volumesDirectory,
+    volumeIdOf(volume),
+    'rootfs',
+  );
   const server = (isMachine ? describeMachineFuse : describeCephFuse)(cephfs, base);
   return { type: 'disk', spec: { ...found.spec, base, server } };
 }

@@ -3,7 +3,7 @@ import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
 import type { DeviceDriver, DirectorySpec, ResolvedDisk } from './driver.ts';
 
-/** A disk that is no volume of a pool. Undefined where the member's folder is not granted. */
+/** A disk that is no volume of a pool. Undefined where the member's directory is not granted. */
 export function resolveDisk(
   id: string,
   {
@@ -35,7 +35,7 @@ export function resolveDisk(
   return { type: 'disk', spec };
 }
 
-/** Nothing has to be made for them on this host. Whether a folder is there shows when it is mounted, by a process that may hang. */
+/** Nothing has to be made for them on this host. Whether a directory is there shows when it is mounted, by a process that may hang. */
 export function createDiskDriver(): DeviceDriver<ResolvedDisk> {
   return {
     attach({ spec }) {

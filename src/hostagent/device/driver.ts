@@ -166,7 +166,7 @@ export interface ResolvedProxy {
   readonly type: 'proxy';
   readonly spec: ProxySpec;
   /** The NIC that `natCard` identifies. */
-  readonly card?: Card;
+  readonly nic?: Nic;
 }
 
 export interface ResolvedNode {
@@ -174,18 +174,18 @@ export interface ResolvedNode {
   readonly spec: NodeSpec;
 }
 
-export interface ResolvedNic extends Card {
+export interface ResolvedNic extends Nic {
   readonly type: 'nic';
   readonly spec: NicSpec;
 }
 
 /** A NIC as its network sees it. */
-export interface Card {
+export interface Nic {
   readonly network: Network;
   readonly host: NetworkHost;
 }
 
-/** What a device has become on this host. A container and a virtual machine each have their own way to take it. */
+/** What a device has become on this host. A container and a VM each have their own way to take it. */
 export type Attachment =
   | DatasetAttachment
   | DirectoryAttachment

@@ -3,15 +3,15 @@ import { buildNetworkSpec } from '../network/build-network-spec.ts';
 import type { NetworkSpec } from '../network/driver.ts';
 import type { NetworkDrivers } from '../network/network-agent.ts';
 import { planNetwork } from '../network/plan.ts';
-import type { KeepPolicies } from '../network/policy-keeper.ts';
-import type { Card, DeviceDriver, DeviceTrouble, ResolvedNic } from './driver.ts';
+import type { ReconcilePolicies } from '../network/policy-reconciler.ts';
+import type { Nic, DeviceDriver, DeviceTrouble, ResolvedNic } from './driver.ts';
 import { attachmentOf } from './nic.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
 import type { Network } from '../../api/generated/network.ts';
 
 export interface NicDriver extends DeviceDriver<ResolvedNic> {
   /** Throws `InUse` if another NIC has one of them. */
-  takeAddresses(card: Card, signal: AbortSignal): Promise<DeviceTrouble | undefined>;
+  takeAddresses(nic: Nic, signal: AbortSignal): Promise<DeviceTrouble | undefined>;
 }
 
 /**
@@ -21,14 +21,14 @@ export interface NicDriver extends DeviceDriver<ResolvedNic> {
 export function createNicDriver(
   drivers: NetworkDrivers,
   memberName: string,
-  keepPolicies: KeepPolicies,
+  reconcilePolicies: ReconcilePolicies,
 ): NicDriver {
   /** Each network as this process has seen it up. From then on its agent keeps it so, and a start need not look. */
   const seenUp = new Map<string, NetworkSpec>();
   const takeAddresses: NicDriver['takeAddresses'] = async ({ network, host }, signal) => {
     const { name } = network.metadata;
-    if (host.card?.refusal !== undefined)
-      return { reason: 'NotAllowed', message: `network ${name} ${host.card.refusal}` };
+    if (host.nic?.refusal !== undefined)
+      return { reason: 'NotAllowed', message: `network ${name} ${host.nic.refusal}` };
     const driver = drivers[network.spec.type];
     if (driver === undefined) return notReady(`network ${name} has a type that this member does not support`);
     const wanted = buildNetworkSpec(network, memberName);
@@ -42,7 +42,7 @@ export function createNicDriver(
       seenUp.set(name, wanted);
     }
     await driver.apply(wanted, { action: 'putHost', host, network: wanted }, signal);
-    await keepPolicies(network, signal, host.owner);
+    await reconcilePolicies(network, signal, host.owner);
     return undefined;
   };
   return {
@@ -50,7 +50,7 @@ export function createNicDriver(
     async attach(nic, signal) {
       const trouble = await takeAddresses(nic, signal);
       if (trouble !== undefined) return trouble;
-      await drivers.bridge.releaseCard?.(nic.host.id, nic.network.metadata.name, signal);
+      await drivers.bridge.releaseNic?.(nic.host.id, nic.network.metadata.name, signal);
       return [attachmentOf(nic.spec)];
     },
   };

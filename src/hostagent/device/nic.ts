@@ -4,16 +4,16 @@ import { holdsAddress, isAddressRefused } from '../../api/instance/is-address-re
 import type { Instance, InstanceDeviceNic } from '../../api/generated/instance.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { admitsNamespace, sayNotAdmitted, spansMembers } from '../../api/network/network.ts';
-import { judgeNicWishes } from '../../api/network/nic-grants.ts';
+import { admitsNamespace, describeNotAdmitted, spansMembers } from '../../api/network/network.ts';
+import { validateNicRequests } from '../../api/network/nic-grants.ts';
 import { isParentType, parentOn } from '../../api/network/parent-network.ts';
 import { parseRate } from '../../api/formats/quantity.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import type { NetworkHost } from '../network/driver.ts';
-import { describeCard, wireToParent } from '../network/parent/describe-card.ts';
-import { wireCard } from '../network/wire-card.ts';
+import { describeNic, wireToParent } from '../network/parent/describe-nic.ts';
+import { wireNic } from '../network/wire-nic.ts';
 import type { DeviceTrouble, NicAttachment, NicSpec, ResolvedNic } from './driver.ts';
-import { isServed, sayUnserved, withPort } from './with-port.ts';
+import { isServed, describeUnserved, withPort } from './with-port.ts';
 
 export function resolveNic(
   instance: Instance,
@@ -23,20 +23,20 @@ export function resolveNic(
   port: NetworkPort | undefined,
   memberName: string,
 ): DeviceTrouble | ResolvedNic {
-  // A card on a parent is refused when it is attached, so that one which runs is unplugged first.
+  // A NIC on a parent is refused when it is attached, so that one which runs is unplugged first.
   const trouble = isParentType(network.spec.type)
     ? undefined
     : (findUnserved(nic, network) ?? findDenied(instance, nic, network));
   if (trouble !== undefined) return trouble;
-  const wish = buildNetworkHost(instance, device, nic, network);
-  const host = withPort(wish, network, port);
-  if (host === undefined || !isServed(wish, host, network)) return sayUnserved(network, port);
+  const desired = buildNetworkHost(instance, device, nic, network);
+  const host = withPort(desired, network, port);
+  if (host === undefined || !isServed(desired, host, network)) return describeUnserved(network, port);
   const spec: NicSpec = {
     type: 'nic',
     id: host.id,
     name: nic.name ?? device,
     hwaddr: host.hwaddr,
-    ...wireCard(network),
+    ...wireNic(network),
     ...wireToParent(host, parentOn(network, memberName)),
     ...(nic.mtu === undefined ? {} : { mtu: nic.mtu }),
     ...(nic.isolated === true ? { isIsolated: true } : {}),
@@ -68,8 +68,8 @@ function findUnserved(nic: InstanceDeviceNic, network: Network): DeviceTrouble |
 function findDenied(instance: Instance, nic: InstanceDeviceNic, network: Network): DeviceTrouble | undefined {
   const { namespace = defaultNamespace } = instance.metadata;
   if (!admitsNamespace(network, namespace))
-    return { reason: 'NotAllowed', message: sayNotAdmitted(network, namespace) };
-  const { denied } = judgeNicWishes(instance.metadata, nic, network);
+    return { reason: 'NotAllowed', message: describeNotAdmitted(network, namespace) };
+  const { denied } = validateNicRequests(instance.metadata, nic, network);
   if (denied.length > 0) {
     const message = `network ${nic.network} does not grant it ${denied.join(', ')}; an administrator can add that to spec.grants of the Network`;
     return { reason: 'NotAllowed', message };
@@ -89,9 +89,9 @@ export function buildNetworkHost(
   network: Network,
 ): NetworkHost {
   const { hwaddr, ipv4Address, ipv6Address, ingressLimit, egressLimit } = nic;
-  const { granted, denied } = judgeNicWishes({ namespace, name }, nic, network);
+  const { granted, denied } = validateNicRequests({ namespace, name }, nic, network);
   const isMachine = spec.type === 'virtual-machine';
-  const card = describeCard({ instance: { namespace, name }, isMachine, device, nic, denied }, network);
+  const nicInfo = describeNic({ instance: { namespace, name }, isMachine, device, nic, denied }, network);
   // No other instance can have the default MAC address.
   const isOwnHwaddr = hwaddr === undefined || holdsAddress({ status }, nic.network, hwaddr.toLowerCase());
   return {
@@ -104,7 +104,7 @@ export function buildNetworkHost(
     ...(ingressLimit === undefined ? {} : { ingressRate: parseRate(ingressLimit) }),
     ...(egressLimit === undefined ? {} : { egressRate: parseRate(egressLimit) }),
     ...granted,
-    ...(card && { card }),
+    ...(nicInfo && { nic: nicInfo }),
     ...(admitsNamespace(network, namespace) ? {} : { isBarred: true }),
     ...(isAddressRefused({ status }) && !isOwnHwaddr ? { isRefused: true } : {}),
   };

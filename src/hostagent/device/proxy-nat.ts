@@ -2,26 +2,26 @@ import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
 import { parseProxyAddress, type ProxyAddress } from '../../api/instance/proxy-address.ts';
 import { networkInterfaceName } from '../network/names.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
-import type { Card } from './driver.ts';
+import type { Nic } from './driver.ts';
 
 /** `cards` are those of the proxy's instance: the kernel would send the packets anywhere. */
 export function buildNatRules(
   id: string,
   { listen, connect }: Pick<InstanceDeviceProxy, 'connect' | 'listen'>,
-  cards: readonly Card[],
-): { readonly natRules: string; readonly card: Card } | { readonly problem: string } {
+  nics: readonly Nic[],
+): { readonly natRules: string; readonly nic: Nic } | { readonly problem: string } {
   const [from, to] = [listen, connect].map(parseProxyAddress);
   if (from === undefined || from.protocol !== to?.protocol || familyOf(from) !== familyOf(to))
     return { problem: 'nat needs the same protocol (tcp or udp) and IP version at both ends' };
   if (['127.0.0.0/8', '::1'].some((loopback) => containsSubnet(loopback, from.host)))
     return { problem: 'nat is for clients on other hosts, so it cannot listen on loopback' };
-  const card = cards.find((one) => reserves(one, to.host));
-  if (card === undefined)
+  const nic = nics.find((one) => reserves(one, to.host));
+  if (nic === undefined)
     return { problem: "nat must connect to the ipv4Address or ipv6Address of one of the instance's NICs" };
-  return { natRules: render(id, from, to, networkInterfaceName(card.network.metadata.name)), card };
+  return { natRules: render(id, from, to, networkInterfaceName(nic.network.metadata.name)), nic };
 }
 
-function reserves({ host, network }: Card, address: string): boolean {
+function reserves({ host, network }: Nic, address: string): boolean {
   const field = address.includes(':') ? 'ipv6Address' : 'ipv4Address';
   const subnet = network.status?.[field] ?? '';
   const [gateway = ''] = subnet.split('/');

@@ -1,6 +1,6 @@
 import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
 import { parseProxyAddress } from '../../api/instance/proxy-address.ts';
-import type { Card, DeviceDriver, DeviceTrouble, ProxySpec, ResolvedProxy } from './driver.ts';
+import type { Nic, DeviceDriver, DeviceTrouble, ProxySpec, ResolvedProxy } from './driver.ts';
 import type { NicDriver } from './nic-driver.ts';
 import { buildNatRules } from './proxy-nat.ts';
 
@@ -11,7 +11,7 @@ const highestPort = 65_535;
 export function resolveProxy(
   id: string,
   { bind, connect, listen, mode, nat, proxyProtocol }: InstanceDeviceProxy,
-  cards: readonly Card[],
+  nics: readonly Nic[],
 ): DeviceTrouble | ResolvedProxy {
   const refuse = (problem: string): DeviceTrouble => ({
     reason: 'InvalidProxy',
@@ -22,7 +22,7 @@ export function resolveProxy(
     return refuse(`it must listen on 1 to ${mostPorts} ports, none above ${highestPort}`);
   if (![1, count].includes(countPorts(connect)))
     return refuse(`it must connect to one port or as many as it listens on, none above ${highestPort}`);
-  const translation = nat === true ? buildNatRules(id, { listen, connect }, cards) : undefined;
+  const translation = nat === true ? buildNatRules(id, { listen, connect }, nics) : undefined;
   if (translation !== undefined && 'problem' in translation) return refuse(translation.problem);
   const spec: ProxySpec = {
     type: 'proxy',
@@ -34,8 +34,8 @@ export function resolveProxy(
     ...(proxyProtocol === true ? { namesClient: true } : {}),
   };
   if (translation === undefined) return { type: 'proxy', spec };
-  const { card, natRules } = translation;
-  return { type: 'proxy', card, spec: { ...spec, natRules, natCard: card.host.id } };
+  const { nic, natRules } = translation;
+  return { type: 'proxy', nic, spec: { ...spec, natRules, natCard: nic.host.id } };
 }
 
 /** A Unix socket counts as one; a range that cannot be, as less. */
@@ -47,9 +47,9 @@ function countPorts(address: string): number {
 /** What it needs of the host it takes when the instance runs, and gives back with it. */
 export function createProxyDriver(nics: Pick<NicDriver, 'takeAddresses'>): DeviceDriver<ResolvedProxy> {
   return {
-    async attach({ card, spec: { type: _type, ...spec } }, signal) {
-      // That a card reserves an address is only a wish: a neighbour may have it.
-      const trouble = card === undefined ? undefined : await nics.takeAddresses(card, signal);
+    async attach({ nic, spec: { type: _type, ...spec } }, signal) {
+      // That a NIC reserves an address is only a request: a neighbour may have it.
+      const trouble = nic === undefined ? undefined : await nics.takeAddresses(nic, signal);
       return trouble ?? [{ kind: 'proxy', ...spec }];
     },
   };

@@ -7,7 +7,7 @@ import { containsSubnet } from '../../base/net/subnets.ts';
 import type { NetworkHost } from '../network/driver.ts';
 import type { DeviceTrouble } from './driver.ts';
 
-/** On a network that spans the members a card has what its port holds, whatever it asks for; nothing before that. */
+/** On a network that spans the members a NIC has what its port holds, whatever it asks for; nothing before that. */
 export function withPort(
   host: NetworkHost,
   network: Network,
@@ -19,7 +19,7 @@ export function withPort(
   const { ipv4Address: _ipv4, ipv6Address: _ipv6, routes: asked = [], ...rest } = host;
   const routes = asked.filter((route) => held.includes(route));
   const { ipv4Address: ipv4, ipv6Address: ipv6 } = network.status ?? {};
-  // Its subnet has just changed. Only in a /64 does a card get an IPv6 address unasked.
+  // Its subnet has just changed. Only in a /64 does a NIC get an IPv6 address unasked.
   if (!isWithin(ipv4, ipv4Address) || (ipv6?.endsWith('/64') === true && !isWithin(ipv6, ipv6Address)))
     return undefined;
   return {
@@ -31,21 +31,21 @@ export function withPort(
   };
 }
 
-/** Whether it has all that it asks for. A wish for an address of a family that the network lacks asks for nothing. */
-export function isServed(wish: NetworkHost, host: NetworkHost, { status }: Network): boolean {
+/** Whether it has all that it asks for. A request for an address of a family that the network lacks asks for nothing. */
+export function isServed(desired: NetworkHost, host: NetworkHost, { status }: Network): boolean {
   const has = (field: 'ipv4Address' | 'ipv6Address'): boolean =>
-    wish[field] === undefined ||
+    desired[field] === undefined ||
     status?.[field] === undefined ||
-    canonicalIp(wish[field]) === canonicalIp(host[field] ?? '');
+    canonicalIp(desired[field]) === canonicalIp(host[field] ?? '');
   return (
-    wish.hwaddr === host.hwaddr &&
+    desired.hwaddr === host.hwaddr &&
     has('ipv4Address') &&
     has('ipv6Address') &&
-    wish.routes?.length === host.routes?.length
+    desired.routes?.length === host.routes?.length
   );
 }
 
-export function sayUnserved({ metadata }: Network, port: NetworkPort | undefined): DeviceTrouble {
+export function describeUnserved({ metadata }: Network, port: NetworkPort | undefined): DeviceTrouble {
   const allocated = findCondition(port?.status, 'Allocated');
   return allocated?.status === 'False'
     ? { reason: allocated.reason, message: allocated.message }

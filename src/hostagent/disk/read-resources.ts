@@ -17,7 +17,7 @@ type Looker = Pick<Host, 'ceph' | 'commands' | 'places'>;
 
 const ofCeph = 'it is a Ceph disk';
 /** The first is the one whose names are preferred. */
-const nameFolders = ['/dev/disk/by-id', '/dev/disk/by-path'];
+const nameDirectories = ['/dev/disk/by-id', '/dev/disk/by-path'];
 
 /** It reads the start of each disk that is not in use, and so is done when somebody asks, and not every minute. */
 export async function readResources(host: Looker, signal: AbortSignal): Promise<HostResources> {
@@ -93,9 +93,9 @@ function describe(
 /** By the device that they lead to. Those that follow from what is on a disk go when it is wiped. */
 async function readLinks(): Promise<ReadonlyMap<string, readonly string[]>> {
   const found = new Map<string, string[]>();
-  for (const folder of nameFolders) {
-    const names = (await listDirectory(folder)).filter((name) => /^(?!lvm-pv-)[\w.:+@=,-]+$/.test(name));
-    for (const link of names.toSorted(compareText).map((name) => join(folder, name))) {
+  for (const directory of nameDirectories) {
+    const names = (await listDirectory(directory)).filter((name) => /^(?!lvm-pv-)[\w.:+@=,-]+$/.test(name));
+    for (const link of names.toSorted(compareText).map((name) => join(directory, name))) {
       const device = await realpath(link).catch(() => link);
       found.set(device, [...(found.get(device) ?? []), link]);
     }

@@ -8,7 +8,7 @@ export type HostErrorCode =
   | 'NotFound'
   | 'NotSupported'
   | 'Timeout'
-  /** What was made on this host cannot be reached now. It is waited for, and never made anew. */
+  /** What was made on this host cannot be reached now. It is waited for, and never recreated. */
   | 'Unavailable';
 
 /** What is known about the command that failed. */

@@ -9,7 +9,7 @@ export const vmProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster
 
 /** The only directory that a jailed program can write to, which is its working directory. */
 export interface Jail {
-  readonly folder: string;
+  readonly directory: string;
   /** The program runs as the first of these IDs. */
   readonly ids: IdMap;
   /** The user that owns its files on disk. */
@@ -18,11 +18,11 @@ export interface Jail {
 
 /** `options` and `verb` are those of muster-vm. */
 export function inJail(
-  { folder, ids, storedAs }: Jail,
+  { directory, ids, storedAs }: Jail,
   words: readonly string[],
   options: readonly string[] = [],
   verb: 'jail' | 'start' = 'jail',
 ): Command {
-  const args = [verb, `--user=${ids.base}`, `--disk=${folder}`, ...options, '--', ...words];
-  return showAs({ program: vmProgram, args }, folder, { base: storedAs }, ids);
+  const args = [verb, `--user=${ids.base}`, `--disk=${directory}`, ...options, '--', ...words];
+  return showAs({ program: vmProgram, args }, directory, { base: storedAs }, ids);
 }

@@ -10,7 +10,7 @@ import { briefLine } from '../../base/plain-line.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { findServer } from './find-server.ts';
 import { openGitJail, type GitJail } from './git-jail.ts';
-import { readFolder } from './read-folder.ts';
+import { readDirectory } from './read-directory.ts';
 
 const fetched = 'refs/fetched';
 const hostBuilders = ['kustomize', 'kubectl'].flatMap((name) => [
@@ -21,7 +21,7 @@ const hostBuilders = ['kustomize', 'kubectl'].flatMap((name) => [
 /** Keeps no clone: it asks which commit is the newest, and fetches only one that is new, without its history. */
 export function createGitFetcher(
   commands: CommandRunner,
-  folder: string,
+  directory: string,
   builders = hostBuilders,
 ): GitFetcher {
   let clearing: Promise<void> | undefined;
@@ -30,10 +30,10 @@ export function createGitFetcher(
       const { spec, known } = request;
       if (known !== undefined && spec.commit === known) return undefined;
       // What a process that was killed has left.
-      await (clearing ??= rm(folder, { recursive: true, force: true }).catch(() => undefined));
-      await mkdir(folder, { recursive: true, mode: 0o700 });
+      await (clearing ??= rm(directory, { recursive: true, force: true }).catch(() => undefined));
+      await mkdir(directory, { recursive: true, mode: 0o700 });
       const server = await findServer(request);
-      await using jail = await openGitJail({ commands, folder }, request, server, signal);
+      await using jail = await openGitJail({ commands, directory }, request, server, signal);
       const url = server.url.href;
       const newest = spec.commit ?? (await findNewest(jail, url, refOf(spec)));
       if (newest === known) return undefined;
@@ -48,7 +48,7 @@ export function createGitFetcher(
       await jail.run({ ...step, words, hasNetwork: true });
       const commit = await readCommit(jail);
       if (spec.signedBy !== undefined) await checkSignature(jail, commit);
-      return { commit, ...(await readFolder(jail, commit.id, request, builders)) };
+      return { commit, ...(await readDirectory(jail, commit.id, request, builders)) };
     },
   };
 }

@@ -45,20 +45,20 @@ const environment = [
 ];
 
 export async function openGitJail(
-  { commands, folder }: { readonly commands: CommandRunner; readonly folder: string },
+  { commands, directory }: { readonly commands: CommandRunner; readonly directory: string },
   request: GitRequest,
   server: GitServer,
   signal: AbortSignal,
 ): Promise<GitJail> {
   const user = randomInt(users.first, users.end);
   const files = renderEtc(request, server, user);
-  const home = await mkdtemp(join(folder, 'fetch-'));
+  const home = await mkdtemp(join(directory, 'fetch-'));
   await using undo = new AsyncDisposableStack();
   undo.defer(() => rm(home, { recursive: true, force: true }));
   await furnish(home, user, files);
   const gate = undo.use(await openProxyGate(server, join(home, 'etc'), user));
-  const network = gate?.doors.map((door) => `--door=${door}`) ?? ['--network'];
-  const proxies = gate === undefined ? [] : [`all_proxy=http://127.0.0.1:${gate.doors[0] ?? 0}`];
+  const network = gate?.listeners.map((listener) => `--door=${listener}`) ?? ['--network'];
+  const proxies = gate === undefined ? [] : [`all_proxy=http://127.0.0.1:${gate.listeners[0] ?? 0}`];
   const held = undo.move();
   return {
     async run({ words, input = '', hasNetwork, program, ...step }) {
@@ -96,11 +96,12 @@ export async function openGitJail(
 /** The jail also runs a tenant's kustomization, so the credentials of the proxy stay outside it. */
 async function openProxyGate(
   { url, proxied }: GitServer,
-  folder: string,
+  directory: string,
   user: number,
 ): Promise<Gate | undefined> {
   return (
-    proxied && openGate({ folder, user, server: url, named: proxied.isNamed ? [url] : [], others: 'tenant' })
+    proxied &&
+    openGate({ directory, user, server: url, named: proxied.isNamed ? [url] : [], others: 'tenant' })
   );
 }
 
@@ -130,7 +131,7 @@ function explain({ code, message, failed }: HostError, hidden: readonly string[]
   if (said.includes('terminal prompts disabled')) return 'the server rejected the username or password';
   if (/returned error: 30\d/.test(said))
     return 'the server sent a redirect, which is not followed: use the target URL, which often ends with .git';
-  // How long git has tried, and kubectl's clock, would be news each time, and be written. Nobody knows our folder.
+  // How long git has tried, and kubectl's clock, would be news each time, and be written. Nobody knows our directory.
   const lasting = said.replaceAll(/ after \d+ ms|E\d{4} [\d:.]+ +\d+ \S+\] |\/disk\/tree\//g, '');
   return briefLine(lasting.slice(-600), 600) || 'it failed without a message';
 }

@@ -1,7 +1,7 @@
 import { GitError, type GitRequest } from '../../api/cluster/git.ts';
 import type { GitServer } from './find-server.ts';
 
-/** Where the jail has the authorities of the host. */
+/** Where the jail has the CAs of the host. */
 export const hostAuthorities = '/ca-certificates.crt';
 
 /** The whole /etc of the jail, by name of file. Secrets are in these, and in no argument, which everybody on the host can read. */

@@ -11,7 +11,7 @@ import type { ImageStore, StoredImage } from './image-store.ts';
 import { importImage, type ImportDeps } from './import-image.ts';
 import { peerSource, type FetchContent } from './peer-source.ts';
 import { planImage } from './plan.ts';
-import { tell, tellFailure } from './report-image.ts';
+import { report, reportFailure } from './report-image.ts';
 import { updateImage, type UpdateDeps } from './update-image.ts';
 
 export interface ImageAgentDeps
@@ -61,12 +61,12 @@ export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
       case 'keep': {
         // It came by another way.
         deps.takeUpload(key)?.settle?.();
-        const told = await tell(deps, stored, { name: memberName, state: 'Ready' }, local, signal);
+        const told = await report(deps, stored, { name: memberName, state: 'Ready' }, local, signal);
         await removeUnwanted(deps, signal);
         return { recheckMs: (await updateImage(deps, told, signal)) ? progressEveryMs : resyncMs };
       }
       case 'remove':
-        await tell(deps, stored, undefined, undefined, signal);
+        await report(deps, stored, undefined, undefined, signal);
         await removeUnwanted(deps, signal);
         return undefined;
     }
@@ -87,7 +87,7 @@ async function fetchFromPeer(deps: ImageAgentDeps, stored: Image, signal: AbortS
   let current = stored;
   for (const { name: member } of holders) {
     const fetching = { name: memberName, state: 'Fetching', message: `from ${member}` } as const;
-    if (!hasFailed) current = await tell(deps, current, fetching, undefined, signal);
+    if (!hasFailed) current = await report(deps, current, fetching, undefined, signal);
     let image: StoredImage;
     try {
       image = await store.fetch(peerSource(deps, stored, member), digest, signal);
@@ -100,12 +100,12 @@ async function fetchFromPeer(deps: ImageAgentDeps, stored: Image, signal: AbortS
     }
     events.record(stored, 'Normal', 'Fetched', `fetched from ${member}, ${image.sizeBytes} bytes`);
     // A write conflict here is no failed fetch: the image is here, and the next look tells so.
-    await tell(deps, current, { name: memberName, state: 'Ready' }, image, signal);
+    await report(deps, current, { name: memberName, state: 'Ready' }, image, signal);
     return { recheckMs: resyncMs };
   }
   const reason = failures.length === 0 ? 'no other member has it' : failures.join('; ');
   const error = new HostError('NotFound', `fetching image ${keyOf(stored)}: ${reason}`);
-  await tellFailure(deps, current, error, signal);
+  await reportFailure(deps, current, error, signal);
   throw error;
 }
 

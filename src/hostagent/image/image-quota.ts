@@ -1,6 +1,6 @@
 import { isApiError } from '../../api/api-error.ts';
 import { resourceQuotas } from '../../api/builtin.ts';
-import { sayBytes } from '../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { defaultNamespace, imageBytesResource } from '../../api/names.ts';
 import { parseQuantity, nanosPerUnit } from '../../api/formats/parse-quantity.ts';
@@ -25,7 +25,7 @@ export async function readImageQuota(
     if (isApiError(error, 'Forbidden')) return { items: [] };
     throw error;
   });
-  const rooms = items.flatMap((quota) => {
+  const remaining = items.flatMap((quota) => {
     const [hard, used] = ['hard', 'used'].map((part) =>
       valueAt({ ...quota }, ['status', part, imageBytesResource]),
     );
@@ -35,11 +35,11 @@ export async function readImageQuota(
     return [{ name: quota.metadata.name, hard, left: Math.max(left, status?.sizeBytes ?? 0) }];
   });
   return (sizeBytes) => {
-    const full = rooms.find(({ left }) => sizeBytes > left);
+    const full = remaining.find(({ left }) => sizeBytes > left);
     if (full === undefined) return;
     throw new HostError(
       'NoSpace',
-      `storing an image: exceeded quota: ${full.name}: ${sayBytes(full.left)} of ${imageBytesResource}=${full.hard} are left; delete images, or ask for a larger quota`,
+      `storing an image: exceeded quota: ${full.name}: ${humanizeBytes(full.left)} of ${imageBytesResource}=${full.hard} are left; delete images, or ask for a larger quota`,
     );
   };
 }

@@ -72,7 +72,7 @@ export interface ImageStoreDeps {
 /** Without the path: the data directory may be moved. */
 type Manifest = Omit<StoredImage, 'file'> & Pick<VolumeImage, 'compression'>;
 
-/** A cloud image says nothing about itself; virtual machines are served on one architecture. */
+/** A cloud image says nothing about itself; VMs are served on one architecture. */
 const ofPlainDisk: ImageMetadata = { architecture: 'x86_64', properties: {} };
 
 const draftPrefix = '.new-';
@@ -117,7 +117,7 @@ export function createImageStore(deps: ImageStoreDeps): ImageStore {
 
     async list() {
       const names = await listDirectory(directory);
-      // A disk that is mounted here has a folder of its own, lost+found.
+      // A disk that is mounted here has a directory of its own, lost+found.
       return names.map((name) => `sha256:${name}`).filter((digest) => digestPattern.test(digest));
     },
 
@@ -252,18 +252,18 @@ async function writeAndDigest(
 ): Promise<{ readonly digest: string; readonly sizeBytes: number }> {
   const hash = createHash('sha256');
   let sizeBytes = 0;
-  let roomBytes = 0;
+  let spaceBytes = 0;
   await using metadata =
     metadataBytes === 0 ? undefined : await open(join(directory, metadataFile), 'w', 0o600);
-  // Nobody else gets to the folder that it is in. Unpacking programs run as containers' root, and open what they are given.
+  // Nobody else gets to the directory that it is in. Unpacking programs run as containers' root, and open what they are given.
   await using rest = await open(join(directory, contentFile), 'w', 0o644);
   await pipeline(
     content,
     async (chunks: AsyncIterable<Buffer>) => {
       for await (const chunk of chunks) {
         checkSize?.(sizeBytes + chunk.length);
-        if (roomBytes < chunk.length) roomBytes = await findRoom(directory);
-        roomBytes -= chunk.length;
+        if (spaceBytes < chunk.length) spaceBytes = await findFreeSpace(directory);
+        spaceBytes -= chunk.length;
         hash.update(chunk);
         const head = Math.max(0, Math.min(chunk.length, metadataBytes - sizeBytes));
         if (head > 0) await metadata?.appendFile(chunk.subarray(0, head));
@@ -279,7 +279,7 @@ async function writeAndDigest(
 }
 
 /** How much may be written before somebody looks again. The database may lie on the same disk, and comes first. */
-async function findRoom(directory: string): Promise<number> {
+async function findFreeSpace(directory: string): Promise<number> {
   const { bavail, bsize } = await statfs(directory);
   const leftBytes = bavail * bsize - keptFreeBytes;
   if (leftBytes > 0) return Math.min(leftBytes, lookAfterBytes);

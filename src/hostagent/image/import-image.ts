@@ -11,7 +11,7 @@ import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
-import type { Jobs, Tell } from '../jobs.ts';
+import type { Jobs, ReportProgress } from '../jobs.ts';
 import { findWrongType } from './find-wrong-type.ts';
 import { readImageQuota, type CheckSize } from './image-quota.ts';
 import type { ContentSource, ImageStore, StoredImage } from './image-store.ts';
@@ -21,13 +21,13 @@ import {
   type IdentifiedSource,
   type Rejections,
 } from './rejected-sources.ts';
-import { tell, tellFailure } from './report-image.ts';
+import { report as notify, reportFailure } from './report-image.ts';
 
 /** Finds what the image comes from. `wantedDigest` chooses among several versions. */
 export type OpenSource = (
   image: Image,
   wantedDigest: string | undefined,
-  tellProgress: Tell,
+  reportProgress: ReportProgress,
   signal: AbortSignal,
 ) => Promise<ImageSource>;
 
@@ -62,7 +62,7 @@ interface Arrivals {
 }
 
 interface Failure {
-  readonly wish: readonly unknown[];
+  readonly desired: readonly unknown[];
   readonly count: number;
   readonly retryAtMs: number;
 }
@@ -91,19 +91,25 @@ export async function importImage(
   const failure = failures.get(key);
   // A client that offers an upload is waiting for the result.
   const waitMs = deps.hasUpload(key) ? 0 : (failure?.retryAtMs ?? 0) - clock.monotonicMs();
-  if (waitMs > 0 && isDeepStrictEqual(failure?.wish, attemptOf(stored))) return { recheckMs: waitMs };
+  if (waitMs > 0 && isDeepStrictEqual(failure?.desired, attemptOf(stored))) return { recheckMs: waitMs };
   const request = { on: key, doing: `importing ${nameSource(stored)}`, wake: () => wake(key) };
   try {
     const progress = jobs.find(request);
     if (progress !== undefined) {
-      await tell(deps, stored, { name: memberName, state: 'Fetching', message: progress }, undefined, signal);
+      await notify(
+        deps,
+        stored,
+        { name: memberName, state: 'Fetching', message: progress },
+        undefined,
+        signal,
+      );
       return { recheckMs: progressEveryMs };
     }
     await jobs.cancel(key);
     // What the last one has brought stands in the API, and perhaps not in the cache yet. That will wake us.
     const current = await clusterApi.get(resource, nameOf(stored), signal);
-    if (!isSameWish(stored, current) || current.status?.digest !== stored.status?.digest) return undefined;
-    jobs.ensure(request, (tellProgress, until) => bring(deps, current, tellProgress, until));
+    if (!isSameRequest(stored, current) || current.status?.digest !== stored.status?.digest) return undefined;
+    jobs.ensure(request, (reportProgress, until) => bring(deps, current, reportProgress, until));
     return { recheckMs: firstLookMs };
   } catch (error) {
     signal.throwIfAborted();
@@ -112,7 +118,7 @@ export async function importImage(
     const isMissing = isHostError(error, 'NotFound');
     const retryMs =
       isMissing && stored.spec.source.file !== undefined ? undefined : noteFailure(deps, stored, error);
-    await tellFailure(deps, stored, error, signal, isMissing ? 'FileNotFound' : 'ImportFailed');
+    await reportFailure(deps, stored, error, signal, isMissing ? 'FileNotFound' : 'ImportFailed');
     if (retryMs !== undefined) {
       deps.logger.warn({ image: key, reason: describeError(error), retryMs }, 'importing an image failed');
       return { recheckMs: retryMs };
@@ -122,22 +128,22 @@ export async function importImage(
 }
 
 function noteFailure({ clock, failures }: ImportDeps, stored: Image, error: unknown): number {
-  const [key, wish] = [keyOf(stored), attemptOf(stored)];
+  const [key, desired] = [keyOf(stored), attemptOf(stored)];
   const before = failures.get(key);
-  const count = isDeepStrictEqual(before?.wish, wish) ? (before?.count ?? 0) + 1 : 0;
+  const count = isDeepStrictEqual(before?.desired, desired) ? (before?.count ?? 0) + 1 : 0;
   const backoffMs = Math.min(
     firstRetryMs * 2 ** count,
     stored.spec.source.file === undefined ? lastRetryMs : lastFileRetryMs,
   );
   const retryMs = error instanceof PermanentFailure ? permanentRecheckMs : backoffMs;
-  failures.set(key, { wish, count, retryAtMs: clock.monotonicMs() + retryMs });
+  failures.set(key, { desired, count, retryAtMs: clock.monotonicMs() + retryMs });
   return retryMs;
 }
 
 async function bring(
   deps: ImportDeps,
   stored: Image,
-  tellProgress: Tell,
+  reportProgress: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
   const { arrivals, clock, failures, openSource } = deps;
@@ -150,7 +156,7 @@ async function bring(
     deps.takeUpload(keyOf(stored))?.settle?.(error);
     throw error;
   }
-  const source = await openSource(stored, wanted, tellProgress, deadline.signal);
+  const source = await openSource(stored, wanted, reportProgress, deadline.signal);
   using arrival = holdArrival(arrivals);
   try {
     const image = await addImage(
@@ -256,9 +262,9 @@ async function report(
   const imported = { status: 'True', reason: 'Imported', message } as const;
   for (let tries = 1; ; tries += 1) {
     const current = await deps.clusterApi.get(resource, nameOf(stored), signal);
-    if (!isSameWish(stored, current)) return;
+    if (!isSameRequest(stored, current)) return;
     try {
-      await tell(deps, current, ready, image, signal, imported);
+      await notify(deps, current, ready, image, signal, imported);
       break;
     } catch (error) {
       if (!isApiError(error, 'Conflict') || tries === mostReports) throw error;
@@ -267,17 +273,17 @@ async function report(
   deps.events.record(stored, 'Normal', 'Imported', message);
 }
 
-function isSameWish(stored: Image, current: Image | undefined): current is Image {
-  return current !== undefined && isDeepStrictEqual(wishOf(stored), wishOf(current));
+function isSameRequest(stored: Image, current: Image | undefined): current is Image {
+  return current !== undefined && isDeepStrictEqual(requestOf(stored), requestOf(current));
 }
 
-function wishOf({ metadata: { uid }, spec: { source, digest } }: Image): readonly unknown[] {
+function requestOf({ metadata: { uid }, spec: { source, digest } }: Image): readonly unknown[] {
   return [uid, source, digest];
 }
 
 /** A new `spec.refresh` ends the wait after a failure. */
 function attemptOf(image: Image): readonly unknown[] {
-  return [...wishOf(image), image.spec.refresh];
+  return [...requestOf(image), image.spec.refresh];
 }
 
 function nameOf({ metadata: { name, namespace = 'default' } }: Image): ObjectName {

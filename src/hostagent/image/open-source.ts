@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { toDebianArchitecture } from '../../api/image/architecture.ts';
 import type { ImageRemote } from '../../api/generated/image-remote.ts';
 import { keyOf } from '../../api/resource.ts';
-import type { Tell } from '../jobs.ts';
+import type { ReportProgress } from '../jobs.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { ImageSource, OpenSource } from './import-image.ts';
 import { openImportFile } from './import-file.ts';
@@ -35,7 +35,7 @@ export interface SourceDeps {
 const mostBytes = 32 * 1024 ** 3;
 
 export function createSourceOpener(deps: SourceDeps): OpenSource {
-  return async (image, digest, tell, signal) => {
+  return async (image, digest, report, signal) => {
     const {
       metadata: { namespace = 'default' },
       spec: { source },
@@ -47,16 +47,16 @@ export function createSourceOpener(deps: SourceDeps): OpenSource {
       const content = await openImportFile(deps.importDirectory, { namespace, file });
       return { description: `import/${namespace}/${file}`, open: () => Promise.resolve(content) };
     }
-    if (url !== undefined) return { description: url, ...openFiles(deps.web, [{ url, mostBytes }], tell) };
+    if (url !== undefined) return { description: url, ...openFiles(deps.web, [{ url, mostBytes }], report) };
     if (snapshot !== undefined) return deps.publish(namespace, snapshot);
     const server = requireRemote(deps.web.listRemotes(), remote);
     if (server.spec.protocol === 'oci')
-      return openRegistrySource(deps, { image, server, digest }, tell, signal);
+      return openRegistrySource(deps, { image, server, digest }, report, signal);
     // It stays what it was, whichever member looks for it later.
     const architecture = toDebianArchitecture(image.status?.architecture ?? deps.architecture);
     const type = image.spec.type ?? 'container';
     const wanted = { remote: server, alias, architecture, digest, type, current: image.status?.digest };
-    return findInRemote(deps.web, wanted, tell, signal);
+    return findInRemote(deps.web, wanted, report, signal);
   };
 }
 
@@ -73,13 +73,13 @@ interface WantedImage {
 async function findInRemote(
   web: Web,
   wanted: WantedImage,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<ImageSource> {
   const { remote, alias, digest, type, current } = wanted;
   const name = `${remote.metadata.name}:${alias}`;
   const list = (isFresh: boolean, of = type) => listRemoteImages({ ...web, isFresh }, remote, signal, of);
-  tell('reading the index');
+  report('reading the index');
   const isUpdate = digest === undefined && current !== undefined;
   const images = await list(isUpdate);
   // A fingerprint never gets a newer version, even when the remote has dropped it or another image shares the prefix.
@@ -104,7 +104,7 @@ async function findInRemote(
     digest: image.digest,
     metadataBytes: second === undefined ? undefined : first?.sizeBytes,
     properties: image.properties,
-    ...openFiles(web, files, tell, image.digest),
+    ...openFiles(web, files, report, image.digest),
   };
 }
 
@@ -146,7 +146,7 @@ function requireRemote(remotes: readonly ImageRemote[], name: string): ImageRemo
 function openFiles(
   web: Web,
   files: readonly WantedFile[],
-  tell: Tell,
+  report: ReportProgress,
   digest = '',
 ): Pick<ImageSource, 'identify' | 'open'> {
   const identities = new Map<string, string>();
@@ -155,7 +155,7 @@ function openFiles(
       yield* download(
         web,
         { ...file, onIdentified: (identity) => identities.set(file.url, identity) },
-        tell,
+        report,
         signal,
       );
   }

@@ -5,7 +5,7 @@ import { commitDraft, say, withoutPart, withPart, type AgentTools } from '../age
 import type { StoredImage } from './image-store.ts';
 
 /** Writes what went wrong, and an Event when it is news. */
-export async function tellFailure(
+export async function reportFailure(
   deps: AgentTools,
   stored: Image,
   error: unknown,
@@ -18,11 +18,18 @@ export async function tellFailure(
     deps.events.record(stored, 'Warning', importReason ?? 'FetchFailed', message);
   const imported =
     importReason === undefined ? undefined : ({ status: 'False', reason: importReason, message } as const);
-  await tell(deps, stored, { name: deps.memberName, state: 'Failed', message }, undefined, signal, imported);
+  await report(
+    deps,
+    stored,
+    { name: deps.memberName, state: 'Failed', message },
+    undefined,
+    signal,
+    imported,
+  );
 }
 
 /** Writes what this member has of it, and what the image is where nobody has said so yet. */
-export async function tell(
+export async function report(
   deps: AgentTools,
   stored: Image,
   part: ImageStatusMember | undefined,

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
-import type { Saying } from '../../api/conditions.ts';
+import type { ConditionText } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { images as resource } from '../../api/generated/resources.ts';
@@ -9,7 +9,7 @@ import { keyOf } from '../../api/resource.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { commitDraft, say } from '../agent-tools.ts';
-import type { Tell } from '../jobs.ts';
+import type { ReportProgress } from '../jobs.ts';
 import { readImageQuota } from './image-quota.ts';
 import type { StoredImage } from './image-store.ts';
 import { addImage, holdArrival, longestImportMs, mostReports, type ImportDeps } from './import-image.ts';
@@ -44,19 +44,24 @@ export async function updateImage(deps: UpdateDeps, stored: Image, signal: Abort
   // The result of the last look may not be in the cache yet.
   const current = await clusterApi.get(resource, stored.metadata, signal);
   if (current === undefined || !isDue(current)) return false;
-  jobs.ensure(request, (tell, until) => bringNewest(deps, current, tell, until));
+  jobs.ensure(request, (notify, until) => bringNewest(deps, current, notify, until));
   return true;
 }
 
-async function bringNewest(deps: UpdateDeps, stored: Image, tell: Tell, signal: AbortSignal): Promise<void> {
+async function bringNewest(
+  deps: UpdateDeps,
+  stored: Image,
+  notify: ReportProgress,
+  signal: AbortSignal,
+): Promise<void> {
   const { arrivals, clock, events, openSource } = deps;
   using deadline = createDeadline(clock, longestImportMs, `updating from ${nameSource(stored)}`, signal);
   using arrival = holdArrival(arrivals);
   let newer: StoredImage | undefined;
-  let saying: Saying;
+  let saying: ConditionText;
   try {
     const checkSize = await readImageQuota(deps.clusterApi, stored, deadline.signal);
-    const source = await openSource(stored, undefined, tell, deadline.signal);
+    const source = await openSource(stored, undefined, notify, deadline.signal);
     if (source.digest !== stored.status?.digest)
       newer = await addImage(deps, stored, { ...arrival.watch(source), checkSize }, deadline.signal);
     saying = {
@@ -77,7 +82,7 @@ async function bringNewest(deps: UpdateDeps, stored: Image, tell: Tell, signal: 
 async function report(
   deps: UpdateDeps,
   { metadata, spec }: Image,
-  { saying, newer }: { readonly saying: Saying; readonly newer: StoredImage | undefined },
+  { saying, newer }: { readonly saying: ConditionText; readonly newer: StoredImage | undefined },
   signal: AbortSignal,
 ): Promise<boolean> {
   const { clock, clusterApi, memberName } = deps;

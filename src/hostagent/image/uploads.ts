@@ -28,7 +28,7 @@ export function createUploads(clock: Clock): Uploads {
       if (offers.has(key)) throw new HostError('Busy', `importing ${key}: another upload is in progress`);
       const offered = { ...source, settle };
       offers.set(key, offered);
-      for (const tell of listeners) tell(key);
+      for (const report of listeners) report(key);
       const cancel = clock.after(patienceMs, () => {
         // It was taken, and what is offered now is somebody else's.
         if (offers.get(key) !== offered) return;

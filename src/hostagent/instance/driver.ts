@@ -3,7 +3,7 @@ import type { InstanceApplication } from '../../api/generated/instance.ts';
 import type { LiveLimits } from '../../api/placement/live-move.ts';
 import type { Attachment, Attachments, DeviceSpec } from '../device/driver.ts';
 import type { Session, TerminalSize } from '../exec/session.ts';
-import type { Tell } from '../jobs.ts';
+import type { ReportProgress } from '../jobs.ts';
 
 /** The interface of an instance backend. Drivers observe and act; `plan.ts` decides. */
 export interface InstanceDriver {
@@ -100,7 +100,7 @@ export interface LiveTarget {
 export interface LiveSource {
   /** Opens the `send` of another host. */
   readonly open: (answers: Readable, signal: AbortSignal) => AsyncIterable<Buffer>;
-  readonly tell: Tell;
+  readonly report: ReportProgress;
   /** For a VM from another cluster: maps each local device ID to its ID there. */
   readonly foreignIds?: ReadonlyMap<string, string>;
 }

@@ -1,5 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { findLiveWish } from '../../api/link/live-transfer.ts';
+import { findLiveRequest } from '../../api/link/live-transfer.ts';
 import { isHeldStill } from '../../api/placement/move.ts';
 import { instanceFinalizer } from '../../api/names.ts';
 import { parseKey } from '../../api/resource.ts';
@@ -11,7 +11,7 @@ import { uidOf, type Reconcile } from '../agent-tools.ts';
 import { arrive } from '../move/arrive.ts';
 import { awaitsVolumes } from '../move/carried-volumes.ts';
 import { giveBack } from '../move/give-back.ts';
-import { holdStill } from '../move/hold-still.ts';
+import { stopForHandover } from '../move/stop-for-handover.ts';
 import { leave } from '../move/leave.ts';
 import { receiveFromLink, sendToLink } from '../move/linked-live.ts';
 import { settleCopy } from '../move/settle-copy.ts';
@@ -29,9 +29,9 @@ import { prepareDisk } from './disk/prepare-disk.ts';
 import { removeDeleted } from './remove-instance.ts';
 import { resolveInstance } from './spec/resolve-instance.ts';
 import { takeSteps } from './take-steps.ts';
-import { tellStatus } from './status/tell-status.ts';
+import { reportStatus } from './status/report-status.ts';
 import { withHostNodes } from './spec/with-host-nodes.ts';
-import { unplugWithdrawnCards } from './spec/withdrawn-cards.ts';
+import { detachRemovedNics } from './spec/removed-nics.ts';
 import { worldOf } from './spec/world-of.ts';
 import { isHeld } from '../../api/placement/evacuation.ts';
 import { findBootEntry } from './start/boot-order.ts';
@@ -66,13 +66,13 @@ async function keep(
   if (isUnclaimed(stored)) return undefined;
   const wait = await takeUpDisk(deps, stored, signal);
   if (wait !== undefined) return wait;
-  if (isHeldStill(stored)) return holdStill(deps, stored, signal);
+  if (isHeldStill(stored)) return stopForHandover(deps, stored, signal);
   if (awaitsVolumes(deps, stored)) return undefined;
-  const wish = findLiveWish(stored);
-  const moveLive = wish?.step === 'Receive' ? receiveFromLink : sendToLink;
+  const desired = findLiveRequest(stored);
+  const moveLive = desired?.step === 'Receive' ? receiveFromLink : sendToLink;
   return (
     (await settleCopy(deps, stored, signal)) ??
-    (wish && (await moveLive(deps, stored, wish, signal))) ??
+    (desired && (await moveLive(deps, stored, desired, signal))) ??
     converge(deps, stored, signal)
   );
 }
@@ -95,7 +95,7 @@ async function remove(
 
 /** From another cluster. */
 function isComingLive(instance: Instance | undefined): boolean {
-  return isWanted(instance) && findLiveWish(instance)?.step === 'Receive' && !isHeldStill(instance);
+  return isWanted(instance) && findLiveRequest(instance)?.step === 'Receive' && !isHeldStill(instance);
 }
 
 function isWanted(instance: Instance | undefined): instance is Instance {
@@ -129,10 +129,10 @@ async function converge(deps: InstanceAgentDeps, stored: Instance, signal: Abort
     // It may be just this look that fails.
     pass.observed = await driver.observe(hostName, signal).catch(() => pass.observed);
   }
-  if (await unplugWithdrawnCards(deps, stored, pass.observed, signal))
+  if (await detachRemovedNics(deps, stored, pass.observed, signal))
     pass.observed = await driver.observe(hostName, signal);
   updateBootOrder(deps, pass);
-  const recheckMs = await tellStatus(deps, pass, failure, signal);
+  const recheckMs = await reportStatus(deps, pass, failure, signal);
   // The queue's own backoff decides when a failure is tried again.
   if (failure !== undefined) throw failure as Error;
   return { recheckMs };

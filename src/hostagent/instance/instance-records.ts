@@ -106,7 +106,7 @@ function isRecord(value: unknown): value is InstanceRecord {
   return typeof record?.uid === 'string' && typeof record.object?.metadata === 'object';
 }
 
-/** What it takes to bring an object back: its wish, and the status that no other look can find out. */
+/** What it takes to bring an object back: its request, and the status that no other look can find out. */
 export function rememberObject({ apiVersion, kind, metadata, spec, status }: Instance): Instance {
   const {
     managedFields: _managedFields,

@@ -5,7 +5,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { InstanceObservation, InstanceSpec } from './driver.ts';
-import { planInstance, type InstancePlan, type InstanceWish } from './plan.ts';
+import { planInstance, type InstancePlan, type DesiredInstance } from './plan.ts';
 import type { InstanceParts, Resolution } from './spec/resolve-instance.ts';
 import type { Restart, RestartPolicy } from './start/restart-policy.ts';
 import { withoutTiedMemory } from './backend/memory-ties.ts';
@@ -39,7 +39,7 @@ export function planWithRestarts(
       ? buildSpec({ stored, hostName, rootfs, parts: resolution.parts })
       : (isUp && buildMeanwhile({ stored, hostName }, resolution, observed)) || observed?.spec;
   if (spec === undefined) return { steps: [] };
-  const wish: InstanceWish = {
+  const desired: DesiredInstance = {
     spec: isUp && !mayRefuseStop(stored) ? withoutTiedMemory(spec, observed.runsWith) : spec,
     // Nothing is started whose parts are not there; what runs goes on.
     isRunning: isWantedUp({ stored, hold }) && (isUp || resolution.kind === 'resolved'),
@@ -47,7 +47,7 @@ export function planWithRestarts(
     stopGraceMs: isStopForced(stored) ? 0 : stopGraceOf(resolution),
     startNotBeforeMs: noteExit({ clock, restarts }, observed)?.notBeforeMs ?? 0,
   };
-  return planInstance(wish, observed, clock.now());
+  return planInstance(desired, observed, clock.now());
 }
 
 export function isWantedUp({ stored, hold }: Pick<Looked, 'hold' | 'stored'>): boolean {

@@ -3,7 +3,7 @@ import type { DeviceSpec } from '../device/driver.ts';
 import type { InstanceObservation, InstanceSpec, InstanceStep } from './driver.ts';
 import { findChanges } from './spec/spec-changes.ts';
 
-export interface InstanceWish {
+export interface DesiredInstance {
   readonly spec: InstanceSpec;
   readonly isRunning: boolean;
   /** Applies only to a running instance. */
@@ -36,28 +36,28 @@ const stoppingRecheckMs = 500;
 
 /** What is observed has to be this very instance, or one that lost its state. */
 export function planInstance(
-  wish: InstanceWish,
+  desired: DesiredInstance,
   observed: InstanceObservation | undefined,
   nowMs: number,
 ): InstancePlan {
-  const { spec } = wish;
+  const { spec } = desired;
   const define: readonly PlannedStep[] = isDefined(spec, observed) ? [] : [{ action: 'define', spec }];
-  const { steps, ...rest } = planRunState(wish, observed, nowMs);
+  const { steps, ...rest } = planRunState(desired, observed, nowMs);
   return { steps: [...define, ...steps], ...rest };
 }
 
 function planRunState(
-  wish: InstanceWish,
+  desired: DesiredInstance,
   observed: InstanceObservation | undefined,
   nowMs: number,
 ): InstancePlan {
-  const { spec, isRunning, stopGraceMs, startNotBeforeMs } = wish;
+  const { spec, isRunning, stopGraceMs, startNotBeforeMs } = desired;
   if (observed?.state === 'Changing') return changing([]);
   if (observed?.state === 'Running') {
     if (observed.hasCrashed === true) return planStop(observed, 0, nowMs);
     // Asked to stop and wanted again: what has begun is carried to its end, then it starts.
     const staysUp = isRunning && observed.stopRequestedAtMs === undefined;
-    return staysUp ? { steps: planChanges(wish, observed) } : planShutdown(observed, stopGraceMs, nowMs);
+    return staysUp ? { steps: planChanges(desired, observed) } : planShutdown(observed, stopGraceMs, nowMs);
   }
   if (!isRunning) return { steps: [] };
   const waitMs = startNotBeforeMs - nowMs;
@@ -74,7 +74,7 @@ function planShutdown(observed: InstanceObservation, graceMs: number, nowMs: num
 
 /** What can be changed while it runs. */
 function planChanges(
-  { spec, isFrozen }: InstanceWish,
+  { spec, isFrozen }: DesiredInstance,
   observed: InstanceObservation,
 ): readonly PlannedStep[] {
   const { name } = spec;

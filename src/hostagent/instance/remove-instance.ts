@@ -38,7 +38,7 @@ export async function removeDeleted(
     if (waitMs !== undefined) return { recheckMs: waitMs };
   } catch (error) {
     signal.throwIfAborted();
-    await tellFailure(deps, stored, describeError(error), signal);
+    await reportFailure(deps, stored, describeError(error), signal);
     throw error;
   }
   // Its source still has a copy, and ends the move when it has heard of the deletion.
@@ -54,7 +54,7 @@ export async function removeDeleted(
   return undefined;
 }
 
-async function tellFailure(
+async function reportFailure(
   deps: InstanceAgentDeps,
   stored: Instance,
   problem: string,

@@ -43,7 +43,7 @@ export function createLeaseLoop(deps: LeaseAgentDeps) {
         informers.instances.list().some((one) => findRunLease(one) !== undefined);
       const report = hasLeases ? await renew(deps, signal) : undefined;
       const member = informers.members.get(memberName);
-      if (member !== undefined) await tell(deps, member, report, signal);
+      if (member !== undefined) await notify(deps, member, report, signal);
       if (member?.status?.healing?.state === 'Quarantined') return { recheckMs: quarantineRecheckMs };
       return hasLeases ? { recheckMs: renewEveryMs } : undefined;
     },
@@ -65,7 +65,7 @@ async function renew(deps: LeaseAgentDeps, signal: AbortSignal): Promise<GuardRe
   return renewLeases(deps, { watchdog, isDefined, wake }, signal);
 }
 
-async function tell(
+async function notify(
   deps: LeaseAgentDeps,
   stored: Member,
   report: GuardReport | undefined,
@@ -78,18 +78,18 @@ async function tell(
     status.healing.reconciled = true;
   if (stored.spec.watchdog === undefined) {
     status.conditions = status.conditions?.filter(({ type }) => type !== watchdogCondition);
-  } else say(draft, status, watchdogCondition, sayWatchdog(report), deps.clock.now());
+  } else say(draft, status, watchdogCondition, describeWatchdog(report), deps.clock.now());
   await commitDraft(deps, members, stored, draft, signal);
 }
 
-function sayWatchdog(report: GuardReport | undefined): Parameters<typeof say>[3] {
+function describeWatchdog(report: GuardReport | undefined): Parameters<typeof say>[3] {
   if (report === undefined)
     return { status: 'False', reason: 'NoLeases', message: 'no instance here has a run lease' };
   if (report.isArmed) return { status: 'True', reason: 'Armed', message: '' };
   return { status: 'False', reason: 'Failed', message: report.problem ?? '' };
 }
 
-/** Whether something is still here that was made anew elsewhere. The cache may be of before, so the API is asked. */
+/** Whether something is still here that was recreated elsewhere. The cache may be of before, so the API is asked. */
 async function hasHealedCopies(deps: LeaseAgentDeps, signal: AbortSignal): Promise<boolean> {
   const { clusterApi, driver, memberName } = deps;
   const { items } = await clusterApi.list(

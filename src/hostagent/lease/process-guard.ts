@@ -9,7 +9,7 @@ import { HostError } from '../exec/host-error.ts';
 import { readText } from '../exec/read-text.ts';
 import { cgroupBaseOf } from '../cgroup/cgroup-places.ts';
 import type { Guard } from './guard.ts';
-import { leaseFolderOf } from './lease-folder.ts';
+import { leaseDirectoryOf } from './lease-directory.ts';
 
 export interface ProcessGuardDeps {
   readonly commands: CommandRunner;
@@ -26,17 +26,15 @@ const patienceMs = 5_000;
 
 /** The guard as a process of its own: `native/muster-guard.c` describes the files. They are in memory, so nothing here blocks. */
 export function createProcessGuard({ commands, clock, directory }: ProcessGuardDeps): Guard {
-  const folder = leaseFolderOf(directory);
-  const names = existsSync(folder) ? readdirSync(folder).filter((name) => !name.startsWith('.')) : [];
-  const leases = new Map(
-    names.map((name) => [name, Number(readFileSync(join(folder, name), 'utf8')) * 1_000]),
-  );
+  const dir = leaseDirectoryOf(directory);
+  const names = existsSync(dir) ? readdirSync(dir).filter((name) => !name.startsWith('.')) : [];
+  const leases = new Map(names.map((name) => [name, Number(readFileSync(join(dir, name), 'utf8')) * 1_000]));
   const nowMs = (): number => uptime() * 1_000;
 
   function write(name: string, text: string): void {
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    writeFileSync(join(folder, '.draft'), `${text}\n`);
-    renameSync(join(folder, '.draft'), join(folder, name));
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
+    writeFileSync(join(dir, '.draft'), `${text}\n`);
+    renameSync(join(dir, '.draft'), join(dir, name));
   }
 
   return {
@@ -49,25 +47,25 @@ export function createProcessGuard({ commands, clock, directory }: ProcessGuardD
     },
     remove(name) {
       if (!leases.delete(name)) return;
-      rmSync(join(folder, name), { force: true });
-      if (leases.size === 0) rmSync(join(folder, '.watchdog'), { force: true });
+      rmSync(join(dir, name), { force: true });
+      if (leases.size === 0) rmSync(join(dir, '.watchdog'), { force: true });
     },
     async confirm(watchdog, signal) {
       write('.watchdog', watchdog ?? '');
       // Our clock is cut to hundredths of a second.
       const askedMs = nowMs() + 10;
       while (nowMs() - askedMs < patienceMs) {
-        const [, roundMs = 0, said = ''] = /^(\d+) (.*)/.exec(await readText(join(folder, '.report'))) ?? [];
+        const [, roundMs = 0, said = ''] = /^(\d+) (.*)/.exec(await readText(join(dir, '.report'))) ?? [];
         if (Number(roundMs) > askedMs) {
           return said === 'armed' || said === ''
             ? { isArmed: said === 'armed' }
             : { isArmed: false, problem: said };
         }
-        const args = [folder, cgroupBaseOf(directory), `${watchdogMs / 1_000}`, directory];
+        const args = [dir, cgroupBaseOf(directory), `${watchdogMs / 1_000}`, directory];
         if (nowMs() - Number(roundMs) > silentMs) await commands.run({ program, args }, signal);
         await clock.sleep(lookEveryMs, signal);
       }
-      throw new HostError('Timeout', `waiting for muster-guard: it reports nothing in ${folder}`);
+      throw new HostError('Timeout', `waiting for muster-guard: it reports nothing in ${dir}`);
     },
   };
 }

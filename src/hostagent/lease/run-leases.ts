@@ -43,14 +43,14 @@ export async function renewLeases(
   if (guard.list().size === 0) return undefined;
   const report = await guard.confirm(watchdog, signal);
   for (const instance of placed.values())
-    await sayHeld(deps, instance, report.isArmed ? 'Watchdog' : 'Guard', signal);
+    await describeHeld(deps, instance, report.isArmed ? 'Watchdog' : 'Guard', signal);
   return report;
 }
 
 /** Before a planned stop of musterd: the instances run on without it, and the cluster no longer counts on their end. */
 export async function returnLeases(deps: RunLeasesDeps, signal: AbortSignal): Promise<void> {
   const returns = [...(await listPlaced(deps, signal))].map(async ([name, instance]) => {
-    if (await sayHeld(deps, instance, undefined, signal)) deps.guard.remove(name);
+    if (await describeHeld(deps, instance, undefined, signal)) deps.guard.remove(name);
   });
   await Promise.allSettled(returns);
 }
@@ -76,7 +76,7 @@ function isGranted(instance: Instance): boolean {
 }
 
 /** True when it was written, after which no earlier write of ours can still arrive. */
-async function sayHeld(
+async function describeHeld(
   deps: RunLeasesDeps,
   stored: Instance,
   heldBy: RunLease['heldBy'],

@@ -28,7 +28,7 @@ export function createBgpLoop(
       isEvacuated: members.get(memberName)?.spec.evacuated === true,
       networks: networks.list(),
       forwards: forwards.list(),
-      listCards: (network) =>
+      listNics: (network) =>
         listNetworkHosts(network, { instances: running, ports, profiles }, { listRunning: () => [] }),
     }),
     readPasswords: async (signal) =>

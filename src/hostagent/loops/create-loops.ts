@@ -14,7 +14,7 @@ import { readHostFacts } from '../member/host-facts.ts';
 import { createMemberAgent } from '../member/member-agent.ts';
 import type { Jobs } from '../jobs.ts';
 import { concernsPartOf } from '../member-part-agent.ts';
-import { followPolicies } from '../network/policy-keeper.ts';
+import { followPolicies } from '../network/policy-reconciler.ts';
 import { createRecordStore } from '../record-store.ts';
 import { createSnapshotAgent } from '../snapshot/snapshot-agent.ts';
 import { createSmartCheck } from '../storage/health/smart-check.ts';

@@ -22,7 +22,7 @@ import { createRestartPolicy } from '../instance/start/restart-policy.ts';
 import { OwnReports } from '../instance/status/own-reports.ts';
 import { createReadyProbes } from '../instance/status/ready-probes.ts';
 import { createStrayList } from '../instance/strays/stray-list.ts';
-import { createPolicyKeeper } from '../network/policy-keeper.ts';
+import { createPolicyReconciler } from '../network/policy-reconciler.ts';
 import type { VolumeCopies } from '../volume/volume-copies.ts';
 import { queueOf, type LoopDeps } from './loop.ts';
 
@@ -39,7 +39,11 @@ export function createInstanceLoop(
   const strays = createStrayList(
     told.map((stray) => [instanceHostName(stray.namespace, stray.name), stray] as const),
   );
-  const nic = createNicDriver(host.networks, memberName, createPolicyKeeper(deps, informers, host.networks));
+  const nic = createNicDriver(
+    host.networks,
+    memberName,
+    createPolicyReconciler(deps, informers, host.networks),
+  );
   const ownReports = new OwnReports();
   const reconcile = createInstanceAgent({
     ...{ ...deps, informers, disks, records, ownReports, strays, templates, volumeCopies },

@@ -3,7 +3,7 @@ import type { AgentInformers } from '../informers.ts';
 import { hasPortsOn, listNetworkHosts } from '../instance/spec/network-ports.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
 import { createNetworkAgent, type NetworkRecord } from '../network/network-agent.ts';
-import { createPolicyKeeper } from '../network/policy-keeper.ts';
+import { createPolicyReconciler } from '../network/policy-reconciler.ts';
 import { createRecordStore } from '../record-store.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { BgpAgent } from '../bgp/bgp-agent.ts';
@@ -23,7 +23,7 @@ export function createNetworkLoop(
     networks: informers.networks,
     listHosts: (network) => listNetworkHosts(network, informers, strays),
     portsSynced: informers.ports.synced,
-    keepPolicies: createPolicyKeeper(deps, informers, host.networks),
+    reconcilePolicies: createPolicyReconciler(deps, informers, host.networks),
     async remarkOn(stored, spec, signal) {
       const firewall = stored.spec.type === 'bridge' ? await host.findObstacles?.(spec, signal) : undefined;
       const bgpPeers = bgp.sessionsOf(spec.name);

@@ -1,4 +1,4 @@
-import type { Saying } from '../../api/conditions.ts';
+import type { ConditionText } from '../../api/conditions.ts';
 
 /** The free space of this member's database, which the store measures and the agent reports. */
 export interface DatabaseDisk {
@@ -10,7 +10,7 @@ export interface DatabaseDisk {
 export const diskCondition = 'DiskPressure';
 
 // No figures: they would make a write of every look.
-const sayings: Record<ReturnType<DatabaseDisk['level']>, Saying> = {
+const sayings: Record<ReturnType<DatabaseDisk['level']>, ConditionText> = {
   ok: { status: 'False', reason: 'DiskHasRoom', message: "The database's disk has enough free space" },
   low: {
     status: 'True',
@@ -28,6 +28,6 @@ const sayings: Record<ReturnType<DatabaseDisk['level']>, Saying> = {
   },
 };
 
-export function describeDatabaseDisk(level: ReturnType<DatabaseDisk['level']>): Saying {
+export function describeDatabaseDisk(level: ReturnType<DatabaseDisk['level']>): ConditionText {
   return sayings[level];
 }

@@ -1,5 +1,5 @@
 import type { Member, MemberStatusStray } from '../../api/generated/member.ts';
-import { findCondition, type Saying } from '../../api/conditions.ts';
+import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import { straysCondition, straysNotReported } from '../../api/healing/strays.ts';
 import { formatKey, type ObjectName } from '../../api/resource.ts';
 
@@ -10,20 +10,20 @@ const manifestsBytesMax = 64 * 1024;
 
 /** What a Member's status says of strays: not more than it can carry. The rest follows as the first are settled. */
 export function listStrays(strays: readonly MemberStatusStray[]): MemberStatusStray[] {
-  const room = { bytes: manifestsBytesMax };
+  const capacity = { bytes: manifestsBytesMax };
   return strays.slice(0, mostStrays).map(({ manifest, ...stray }) => {
-    if (manifest === undefined || manifest.length > room.bytes) return stray;
-    room.bytes -= manifest.length;
+    if (manifest === undefined || manifest.length > capacity.bytes) return stray;
+    capacity.bytes -= manifest.length;
     return { ...stray, manifest };
   });
 }
 
 /** Undefined where there is nothing to say and never was. */
-export function sayStrays(
+export function describeStrays(
   strays: readonly ObjectName[],
   { status }: Pick<Member, 'status'>,
   isComplete: boolean,
-): Saying | undefined {
+): ConditionText | undefined {
   const before = findCondition(status, straysCondition);
   // Placement waits for this answer, so it is given only when the status lists them all.
   if (before?.status === 'Unknown' && !isComplete) return straysNotReported;

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { findCondition, type Saying } from '../../api/conditions.ts';
+import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import { members as resource } from '../../api/generated/resources.ts';
 import { straysCondition } from '../../api/healing/strays.ts';
 import { checkHostSettings, type HostSettings } from '../../base/host-checks/check-host-settings.ts';
@@ -11,7 +11,7 @@ import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tool
 import type { StrayVolumes } from '../volume/stray-volumes.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
 import { describeDatabaseDisk, diskCondition, type DatabaseDisk } from './database-disk.ts';
-import { listStrays, mostStrays, sayStrays } from './describe-strays.ts';
+import { listStrays, mostStrays, describeStrays } from './describe-strays.ts';
 import type { HostFacts } from './host-facts.ts';
 
 export interface MemberAgentDeps extends AgentTools {
@@ -53,11 +53,11 @@ export function createMemberAgent(deps: MemberAgentDeps): Reconcile {
     const told = [
       ...(databaseDisk === undefined
         ? []
-        : [sayNews(deps, stored, draft, diskCondition, describeDatabaseDisk(databaseDisk.level()))]),
+        : [describeNews(deps, stored, draft, diskCondition, describeDatabaseDisk(databaseDisk.level()))]),
       reportStrays(deps, stored, draft),
     ];
     await commitDraft(deps, resource, stored, draft, signal);
-    for (const tell of told) tell();
+    for (const report of told) report();
     return { recheckMs: resyncMs };
   };
 }
@@ -73,7 +73,7 @@ export function concernsHost({ before, after }: InformerChange<Member>): boolean
 }
 
 /** Whether instances can take what the host itself needs; `problems` are those of the driver. */
-function describeBound(problems: readonly string[]): Saying {
+function describeBound(problems: readonly string[]): ConditionText {
   if (problems.length === 0) return { status: 'True', reason: 'Limited', message: '' };
   const message = `instances could use up resources that the host needs: ${problems.join('; ')}`;
   return { status: 'False', reason: 'NotLimited', message };
@@ -100,17 +100,21 @@ function reportStrays(
   status.strays = found.length === 0 ? undefined : listStrays(found);
   const volumes = strayVolumes.list();
   status.strayVolumes = volumes.length === 0 ? undefined : volumes.slice(0, mostStrays);
-  const saying = sayStrays([...found, ...volumes], stored, strays.isComplete() && found.length <= mostStrays);
-  return saying === undefined ? () => undefined : sayNews(deps, stored, draft, straysCondition, saying);
+  const saying = describeStrays(
+    [...found, ...volumes],
+    stored,
+    strays.isComplete() && found.length <= mostStrays,
+  );
+  return saying === undefined ? () => undefined : describeNews(deps, stored, draft, straysCondition, saying);
 }
 
 /** Writes a condition into the draft; the answer tells of it, if that is news, once it is written. */
-function sayNews(
+function describeNews(
   { clock, events }: Pick<MemberAgentDeps, 'clock' | 'events'>,
   stored: Member,
   draft: Member,
   type: string,
-  saying: Saying,
+  saying: ConditionText,
 ): () => void {
   say(draft, (draft.status ??= {}), type, saying, clock.now());
   const before = findCondition(stored.status, type);

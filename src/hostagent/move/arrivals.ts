@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isHostError } from '../exec/host-error.ts';
-import { createJobs, createTurns, type Jobs, type Tell, type Work } from '../jobs.ts';
+import { createJobs, createTurns, type Jobs, type ReportProgress, type Work } from '../jobs.ts';
 
 export interface CopyPass {
   /** A different ID means different work. */
@@ -51,11 +51,11 @@ export class Arrivals {
     await this.pause(key);
     const begun: { readonly pass: CopyPass; state: CopyState } = { pass, state: { kind: 'working' } };
     this.#passes.set(key, begun);
-    const tell: Tell = (message) => {
+    const report: ReportProgress = (message) => {
       begun.state = { kind: 'working', message };
     };
-    this.#jobs.ensure({ on: key, doing: 'copying', wake: pass.wake }, async (_tell, signal) => {
-      begun.state = await this.#persist(pass, tell, signal);
+    this.#jobs.ensure({ on: key, doing: 'copying', wake: pass.wake }, async (_report, signal) => {
+      begun.state = await this.#persist(pass, report, signal);
     });
     return begun.state;
   }
@@ -80,7 +80,11 @@ export class Arrivals {
   }
 
   /** Each try takes a turn of its own: who waits for the next one holds up nobody. */
-  async #persist({ work, isLast, isLive }: CopyPass, tell: Tell, signal: AbortSignal): Promise<CopyState> {
+  async #persist(
+    { work, isLast, isLive }: CopyPass,
+    report: ReportProgress,
+    signal: AbortSignal,
+  ): Promise<CopyState> {
     const clock = this.#clock;
     const usual = isLast ? this.#last : this.#first;
     const takeTurn = isLive === true ? this.#live : usual;
@@ -90,7 +94,7 @@ export class Arrivals {
       const startMs = clock.monotonicMs();
       try {
         using _turn = turn;
-        await work(tell, signal);
+        await work(report, signal);
         return { kind: 'done' };
       } catch (error) {
         signal.throwIfAborted();
@@ -99,7 +103,7 @@ export class Arrivals {
         const isHopeless =
           isHostError(error, 'InUse', 'NoSpace', 'NotSupported') || nowMs - failingSinceMs >= patienceMs;
         if (isHopeless) return { kind: 'failed', message: describeError(error) };
-        tell(`retrying after ${describeError(error)}`);
+        report(`retrying after ${describeError(error)}`);
         await clock.sleep(retryMs, signal);
       }
     }

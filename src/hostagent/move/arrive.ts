@@ -20,7 +20,7 @@ import { instanceHostName, volumeName } from '../instance/names.ts';
 import { resolveInstance, type InstanceParts } from '../instance/spec/resolve-instance.ts';
 import { worldOf } from '../instance/spec/world-of.ts';
 import { listInstanceIds } from '../instance/strays/list-instance-ids.ts';
-import type { Tell } from '../jobs.ts';
+import type { ReportProgress } from '../jobs.ts';
 import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
 import type { CopyPass } from './arrivals.ts';
 import { dropEarlierMachine, receiveLive } from './receive-live.ts';
@@ -79,8 +79,8 @@ function describePass(
     id: `${attempt} ${phase}`,
     isLast,
     isLive: stored.status?.move?.live === true,
-    work: (tell, signal) =>
-      (isShared ? makeWay : copy)(deps, { stored, hostName, from, isLast }, tell, signal),
+    work: (report, signal) =>
+      (isShared ? makeWay : copy)(deps, { stored, hostName, from, isLast }, report, signal),
     wake: () => deps.wake(hostName),
     async end() {
       // After the hand-over the source deletes everything at once.
@@ -95,19 +95,19 @@ function describePass(
 async function makeWay(
   deps: InstanceAgentDeps,
   arriving: Arriving,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
   const { stored, isLast } = arriving;
   requireParts(deps, stored);
-  await makeRoom(deps, arriving, signal);
-  await deps.volumeCopies.receive({ carrier: stored, isLast, tell }, signal);
+  await ensureSpace(deps, arriving, signal);
+  await deps.volumeCopies.receive({ carrier: stored, isLast, report }, signal);
 }
 
 async function copy(
   deps: InstanceAgentDeps,
   arriving: Arriving,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
   const { disks, memberName, records } = deps;
@@ -121,7 +121,7 @@ async function copy(
   const { source } = remote;
   // First: what an earlier move has left here is given up only when the source has shown that it has the disk.
   const offer = await readOffer(source, signal);
-  if (!isBegunIn(pool, await records.get(volume))) await makeRoom(deps, arriving, signal);
+  if (!isBegunIn(pool, await records.get(volume))) await ensureSpace(deps, arriving, signal);
   const remember = (disk: DiskRecord): Promise<void> =>
     records.put({ uid: uidOf(stored), object: rememberObject(stored), disk, move: 'arriving' }, hostName);
   await remember({ pool, isMade: false });
@@ -141,15 +141,15 @@ async function copy(
       sizeBytes: rootSizeOf(parts),
     },
     signal,
-    tell,
+    report,
   );
-  await deps.volumeCopies.receive({ carrier: stored, isLast, tell }, signal);
+  await deps.volumeCopies.receive({ carrier: stored, isLast, report }, signal);
   if (!isLast) return;
   if (isLive)
     await receiveLive(
       deps,
       { stored, hostName, volume, parts },
-      { open: remote.machine(readLiveLimits(parts.migration)), tell },
+      { open: remote.machine(readLiveLimits(parts.migration)), report },
       signal,
     );
   if (parts.rootBytes !== undefined) await disks.limit(pool, volume, parts.rootBytes, signal);
@@ -187,7 +187,7 @@ function isBegunIn(pool: string, record: FoundRecord | undefined): boolean {
 }
 
 /** Nothing is overwritten that is not known to be a spare copy. */
-async function makeRoom(
+async function ensureSpace(
   deps: InstanceAgentDeps,
   { stored, hostName }: Arriving,
   signal: AbortSignal,

@@ -2,7 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { deviceId } from '../../api/instance/device-names.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import { findLiveReport, type LiveReport, type LiveWish } from '../../api/link/live-transfer.ts';
+import { findLiveReport, type LiveReport, type LiveRequest } from '../../api/link/live-transfer.ts';
 import { isHeld } from '../../api/placement/evacuation.ts';
 import { readLiveLimits } from '../../api/placement/live-move.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -17,11 +17,11 @@ import {
   type InstanceParts,
   type InstanceWorld,
 } from '../instance/spec/resolve-instance.ts';
-import { unplugWithdrawnCards } from '../instance/spec/withdrawn-cards.ts';
+import { detachRemovedNics } from '../instance/spec/removed-nics.ts';
 import { worldOf } from '../instance/spec/world-of.ts';
 import { commitReport } from '../instance/status/commit-report.ts';
-import type { Tell } from '../jobs.ts';
-import { judgeOffer, type Offer } from './judge-offer.ts';
+import type { ReportProgress } from '../jobs.ts';
+import { evaluateOffer, type Offer } from './evaluate-offer.ts';
 import { dropEarlierMachine, receiveLive } from './receive-live.ts';
 
 type Said = Omit<LiveReport, 'run'>;
@@ -36,7 +36,7 @@ const longestMessage = 1_000;
 export async function sendToLink(
   deps: InstanceAgentDeps,
   stored: Instance,
-  { step }: LiveWish,
+  { step }: LiveRequest,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { driver } = deps;
@@ -45,11 +45,11 @@ export async function sendToLink(
   const { state } = findLiveReport(stored, run) ?? {};
   if (state === 'Ended') return undefined;
   if (step === 'End' && state === 'Offered' && (await driver.memory?.endSent(name, run, signal)) === true)
-    return tell(deps, stored, { state: 'Ended' }, signal);
-  return keepOffered(deps, stored, { step, state }, signal);
+    return report(deps, stored, { state: 'Ended' }, signal);
+  return reconcileOffer(deps, stored, { step, state }, signal);
 }
 
-async function keepOffered(
+async function reconcileOffer(
   deps: InstanceAgentDeps,
   stored: Instance,
   said: Pick<Offer, 'state' | 'step'>,
@@ -60,16 +60,16 @@ async function keepOffered(
   const observed = await driver.observe(name, signal);
   const { isFrozen = false, state } = observed ?? {};
   const world = worldOf(deps, stored.metadata);
-  const { action, failure } = judgeOffer({
+  const { action, failure } = evaluateOffer({
     ...said,
     staysUp: state === 'Running' && !isToStop(stored, world),
     isLeftFrozen: isFrozen && driver.memory?.isLeaving(name) !== true,
   });
   if (action === 'stop') return undefined;
-  await unplugWithdrawnCards(deps, stored, observed, signal);
-  if (action === 'offer') return tell(deps, stored, describeOffer(stored, world), signal);
+  await detachRemovedNics(deps, stored, observed, signal);
+  if (action === 'offer') return report(deps, stored, describeOffer(stored, world), signal);
   if (action === 'goOn' && isFrozen) await thaw(deps, stored, signal);
-  return failure === undefined ? { recheckMs } : tell(deps, stored, fail(failure), signal);
+  return failure === undefined ? { recheckMs } : report(deps, stored, fail(failure), signal);
 }
 
 function isToStop(stored: Instance, { isStandby }: InstanceWorld): boolean {
@@ -89,7 +89,7 @@ async function thaw({ driver }: InstanceAgentDeps, stored: Instance, signal: Abo
 export async function receiveFromLink(
   deps: InstanceAgentDeps,
   stored: Instance,
-  wish: LiveWish,
+  desired: LiveRequest,
   signal: AbortSignal,
 ): Promise<WorkResult> {
   const name = hostNameOf(stored);
@@ -97,16 +97,16 @@ export async function receiveFromLink(
   if (state === 'Failed') return {};
   if (state === 'Received') {
     const isThere = (await deps.driver.observe(name, signal))?.state === 'Running';
-    return isThere ? {} : tell(deps, stored, fail('the VM exited after it arrived'), signal);
+    return isThere ? {} : report(deps, stored, fail('the VM exited after it arrived'), signal);
   }
   const { kind, message } = await deps.arrivals.ensure(keyOf(stored), {
     ...{ id: `${uidOf(stored)} ${stored.spec.hold}`, isLast: true, isLive: true },
-    work: (progress, until) => fetchMachine(deps, { stored, wish, tell: progress }, until),
+    work: (progress, until) => fetchMachine(deps, { stored, desired, report: progress }, until),
     wake: () => deps.wake(name),
     end: () => Promise.resolve(),
   });
   const states = { working: 'Receiving', done: 'Received', failed: 'Failed' } as const;
-  return tell(
+  return report(
     deps,
     stored,
     { state: states[kind], message: message && briefLine(message, longestMessage) },
@@ -116,11 +116,15 @@ export async function receiveFromLink(
 
 async function fetchMachine(
   deps: InstanceAgentDeps,
-  { stored, wish, tell }: { readonly stored: Instance; readonly wish: LiveWish; readonly tell: Tell },
+  {
+    stored,
+    desired,
+    report,
+  }: { readonly stored: Instance; readonly desired: LiveRequest; readonly report: ReportProgress },
   signal: AbortSignal,
 ): Promise<void> {
   const { namespace = 'default' } = stored.metadata;
-  const { cluster = '', name = '', uid = '' } = wish;
+  const { cluster = '', name = '', uid = '' } = desired;
   const hostName = hostNameOf(stored);
   const volume = volumeName(hostName, uidOf(stored));
   await requireExpected(deps, stored, signal);
@@ -135,7 +139,7 @@ async function fetchMachine(
     devices.map((device) => [deviceId(uidOf(stored), device), deviceId(uid, device)]),
   );
   using remote = deps.openLinkedSource(cluster, instances, { namespace, name, uid });
-  const source = { open: remote.machine(readLiveLimits()), tell, foreignIds };
+  const source = { open: remote.machine(readLiveLimits()), report, foreignIds };
   await receiveLive(deps, { stored, hostName, volume, parts }, source, signal);
 }
 
@@ -177,7 +181,7 @@ function fail(message: string): Said {
   return { state: 'Failed', message };
 }
 
-async function tell(
+async function report(
   deps: InstanceAgentDeps,
   stored: Instance,
   said: Said,

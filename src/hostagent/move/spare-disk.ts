@@ -21,7 +21,7 @@ export async function claimSpare(
   if (current === undefined || current.status?.move?.attempt !== stored.status?.move?.attempt)
     throw new HostError('Unavailable', `copying it into pool ${pool}: the move has ended`);
   // Admission refuses this while another member has the claim.
-  await tellSpare(deps, current, { member: deps.memberName, pool }, signal);
+  await reportSpare(deps, current, { member: deps.memberName, pool }, signal);
 }
 
 /** As `removeForGood`. A disk in a shared pool is deleted, too, if the API itself calls it this member's spare. */
@@ -41,7 +41,7 @@ export async function removeCopy(
     if (removal === 'Unreachable')
       throw new HostError('Unavailable', `removing the copy ${volume}: pool ${pool} cannot be reached`);
     if (removal === 'UnderWay') return removalRecheckMs;
-    await tellSpare(deps, current, undefined, signal);
+    await reportSpare(deps, current, undefined, signal);
   }
   return removeForGood(deps, hostName, record, signal);
 }
@@ -60,7 +60,7 @@ async function findOwnerOfSpare(
     : undefined;
 }
 
-async function tellSpare(
+async function reportSpare(
   deps: InstanceAgentDeps,
   current: Instance,
   spareDisk: InstanceStatus['spareDisk'],

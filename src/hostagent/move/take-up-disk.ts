@@ -39,7 +39,8 @@ export async function takeUpDisk(
   try {
     return await takeUp(deps, { stored, pool, hostName: instanceHostName(namespace, name) }, signal);
   } catch (error) {
-    if (isHostError(error) && !signal.aborted) await tellFailure(deps, stored, describeError(error), signal);
+    if (isHostError(error) && !signal.aborted)
+      await reportFailure(deps, stored, describeError(error), signal);
     throw error;
   }
 }
@@ -118,7 +119,7 @@ async function dropEarlierStay(
   return waitMs === undefined ? soon : { recheckMs: waitMs };
 }
 
-async function tellFailure(
+async function reportFailure(
   deps: InstanceAgentDeps,
   stored: Instance,
   message: string,

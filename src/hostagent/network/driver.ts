@@ -1,6 +1,6 @@
 import type { Network } from '../../api/generated/network.ts';
 import type { NetworkState } from '../../api/network/network-state.ts';
-import type { CardOwner, PlanPolicies } from './policies.ts';
+import type { NicOwner, PlanPolicies } from './policies.ts';
 
 /** The interface of a network type. Drivers observe and act; `plan.ts` decides. */
 export interface NetworkDriver {
@@ -22,7 +22,7 @@ export interface NetworkDriver {
    * Removes a NIC from all networks other than the one that it is about to join. Its interface keeps its name, so they
    * would otherwise wait forever for it to disappear.
    */
-  releaseCard?(id: string, keeper: string, signal: AbortSignal): Promise<void>;
+  releaseNic?(id: string, keeper: string, signal: AbortSignal): Promise<void>;
   readState?(network: Pick<NetworkRef, 'interface' | 'name'>, signal: AbortSignal): Promise<NetworkState>;
 
   /** Sets the names and routes of a network that spans members. */
@@ -149,13 +149,13 @@ export interface NetworkHost {
   readonly isBarred?: true;
   /** Its instance was refused an address, and does not hold this MAC address: it keeps that only until the owner comes to this member. */
   readonly isRefused?: true;
-  readonly owner?: CardOwner;
+  readonly owner?: NicOwner;
   /** Set on a network with a parent. */
-  readonly card?: ParentCard;
+  readonly nic?: ParentNic;
 }
 
 /** The additional settings of a NIC on a parent interface. */
-export interface ParentCard {
+export interface ParentNic {
   /** The name in the instance. */
   readonly name: string;
   /** The container gets the interface itself, so the host cannot filter its traffic. */

@@ -12,7 +12,7 @@ export async function enableForwarding(
   family: 'ipv4' | 'ipv6',
   signal: AbortSignal,
 ): Promise<void> {
-  if (family === 'ipv6') await keepRouterAdvertisements(commands, signal);
+  if (family === 'ipv6') await ensureRouterAdvertisements(commands, signal);
   await writeSysctl(commands, [forwardingFiles[family]], '1', signal);
 }
 
@@ -28,7 +28,7 @@ export async function ignoreAdvertisements(
 }
 
 /** A host that forwards ignores router advertisements, and would lose its own IPv6 route, unless told otherwise. */
-async function keepRouterAdvertisements(commands: CommandRunner, signal: AbortSignal): Promise<void> {
+async function ensureRouterAdvertisements(commands: CommandRunner, signal: AbortSignal): Promise<void> {
   const args = ['--recursive', '--files-with-matches', '--include=accept_ra', '--line-regexp', '1'];
   const files = await commands
     .run({ program: 'grep', args: [...args, '/proc/sys/net/ipv6/conf'] }, signal)

@@ -20,9 +20,9 @@ import type {
   NetworkSpec,
   NetworkStep,
 } from './driver.ts';
-import { awaitsNode } from './judge-node.ts';
+import { awaitsNode } from './evaluate-node.ts';
 import { planHosts, planNetwork, planNetworkRemoval } from './plan.ts';
-import type { KeepPolicies } from './policy-keeper.ts';
+import type { ReconcilePolicies } from './policy-reconciler.ts';
 
 export type NetworkDrivers = Readonly<
   Record<'bridge', NetworkDriver> & Partial<Record<NetworkDriver['type'], NetworkDriver>>
@@ -43,7 +43,7 @@ export interface NetworkAgentDeps extends AgentTools {
   /** Interfaces of the instances on this host that are attached to the network. */
   readonly listHosts: (network: Network) => readonly NetworkHost[];
   readonly portsSynced: Promise<void>;
-  readonly keepPolicies: KeepPolicies;
+  readonly reconcilePolicies: ReconcilePolicies;
   /** Returns an additional message for a created network. */
   readonly remarkOn?: (
     stored: Network,
@@ -71,7 +71,7 @@ export function createNetworkAgent(deps: NetworkAgentDeps): Reconcile {
     create: (stored, record, signal) =>
       createNetwork(deps, stored, record, signal).catch(async (error: unknown) => {
         // Instances go on while a tunnel or dnsmasq fails, so an ACL that was tightened must not wait for that.
-        if (record !== undefined) await Promise.allSettled([deps.keepPolicies(stored, signal)]);
+        if (record !== undefined) await Promise.allSettled([deps.reconcilePolicies(stored, signal)]);
         throw error;
       }),
     tearDown: (name, record, signal) => tearDownNetwork(deps.drivers, name, record, signal),
@@ -92,7 +92,16 @@ export async function tearDownNetwork(
 }
 
 async function createNetwork(
-  { drivers, keepPolicies, listHosts, logger, memberName, portsSynced, records, remarkOn }: NetworkAgentDeps,
+  {
+    drivers,
+    reconcilePolicies,
+    listHosts,
+    logger,
+    memberName,
+    portsSynced,
+    records,
+    remarkOn,
+  }: NetworkAgentDeps,
   stored: Network,
   record: NetworkRecord | undefined,
   signal: AbortSignal,
@@ -114,7 +123,7 @@ async function createNetwork(
   }
   // Made before another network turned out to have its subnet: now it is without, and the other's works.
   if (!isAllocated(stored)) return { name: memberName, state: 'Pending', message: subnetWait };
-  // An empty cache would make all cards look gone, and take their routes.
+  // An empty cache would make all NICs look gone, and take their routes.
   if (spansMembers(stored)) await orAborted(portsSynced, signal);
   for (const step of planHosts(spec, listHosts(stored), observed)) {
     await driver.apply(spec, step, signal).catch((error: unknown) => {
@@ -123,7 +132,7 @@ async function createNetwork(
       logger.warn({ network: name, cause: describeError(error) }, 'cannot assign an instance its address');
     });
   }
-  await keepPolicies(stored, signal);
+  await reconcilePolicies(stored, signal);
   return { name: memberName, state: 'Created', ...(await remarkOn?.(stored, spec, signal)) };
 }
 

@@ -3,7 +3,7 @@ import type { NetworkRef } from './driver.ts';
 
 const prefix = '# of network ';
 
-/** A comment for the files of a card: it keeps its id, and so their names, when it is put on another network. */
+/** A comment for the files of a NIC: it keeps its id, and so their names, when it is put on another network. */
 export function markOf({ name }: Pick<NetworkRef, 'name'>): string {
   return prefix + name;
 }

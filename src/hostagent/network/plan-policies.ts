@@ -2,48 +2,48 @@ import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { spansMembers } from '../../api/network/network.ts';
-import { cardOfPort } from '../../api/policy/card-of-port.ts';
+import { nicOfPort } from '../../api/policy/nic-of-port.ts';
 import { compilePolicy, isGuarded, type PolicySources } from '../../api/policy/compile-policy.ts';
-import type { PolicyCard } from '../../api/policy/compiled-policy.ts';
+import type { PolicyNic } from '../../api/policy/compiled-policy.ts';
 import { compileForwards, isServed } from '../../api/policy/forwards.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { NetworkPolicies } from './policies.ts';
 
-export interface PolicyWorld extends Omit<PolicySources, 'cards' | 'networkAcls'> {
+export interface PolicyWorld extends Omit<PolicySources, 'nics' | 'networkAcls'> {
   readonly memberName: string;
   /** The forwards of all networks, like the ports. */
   readonly forwards: readonly NetworkForward[];
   readonly ports: readonly NetworkPort[];
 }
 
-/** What a member with these cards has to carry out for a bridge; undefined for nothing, which is found cheaply. */
+/** What a member with these NICs has to carry out for a bridge; undefined for nothing, which is found cheaply. */
 export function planPolicies(
   network: Network,
-  local: readonly PolicyCard[],
+  local: readonly PolicyNic[],
   world: PolicyWorld,
 ): NetworkPolicies | undefined {
   const sources = { ...world, networkAcls: network.spec.acls ?? [] };
   const served = world.forwards.filter((forward) => isServed(forward, network));
-  if (served.length === 0 && !local.some((card) => isGuarded(card, sources))) return undefined;
+  if (served.length === 0 && !local.some((nic) => isGuarded(nic, sources))) return undefined;
   const localIds = new Set(local.map(({ id }) => id));
   const ports = world.ports.filter(({ spec }) => spec.network === network.metadata.name);
   const far = ports
     .filter(({ metadata }) => !localIds.has(metadata.name))
-    .map((port) => cardOfPort(port, network));
-  const cards = [...local, ...far];
+    .map((port) => nicOfPort(port, network));
+  const nics = [...local, ...far];
   // On a bridge of its own a member reaches no target of another: the way there is by the world outside.
   const elsewhere = new Set(served.filter(({ status }) => status?.targets?.length).map(keyOf));
-  const forwards = compileForwards(network, served, cards).filter(
+  const forwards = compileForwards(network, served, nics).filter(
     ({ key, targets }) => targets.length > 0 || spansMembers(network) || !elsewhere.has(key),
   );
-  const targets = new Set(forwards.flatMap((forward) => forward.targets.map(({ card }) => card)));
-  const acls = compilePolicy({ ...sources, cards }, [...local, ...far.filter(({ id }) => targets.has(id))]);
+  const targets = new Set(forwards.flatMap((forward) => forward.targets.map(({ nic }) => nic)));
+  const acls = compilePolicy({ ...sources, nics }, [...local, ...far.filter(({ id }) => targets.has(id))]);
   if (acls.groups.length + forwards.length === 0) return undefined;
   const memberAddresses = (network.status?.nodes ?? [])
     .flatMap(({ ipv4Address, ipv6Address }) => [ipv4Address, ipv6Address])
     .filter((address) => address !== undefined);
-  const farCards = new Set(
+  const farNics = new Set(
     ports.flatMap(({ metadata, spec }) => (spec.member === world.memberName ? [] : metadata.name)),
   );
-  return { acls, forwards, farCards, memberAddresses };
+  return { acls, forwards, farNics, memberAddresses };
 }

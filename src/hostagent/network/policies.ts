@@ -1,10 +1,10 @@
-import type { CompiledPolicy, PolicyCard } from '../../api/policy/compiled-policy.ts';
+import type { CompiledPolicy, PolicyNic } from '../../api/policy/compiled-policy.ts';
 import type { CompiledForward } from '../../api/policy/forwards.ts';
 
-/** Whose a card is, as far as ACLs and forwards ask. */
-export type CardOwner = Pick<PolicyCard, 'acls' | 'instance' | 'labels' | 'namespace'>;
+/** Whose a NIC is, as far as ACLs and forwards ask. */
+export type NicOwner = Pick<PolicyNic, 'acls' | 'instance' | 'labels' | 'namespace'>;
 
-export interface LocalCard extends PolicyCard {
+export interface LocalNic extends PolicyNic {
   readonly hwaddr: string;
   readonly routes: readonly string[];
 }
@@ -15,10 +15,10 @@ export interface NetworkPolicies {
   readonly acls: CompiledPolicy;
   readonly forwards: readonly CompiledForward[];
   /** NICs whose ports belong to other members, even if they still have an address here after a move. */
-  readonly farCards: ReadonlySet<string>;
+  readonly farNics: ReadonlySet<string>;
   /** The members' own addresses in a network that spans them. */
   readonly memberAddresses: readonly string[];
 }
 
-/** Gets the cards that have their addresses on this member. Answers undefined where there is nothing to carry out. */
-export type PlanPolicies = (cards: readonly LocalCard[]) => NetworkPolicies | undefined;
+/** Gets the NICs that have their addresses on this member. Answers undefined where there is nothing to carry out. */
+export type PlanPolicies = (nics: readonly LocalNic[]) => NetworkPolicies | undefined;

@@ -33,7 +33,7 @@ const probe = `table netdev muster.probe {
 }
 `;
 
-// By the file of a card, for the guards of all drivers: its next network may take it while the former lets it go.
+// By the file of a NIC, for the guards of all drivers: its next network may take it while the former lets it go.
 const turns = new Turns();
 
 export function createPortGuard(commands: CommandRunner, directory: string): PortGuard {

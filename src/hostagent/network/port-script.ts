@@ -5,7 +5,7 @@ import { readText } from '../exec/read-text.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 
 /**
- * What connects a card that has no bridge. It runs whenever the host's end appears, also when a container reboots while musterd
+ * What connects a NIC that has no bridge. It runs whenever the host's end appears, also when a container reboots while musterd
  * is away: after the rules of the port are loaded, and while that end is still down, so its last duty is to bring it up. `$1` is
  * the first process of a container, whose own end is up by then; it is empty for a machine. It may run twice.
  */
@@ -35,7 +35,7 @@ export function portScriptCommand(portsDirectory: string, id: string, pid?: stri
 }
 
 /**
- * Where that script may leave another, which undoes what it has done and then removes itself. It runs when the card is unplugged,
+ * Where that script may leave another, which undoes what it has done and then removes itself. It runs when the NIC is unplugged,
  * and when a container has ended: then `$1` is the path of its network namespace.
  */
 export function portUndoOf(portsDirectory: string, id: string): string {

@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { physicalName } from '../../api/network/ovn.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { TlsFiles } from './credentials.ts';
-import { control, findDaemon, keepDaemon, stopDaemon, type OvnTools } from './daemons.ts';
+import { control, findDaemon, ensureDaemon, stopDaemon, type OvnTools } from './daemons.ts';
 import { findHostDaemon, formatMarks, integrationBridge, type Switch } from './open-switch.ts';
 
-export interface ChassisWish {
+export interface DesiredChassis {
   readonly memberName: string;
   /** The ID of the databases that Muster runs. Absent for external ones. */
   readonly id?: string | undefined;
@@ -22,30 +22,30 @@ const mappingsMark = 'ovn-bridge-mappings';
 const settingMarks = ['ovn-remote', 'ovn-encap-type', 'ovn-encap-ip', 'ovn-bridge-datapath-type', ownMark];
 
 /** Makes the switch a chassis of OVN, and answers its name. One that the host has made so stays as it is. */
-export async function keepChassis(
+export async function reconcileChassis(
   tools: OvnTools,
   vswitch: Switch,
-  wish: ChassisWish,
+  desired: DesiredChassis,
   signal: AbortSignal,
 ): Promise<string> {
-  const { tls, id } = wish;
+  const { tls, id } = desired;
   const marks = await readMarks(vswitch, signal);
   const isForeign = marks.has('ovn-remote') && !marks.has(ownMark);
   if (isForeign && id !== undefined) {
     const remedy = 'set its databases in spec.ovn of the Cluster, or unset ovn-remote';
     throw new HostError('InUse', `Open vSwitch on this host belongs to another OVN deployment; ${remedy}`);
   }
-  const name = marks.get('system-id') ?? `${wish.memberName}-${randomBytes(4).toString('hex')}`;
+  const name = marks.get('system-id') ?? `${desired.memberName}-${randomBytes(4).toString('hex')}`;
   const revision = `${id ?? 'external'} ${tls?.digest ?? ''}`;
   const settings = {
     'system-id': name,
-    'ovn-remote': wish.southbound.join(),
+    'ovn-remote': desired.southbound.join(),
     'ovn-encap-type': 'geneve',
-    'ovn-encap-ip': wish.tunnelAddress,
+    'ovn-encap-ip': desired.tunnelAddress,
     'ovn-bridge-datapath-type': vswitch.datapathType,
     [ownMark]: revision,
   };
-  const wanted = { ...(isForeign ? {} : settings), [mappingsMark]: mergeMappings(marks, wish.mappings) };
+  const wanted = { ...(isForeign ? {} : settings), [mappingsMark]: mergeMappings(marks, desired.mappings) };
   const hostsPid = vswitch.isHosts ? await findHostDaemon(hostsController) : undefined;
   if (Object.entries(wanted).some(([key, value]) => marks.get(key) !== value)) {
     const own = [
@@ -64,7 +64,7 @@ export async function keepChassis(
       [...(isForeign ? [] : own), ['set', 'Open_vSwitch', '.', ...formatMarks(wanted)]],
       signal,
     );
-    // It would take databases that were founded anew for stale copies of the old ones.
+    // It would take databases that were founded again for stale copies of the old ones.
     if (hostsPid !== undefined && !isForeign && marks.get(ownMark) !== revision) {
       const args = [
         '--timeout=10',
@@ -78,7 +78,7 @@ export async function keepChassis(
   else if (!isForeign) {
     const { runDirectory: switchDirectory } = vswitch;
     const args = [`unix:${switchDirectory}/db.sock`];
-    await keepDaemon(
+    await ensureDaemon(
       tools,
       { name: 'controller', program: 'ovn-controller', args, revision, switchDirectory },
       signal,

@@ -14,7 +14,7 @@ export interface TlsFiles {
 }
 
 /** Made here, and never sent anywhere: the controllers sign its public half. */
-export async function keepOwnKey(directory: string): Promise<{ keyPem: string; publicKeyPem: string }> {
+export async function ensureOwnKey(directory: string): Promise<{ keyPem: string; publicKeyPem: string }> {
   const path = join(directory, 'member.key');
   let keyPem = await readText(path);
   if (keyPem === '') {
@@ -25,7 +25,7 @@ export async function keepOwnKey(directory: string): Promise<{ keyPem: string; p
   return { keyPem, publicKeyPem: createPublicKey(keyPem).export({ type: 'spki', format: 'pem' }).toString() };
 }
 
-export async function keepTlsFiles(
+export async function ensureTlsFiles(
   directory: string,
   { keyPem, certPem, caPem }: OvnCredentials,
 ): Promise<TlsFiles> {

@@ -30,7 +30,7 @@ const controller = 'controller';
 const logBytes = 10 * 2 ** 20;
 
 /** The daemons outlive musterd, and are found again by their pid files. Answers the id of its process. */
-export async function keepDaemon(tools: OvnTools, daemon: Daemon, signal: AbortSignal): Promise<number> {
+export async function ensureDaemon(tools: OvnTools, daemon: Daemon, signal: AbortSignal): Promise<number> {
   const { commands, directory } = tools;
   const { name, args, revision, switchDirectory = directory } = daemon;
   const file = (ending: string): string => join(directory, `${name}.${ending}`);

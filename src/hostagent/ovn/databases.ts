@@ -7,11 +7,11 @@ import { isThere } from '../../base/is-there.ts';
 import { readText } from '../exec/read-text.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { TlsFiles } from './credentials.ts';
-import { control, findDaemon, keepDaemon, stopDaemon, type OvnTools } from './daemons.ts';
+import { control, findDaemon, ensureDaemon, stopDaemon, type OvnTools } from './daemons.ts';
 import { findSchema } from './open-switch.ts';
 import { parseRaftStatus, type RaftStatus } from './raft-status.ts';
 
-export interface DatabaseWish {
+export interface DesiredDatabase {
   readonly id: string;
   readonly own: ClusterStatusOvnDatabase;
   /** The addresses of all members that should run the databases. */
@@ -28,42 +28,42 @@ const leaveMs = 5_000;
 const backupEveryMs = 24 * 3_600_000;
 
 /** Runs this member's servers of both databases, and northd. Answers undefined until they are part of the whole. */
-export async function keepDatabases(
+export async function reconcileDatabases(
   tools: OvnTools,
-  wish: DatabaseWish,
+  desired: DesiredDatabase,
   signal: AbortSignal,
 ): Promise<MemberStatusOvnDatabase | undefined> {
-  const { id, own, addresses, tls } = wish;
-  const seatFile = join(folderOf(tools), 'seat');
+  const { id, own, addresses, tls } = desired;
+  const seatFile = join(directoryOf(tools), 'seat');
   const seat = `${id} ${own.address} ${own.since}`;
   if ((await readText(seatFile)) !== seat) {
     await removeDatabases(tools, signal);
-    await mkdir(folderOf(tools), { recursive: true, mode: 0o700 });
+    await mkdir(directoryOf(tools), { recursive: true, mode: 0o700 });
     await writeFileAtomic(seatFile, seat);
   }
   const states: RaftStatus[] = [];
-  for (const database of both) states.push(await keepServer(tools, database, wish, signal));
+  for (const database of both) states.push(await reconcileServer(tools, database, desired, signal));
   const remotes = (database: OvnDatabase) =>
     addresses.map((one) => formatRemote(one, ovnDatabases[database].port)).join();
   const args = [`--ovnnb-db=${remotes('northbound')}`, `--ovnsb-db=${remotes('southbound')}`, ...tls.args];
-  await keepDaemon(tools, { name: 'northd', program: 'ovn-northd', args, revision: tls.digest }, signal);
+  await ensureDaemon(tools, { name: 'northd', program: 'ovn-northd', args, revision: tls.digest }, signal);
   if (!states.every(({ isConnected }) => isConnected)) return undefined;
   return { since: own.since, servers: [...new Set(states.flatMap(({ servers }) => servers))].toSorted() };
 }
 
-async function keepServer(
+async function reconcileServer(
   tools: OvnTools,
   database: OvnDatabase,
-  wish: DatabaseWish,
+  desired: DesiredDatabase,
   signal: AbortSignal,
 ): Promise<RaftStatus> {
   const { schema, port, raftPort } = ovnDatabases[database];
-  const { own, retired, tls } = wish;
-  const file = join(folderOf(tools), `${database}.db`);
-  if (!(await isThere(file))) await makeFile(tools, database, file, wish, signal);
+  const { own, retired, tls } = desired;
+  const file = join(directoryOf(tools), `${database}.db`);
+  if (!(await isThere(file))) await makeFile(tools, database, file, desired, signal);
   const listener = formatRemote(own.address, port).replace(/^ssl:(.*):(\d+)$/, 'pssl:$2:$1');
   const args = [`--remote=p${socketOf(tools, database)}`, `--remote=${listener}`, ...tls.args, file];
-  await keepDaemon(tools, { name: database, program: 'ovsdb-server', args, revision: tls.digest }, signal);
+  await ensureDaemon(tools, { name: database, program: 'ovsdb-server', args, revision: tls.digest }, signal);
   const status = await readStatus(tools, database, signal);
   const gone = status.servers.find((address) => retired.includes(address) && address !== own.address);
   if (status.isLeader && gone !== undefined)
@@ -75,7 +75,7 @@ async function makeFile(
   tools: OvnTools,
   database: OvnDatabase,
   file: string,
-  { own, addresses }: DatabaseWish,
+  { own, addresses }: DesiredDatabase,
   signal: AbortSignal,
 ): Promise<void> {
   const { schema, raftPort } = ovnDatabases[database];
@@ -123,7 +123,7 @@ export async function maintainDatabases(tools: OvnTools, signal: AbortSignal): P
 
 /** Takes leave where somebody listens: otherwise the others count on this server until they are told. */
 export async function removeDatabases(tools: OvnTools, signal: AbortSignal): Promise<void> {
-  if (!(await isThere(folderOf(tools)))) return;
+  if (!(await isThere(directoryOf(tools)))) return;
   await stopDaemon(tools, 'northd', signal);
   for (const database of both) {
     if ((await findDaemon(tools, database)) !== undefined)
@@ -131,8 +131,8 @@ export async function removeDatabases(tools: OvnTools, signal: AbortSignal): Pro
     await stopDaemon(tools, database, signal);
   }
   // First, so that what a removal that is cut short leaves is never taken for whole.
-  await rm(join(folderOf(tools), 'seat'), { force: true });
-  await rm(folderOf(tools), { recursive: true, force: true });
+  await rm(join(directoryOf(tools), 'seat'), { force: true });
+  await rm(directoryOf(tools), { recursive: true, force: true });
 }
 
 async function leave(tools: OvnTools, database: OvnDatabase, signal: AbortSignal): Promise<void> {
@@ -151,7 +151,7 @@ async function readStatus(tools: OvnTools, database: OvnDatabase, signal: AbortS
   );
 }
 
-function folderOf({ directory }: OvnTools): string {
+function directoryOf({ directory }: OvnTools): string {
   return join(directory, 'databases');
 }
 

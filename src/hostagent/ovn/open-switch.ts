@@ -2,7 +2,7 @@ import { readlink, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isThere } from '../../base/is-there.ts';
 import { readText } from '../exec/read-text.ts';
-import { findDaemon, keepDaemon, type OvnTools } from './daemons.ts';
+import { findDaemon, ensureDaemon, type OvnTools } from './daemons.ts';
 
 /** A running Open vSwitch. */
 export interface Switch {
@@ -47,7 +47,7 @@ export async function findHostSwitch(tools: OvnTools, hasModule: boolean): Promi
   return describe(tools, { runDirectory: hostsDirectory, isHosts: true, datapathType, pid });
 }
 
-export async function keepOwnSwitch(
+export async function ensureOwnSwitch(
   tools: OvnTools,
   hasModule: boolean,
   signal: AbortSignal,
@@ -67,13 +67,13 @@ export async function keepOwnSwitch(
     program: 'ovsdb-server',
     args: [`--remote=punix:${socket}`, file],
   };
-  if ((await keepDaemon(tools, server, signal)) !== former) {
+  if ((await ensureDaemon(tools, server, signal)) !== former) {
     if ((await run('ovsdb-client', 'needs-conversion', `unix:${socket}`, schema)).trim() === 'yes')
       await run('ovsdb-client', 'convert', `unix:${socket}`, schema);
     await run('ovs-vsctl', `--db=unix:${socket}`, '--no-wait', 'init');
   }
   const args = [...(hasModule ? [] : ['--disable-system']), `unix:${socket}`];
-  const pid = await keepDaemon(tools, { name: 'vswitchd', program: 'ovs-vswitchd', args }, signal);
+  const pid = await ensureDaemon(tools, { name: 'vswitchd', program: 'ovs-vswitchd', args }, signal);
   const datapathType = hasModule ? 'system' : 'netdev';
   return describe(tools, { runDirectory: directory, isHosts: false, datapathType, pid });
 }

@@ -12,9 +12,9 @@ import type { Informer } from '../../runtime/informer.ts';
 import { commitDraft, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import { networkInterfaceName } from '../network/names.ts';
 import { findOwnIp } from '../member/find-own-ip.ts';
-import { keepOwnKey, keepTlsFiles, type TlsFiles } from './credentials.ts';
+import { ensureOwnKey, ensureTlsFiles, type TlsFiles } from './credentials.ts';
 import { findProgram } from '../exec/find-program.ts';
-import { keepDatabases, maintainDatabases, removeDatabases } from './databases.ts';
+import { reconcileDatabases, maintainDatabases, removeDatabases } from './databases.ts';
 import type { OvnHost } from './ovn-host.ts';
 import type { Uplink } from './uplinks.ts';
 
@@ -51,7 +51,7 @@ export function createOvnAgent(deps: OvnAgentDeps): Reconcile {
     if (cluster.status?.ovn === undefined && !networks.list().some(isOvn)) {
       if (await deps.hasParts()) return { recheckMs: settledMs };
       await ovn.remove(signal);
-      await tell(deps, undefined, signal);
+      await notify(deps, undefined, signal);
       return undefined;
     }
     const pass: Pass = { ...deps, cluster, member, report: {} };
@@ -71,7 +71,11 @@ export function createOvnAgent(deps: OvnAgentDeps): Reconcile {
     if (describeState() !== before) deps.onChange();
     // A look that fails says nothing against a chassis that forwards packets.
     const { chassis, datapath, tunnelAddress, uplinks, publicKey } = member.status?.ovn ?? {};
-    await tell(deps, { ...{ chassis, datapath, tunnelAddress, uplinks, publicKey }, ...pass.report }, signal);
+    await notify(
+      deps,
+      { ...{ chassis, datapath, tunnelAddress, uplinks, publicKey }, ...pass.report },
+      signal,
+    );
     return { recheckMs: isJoining ? joiningMs : settledMs };
   };
 }
@@ -91,10 +95,10 @@ async function keep(pass: Pass, signal: AbortSignal): Promise<boolean> {
     return false;
   }
   const own = databases.find((one) => one.address === report.databaseAddress);
-  const wish = { retired, addresses: databases.map((one) => one.address) };
+  const desired = { retired, addresses: databases.map((one) => one.address) };
   const serve = async (): Promise<void> => {
     if (own === undefined || id === undefined || tls === undefined) await removeDatabases(ovn.tools, signal);
-    else report.database = await keepDatabases(ovn.tools, { ...wish, id, own, tls }, signal);
+    else report.database = await reconcileDatabases(ovn.tools, { ...desired, id, own, tls }, signal);
   };
   // Neither needs the other on this host.
   const [served] = await Promise.allSettled([serve()]);
@@ -107,12 +111,12 @@ async function keep(pass: Pass, signal: AbortSignal): Promise<boolean> {
 }
 
 async function findOwnTls({ ovn, cluster, member, report }: Pass): Promise<TlsFiles | undefined> {
-  const { keyPem, publicKeyPem } = await keepOwnKey(ovn.tools.directory);
+  const { keyPem, publicKeyPem } = await ensureOwnKey(ovn.tools.directory);
   report.publicKey = publicKeyPem;
   const { publicKey, certificate: certPem } = member.status?.ovn ?? {};
   const caPem = cluster.status?.ovn?.authority;
   if (caPem === undefined || certPem === undefined || publicKey !== publicKeyPem) return undefined;
-  return keepTlsFiles(ovn.tools.directory, { keyPem, certPem, caPem });
+  return ensureTlsFiles(ovn.tools.directory, { keyPem, certPem, caPem });
 }
 
 async function findGivenTls(
@@ -121,7 +125,7 @@ async function findGivenTls(
 ): Promise<TlsFiles | undefined> {
   if (!listRemotes(cluster, 'southbound').some((remote) => remote.startsWith('ssl:'))) return undefined;
   const secret = await clusterApi.get(secrets, { namespace: systemNamespace, name: ovnClientSecret }, signal);
-  return keepTlsFiles(ovn.tools.directory, parseClientSecret(secret?.data));
+  return ensureTlsFiles(ovn.tools.directory, parseClientSecret(secret?.data));
 }
 
 function listUplinks(networks: Informer<Network>, memberName: string): readonly Uplink[] {
@@ -141,7 +145,7 @@ function listUplinks(networks: Informer<Network>, memberName: string): readonly 
 }
 
 /** The certificate is the controllers' to write, and void with another key. */
-async function tell(
+async function notify(
   deps: OvnAgentDeps,
   report: MemberStatusOvn | undefined,
   signal: AbortSignal,

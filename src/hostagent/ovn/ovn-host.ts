@@ -9,13 +9,19 @@ import { loadModule } from '../exec/load-module.ts';
 import { HostError } from '../exec/host-error.ts';
 import { dropTable, loadRules } from '../network/nft-table.ts';
 import { listLinks } from '../network/list-links.ts';
-import { keepChassis, removeChassis, type ChassisWish } from './chassis.ts';
+import { reconcileChassis, removeChassis, type DesiredChassis } from './chassis.ts';
 import { findProgram } from '../exec/find-program.ts';
 import { findDaemon, stopDaemon, type OvnTools } from './daemons.ts';
 import { removeDatabases } from './databases.ts';
 import { listTables } from './host-network.ts';
 import { HostSwitchWatch } from './host-switch-watch.ts';
-import { findHostSwitch, hostsDirectory, keepOwnSwitch, switchDaemons, type Switch } from './open-switch.ts';
+import {
+  findHostSwitch,
+  hostsDirectory,
+  ensureOwnSwitch,
+  switchDaemons,
+  type Switch,
+} from './open-switch.ts';
 import {
   buildDetour,
   buildTunnelGuard,
@@ -24,9 +30,9 @@ import {
   makeDetour,
   tunnelBridge,
 } from './tunnels.ts';
-import { keepUplinks, type Uplink } from './uplinks.ts';
+import { reconcileUplinks, type Uplink } from './uplinks.ts';
 
-export interface HostWish extends Omit<ChassisWish, 'mappings'> {
+export interface DesiredHost extends Omit<DesiredChassis, 'mappings'> {
   readonly tunnelAddresses: readonly string[];
   readonly uplinks: readonly Uplink[];
 }
@@ -65,10 +71,10 @@ export class OvnHost {
     await mkdir(this.tools.directory, { recursive: true, mode: 0o700 });
   }
 
-  async keep(wish: HostWish, signal: AbortSignal): Promise<MemberStatusOvn> {
+  async keep(desired: DesiredHost, signal: AbortSignal): Promise<MemberStatusOvn> {
     const { tools } = this;
     const { commands } = tools;
-    const address = wish.tunnelAddress;
+    const address = desired.tunnelAddress;
     const vswitch = await this.openSwitch(signal);
     const [links, tables] = await Promise.all([listLinks(commands, signal), listTables(commands, signal)]);
     const underlay = links
@@ -84,19 +90,19 @@ export class OvnHost {
         `using ${address} as the tunnel endpoint: this host does not have that address; ${remedy}`,
       );
     }
-    const guard = buildTunnelGuard(wish.tunnelAddresses);
+    const guard = buildTunnelGuard(desired.tunnelAddresses);
     if (tables.get(guard.name) !== guard.digest) await loadRules(commands, guard.text, signal);
     // Whoever flushes the host's rules takes those of the ports too.
     if (!tables.has(guard.name)) this.#guardsLoaded += 1;
     const isUserspace = vswitch.datapathType === 'netdev';
     if (isUserspace && tables.get(detourTable) !== buildDetour({ address, underlay }, links, vswitch).digest)
       await makeDetour(tools, vswitch, { address, underlay }, signal);
-    const { working, mappings, problems } = await keepUplinks(
+    const { working, mappings, problems } = await reconcileUplinks(
       { commands, vswitch, links, tables },
-      wish.uplinks,
+      desired.uplinks,
       signal,
     );
-    const chassis = await keepChassis(tools, vswitch, { ...wish, mappings }, signal);
+    const chassis = await reconcileChassis(tools, vswitch, { ...desired, mappings }, signal);
     const largestMtu = underlay.mtu - geneveBytes - (address.includes(':') ? 20 : 0);
     this.state = {
       kind: 'up',
@@ -128,7 +134,7 @@ export class OvnHost {
           'Busy',
           'opening the switch: waiting for the service openvswitch-switch to come back',
         );
-      return keepOwnSwitch(this.tools, hasModule, signal);
+      return ensureOwnSwitch(this.tools, hasModule, signal);
     };
     return this.#turns.take('switch', signal, open);
   }
@@ -143,7 +149,7 @@ export class OvnHost {
     if ((await findProgram('ovs-vswitchd')) !== undefined) {
       const vswitch = await this.openSwitch(signal, { isTemporary: true });
       await removeChassis(tools, vswitch, signal);
-      await keepUplinks(
+      await reconcileUplinks(
         { commands, vswitch, links: await listLinks(commands, signal), tables: new Map() },
         [],
         signal,

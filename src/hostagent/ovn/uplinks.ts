@@ -31,7 +31,7 @@ export interface UplinkReport {
 const parentMark = 'muster-parent';
 
 /** Each uplink has a bridge of the switch, whose own interface leads to the parent. One that fails costs no other. */
-export async function keepUplinks(
+export async function reconcileUplinks(
   deps: UplinkDeps,
   wanted: readonly Uplink[],
   signal: AbortSignal,

@@ -18,6 +18,6 @@ export function locateSnapshot(snapshot: Snapshot): SnapshotRef | undefined {
   const digest = sha256Hex(uid).slice(0, 12);
   const nameOwner = snapshot.spec.of.kind === 'Instance' ? instanceHostName : storageVolumeName;
   const volume = volumeName(nameOwner(namespace, source.name), source.uid);
-  const room = mostBytes - volume.length - `_${digest}`.length;
-  return { volume, snapshot: `${name.slice(0, room)}_${digest}` };
+  const capacity = mostBytes - volume.length - `_${digest}`.length;
+  return { volume, snapshot: `${name.slice(0, capacity)}_${digest}` };
 }

@@ -1,4 +1,4 @@
-import { findCondition, type Saying } from '../../api/conditions.ts';
+import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import { snapshots as resource } from '../../api/generated/resources.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Profile } from '../../api/generated/profile.ts';
@@ -23,7 +23,7 @@ import { ownerOfVolume } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef, VolumeOrigin } from '../storage/driver.ts';
 import { withUnpackLimit } from '../storage/content/unpack-limit.ts';
-import type { DiskRoom } from '../storage/room-for-disk.ts';
+import type { DiskSpace } from '../storage/space-for-disk.ts';
 import { contentSizeOf } from '../volume/size-volume.ts';
 import { isVolumeHeld, type HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
@@ -66,7 +66,7 @@ export function createSnapshotAgent(deps: SnapshotAgentDeps): Reconcile {
       return await (isDeleted ? remove : keep)(deps, { stored, place, wake }, signal);
     } catch (error) {
       signal.throwIfAborted();
-      await tell(
+      await report(
         deps,
         stored,
         {
@@ -96,25 +96,25 @@ async function keep(
   const pool = await findPool(deps, stored, place);
   if (pool === undefined) {
     const message = `${stored.spec.of.name} has no disk on this member yet`;
-    await tell(deps, stored, { status: 'False', reason: 'NoDisk', message }, signal);
+    await report(deps, stored, { status: 'False', reason: 'NoDisk', message }, signal);
     return { recheckMs: progressRecheckMs };
   }
   if (!isBeingTaken(deps, stored, place) && (await deps.disks.hasSnapshot(pool, place, signal))) {
-    await tell(deps, stored, { status: 'True', reason: 'Taken', message: '' }, signal);
+    await report(deps, stored, { status: 'True', reason: 'Taken', message: '' }, signal);
     return { recheckMs: resyncMs };
   }
   if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
   if (stored.status?.takenAt !== undefined || stored.spec.renamedFrom !== undefined) {
     // Another one would hold what the disk is now, and nobody would see the difference.
     const message = `it was taken, but is missing from pool ${pool}; it is lost unless its disk comes back`;
-    await tell(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);
+    await report(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);
     return { recheckMs: resyncMs };
   }
   const doing = describeTaking(stored);
   const image = (await findForeignOrigin(deps, stored, place)) ?? (await findImage(deps, stored));
   if (image === 'missing') {
     const message = `image ${stored.spec.image ?? ''} is not on this member`;
-    await tell(deps, stored, { status: 'False', reason: 'ImageNotHere', message }, signal);
+    await report(deps, stored, { status: 'False', reason: 'ImageNotHere', message }, signal);
     return { recheckMs: progressRecheckMs };
   }
   const disk = image === undefined ? await nameDisk(deps, stored, pool, place.volume, signal) : undefined;
@@ -131,7 +131,7 @@ async function keep(
   });
   // A further try does not hide why the last one failed, until it gets somewhere.
   if (message !== doing || findCondition(stored.status, readyCondition)?.reason !== 'Failed')
-    await tell(deps, stored, { status: 'False', reason: 'Taking', message }, signal);
+    await report(deps, stored, { status: 'False', reason: 'Taking', message }, signal);
   return { recheckMs: progressRecheckMs };
 }
 
@@ -168,7 +168,7 @@ async function findImage(
 function findSize(
   { placed, profiles, volumes }: SnapshotAgentDeps,
   snapshot: Snapshot,
-): DiskRoom | undefined {
+): DiskSpace | undefined {
   const { kind, name } = snapshot.spec.of;
   const volume = kind === 'StorageVolume' ? volumes.get(keyBeside(snapshot, name)) : undefined;
   if (volume !== undefined) return contentSizeOf(volume.spec);
@@ -273,10 +273,10 @@ async function remove(
   return undefined;
 }
 
-async function tell(
+async function report(
   deps: SnapshotAgentDeps,
   stored: Snapshot,
-  ready: Saying,
+  ready: ConditionText,
   signal: AbortSignal,
 ): Promise<void> {
   const { clock, events } = deps;

@@ -1,4 +1,4 @@
-import type { Saying } from '../../api/conditions.ts';
+import type { ConditionText } from '../../api/conditions.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
@@ -14,14 +14,14 @@ interface PromoteDeps extends Pick<AgentTools, 'clusterApi'> {
   readonly records: RecordStore<VolumeRecord>;
 }
 
-const underWay: Saying = { status: 'False', reason: 'Moving', message: 'promoting its standby copy' };
+const underWay: ConditionText = { status: 'False', reason: 'Moving', message: 'promoting its standby copy' };
 
 /** Makes the standby copy the volume, after its user was healed to this member. Undefined when that is done, or not asked for. */
 export async function promoteVolume(
   deps: PromoteDeps,
   stored: StorageVolume,
   signal: AbortSignal,
-): Promise<Saying | undefined> {
+): Promise<ConditionText | undefined> {
   const { disks, records } = deps;
   const { epoch, healed, restored } = stored.status ?? {};
   if (healed === undefined || healed.epoch !== epoch) return undefined;

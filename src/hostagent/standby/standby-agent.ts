@@ -96,7 +96,7 @@ async function refresh(
   const { kind, message = '' } = await fetches.ensure(key, {
     id: round.at,
     isLast: false,
-    work: (_tell, until) => fetchCopy(deps, stored, round, until),
+    work: (_report, until) => fetchCopy(deps, stored, round, until),
     wake: () => deps.wake(key),
     end: () => Promise.resolve(),
   });

@@ -17,17 +17,17 @@ export function sealedIn(directory: string, words: readonly string[]): Command {
 }
 
 /** Has what `withBorrowed` shows, as its `rootfs/`. */
-export const borrowedFolder = '/run';
+export const borrowedDirectory = '/run';
 
-/** The same command, which can read a folder as another process has it. */
+/** The same command, which can read a directory as another process has it. */
 export function withBorrowed<T extends Pick<Command, 'args' | 'program'>>(
-  { pid, folder }: { readonly pid: number; readonly folder: string },
+  { pid, directory }: { readonly pid: number; readonly directory: string },
   command: T,
 ): T {
   return {
     ...command,
     program: diskProgram,
-    args: ['borrow', `${pid}`, folder, command.program, ...command.args],
+    args: ['borrow', `${pid}`, directory, command.program, ...command.args],
   };
 }
 
@@ -41,7 +41,7 @@ export function showAs(...showing: Showing): Command {
 
 /**
  * Like `showAs`, and no link in the directory is followed. A command that walks through a disk in use also sees the host's files,
- * and root inside can replace a folder by a link to them between two of its steps.
+ * and root inside can replace a directory by a link to them between two of its steps.
  */
 export function showWithoutLinks(...showing: Showing): Command {
   return wrap('confine', showing);

@@ -1,8 +1,8 @@
 import type { Readable } from 'node:stream';
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
-import type { Tell } from '../jobs.ts';
+import type { ReportProgress } from '../jobs.ts';
 import type { ForeignOrigin, Reception, TransferCall } from '../transfer/volume-transfer.ts';
-import type { DiskRoom } from './room-for-disk.ts';
+import type { DiskSpace } from './space-for-disk.ts';
 
 /**
  * The interface of a storage backend. Drivers observe and act; `plan.ts` decides. Every access to a pool's disk is a
@@ -21,13 +21,13 @@ export interface StorageDriver {
   measure(pool: PoolRef, signal: AbortSignal): Promise<PoolUsage>;
 
   /** Applies one step, and reports the progress of a long one. Idempotent. */
-  apply(pool: PoolRef, step: StorageStep, signal: AbortSignal, tell?: Tell): Promise<void>;
+  apply(pool: PoolRef, step: StorageStep, signal: AbortSignal, report?: ReportProgress): Promise<void>;
 
   /** Serves one call of another member's `receive`, which may use another driver. */
   send(pool: PoolRef, sending: Sending, signal: AbortSignal): AsyncIterable<Buffer>;
 
   /** Fetches a volume with its snapshots. The volume gets its name only once it is complete and flushed. */
-  receive(pool: PoolRef, reception: Reception, signal: AbortSignal, tell: Tell): Promise<void>;
+  receive(pool: PoolRef, reception: Reception, signal: AbortSignal, report: ReportProgress): Promise<void>;
 
   /** The root file system of a snapshot as a gzipped tarball. Absent where there are no files. */
   readonly pack?: (pool: PoolRef, snapshot: SnapshotRef, signal: AbortSignal) => Promise<Readable>;
@@ -36,7 +36,12 @@ export interface StorageDriver {
   readonly grow?: (pool: PoolRef, sizeBytes: number, signal: AbortSignal) => Promise<void>;
 
   /** Ensures that a volume can hold a VM's disk. Repeated calls are cheap. Absent if volumes grow on demand. */
-  readonly makeRoom?: (pool: PoolRef, volume: string, room: DiskRoom, signal: AbortSignal) => Promise<void>;
+  readonly ensureSpace?: (
+    pool: PoolRef,
+    volume: string,
+    capacity: DiskSpace,
+    signal: AbortSignal,
+  ) => Promise<void>;
 }
 
 export interface Sending {
@@ -61,7 +66,7 @@ type SettingKey = 'btrfs' | 'ceph' | 'cephfs' | 'lvm' | 'takeOver' | 'volumeSize
 
 export type StorageStep =
   /**
-   * Only in an empty place, and never again once it was made: a pool that is gone is missed, not made anew. The size is
+   * Only in an empty place, and never again once it was made: a pool that is gone is missed, not recreated. The size is
    * that of a file that is made for it.
    */
   | { readonly action: 'createPool'; readonly sizeBytes?: number }
@@ -77,7 +82,7 @@ export type StorageStep =
   | { readonly action: 'attachVolume'; readonly name: string; readonly isTakeover?: boolean }
   /** All is written, and another member may attach it. `Busy` while something uses it. Also of one that is gone, or was taken over. */
   | { readonly action: 'detachVolume'; readonly name: string }
-  /** The volume begins anew and keeps its snapshots. It is as it was until the new one is whole; nothing may use it meanwhile. */
+  /** The volume begins again and keeps its snapshots. It is as it was until the new one is whole; nothing may use it meanwhile. */
   | {
       readonly action: 'rebuildVolume';
       readonly volume: string;

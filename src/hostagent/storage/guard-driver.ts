@@ -60,21 +60,21 @@ export function guardStorageDriver(driver: StorageDriver, clock: Clock): Storage
     defaultSource: (directory, pool) => driver.defaultSource(directory, pool),
     observe: (pool, signal) => look(pool, () => driver.observe(pool, signal)),
     measure: (pool, signal) => look(pool, () => driver.measure(pool, signal)),
-    async apply(pool, step, signal, tell) {
+    async apply(pool, step, signal, report) {
       using work = begin(pool, signal);
-      await driver.apply(pool, step, work.signal, tell);
+      await driver.apply(pool, step, work.signal, report);
     },
     async *send(pool, sending, signal) {
       using work = begin(pool, signal);
       yield* driver.send(pool, sending, work.signal);
     },
-    async receive(pool, reception, signal, tell) {
+    async receive(pool, reception, signal, report) {
       using work = begin(pool, signal);
-      await driver.receive(pool, reception, work.signal, tell);
+      await driver.receive(pool, reception, work.signal, report);
     },
     ...(driver.pack === undefined ? {} : { pack: driver.pack }),
     ...(driver.grow === undefined ? {} : { grow: driver.grow }),
-    ...(driver.makeRoom === undefined ? {} : { makeRoom: driver.makeRoom }),
+    ...(driver.ensureSpace === undefined ? {} : { ensureSpace: driver.ensureSpace }),
   };
 }
 

@@ -3,9 +3,9 @@ import type { PoolObservation, PoolRef, StorageStep } from './driver.ts';
 /** What the member's part of a pool needs before volumes can be made in it. */
 export function planPool(
   observed: PoolObservation,
-  wish: { readonly sizeBytes?: number } = {},
+  desired: { readonly sizeBytes?: number } = {},
 ): readonly StorageStep[] {
-  if (!observed.exists) return [{ action: 'createPool', ...wish }];
+  if (!observed.exists) return [{ action: 'createPool', ...desired }];
   return observed.hasLeftovers ? [{ action: 'removeLeftovers' }] : [];
 }
 

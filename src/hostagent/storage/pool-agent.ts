@@ -14,7 +14,7 @@ import { locatePool, type LocatedPool, type StorageDrivers } from './locate-pool
 import { reportHealth, type HealthDeps } from './health/report-health.ts';
 import { explainMissing, listTraces, planPool } from './plan.ts';
 import { findOrphans } from './shared/find-orphans.ts';
-import { judgeDuty, waitsForGuests } from './shared/pool-duty.ts';
+import { evaluateDuty, waitsForGuests } from './shared/pool-duty.ts';
 
 /** This host's record of a pool. Its source does not change with the object. */
 export interface PoolRecord extends Omit<PoolRef, 'name'> {
@@ -52,12 +52,13 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
     informer: deps.pools,
     records: deps.records,
     isUsedHere: (stored) => waitsForGuests(stored, deps.memberName),
-    create: (stored, record, signal) => keepPool(deps, stored, record, signal),
+    create: (stored, record, signal) => reconcilePool(deps, stored, record, signal),
     async tearDown(name, record, signal) {
       if (isSharedDriver(record.driver) && record.isBeingMade !== true)
         await requireEmpty(locatePool(deps.drivers, name, record), signal);
       const stored = deps.pools.get(name);
-      const isForAll = stored?.metadata.uid === record.uid && judgeDuty(stored, deps.memberName) === 'keeper';
+      const isForAll =
+        stored?.metadata.uid === record.uid && evaluateDuty(stored, deps.memberName) === 'keeper';
       // Its settings cannot be changed: with a mistake in them it would stay for good.
       if (isSharedDriver(record.driver) && record.isBeingMade === true && stored?.status?.made !== true)
         await giveUpPlace(deps, name, { ...record, isForAll }, signal);
@@ -87,7 +88,7 @@ export async function tearDownPool(
   );
 }
 
-async function keepPool(
+async function reconcilePool(
   deps: PoolAgentDeps,
   stored: StoragePool,
   known: PoolRecord | undefined,
@@ -129,7 +130,7 @@ async function keepPool(
     ...roundUsage(usage, told),
     ...(await reportHealth(deps, stored, usage, signal)),
     ...ofSize,
-    ...sayMoved(source, wanted),
+    ...describeMoved(source, wanted),
   };
 }
 
@@ -138,7 +139,7 @@ function findAwaited({ ceph, memberName }: PoolAgentDeps, stored: StoragePool): 
   if (waitsForEntries && members.every(({ name }) => name !== memberName))
     return 'for its entry in spec.members, which "muster cloud add" writes';
   if (usesManagedCeph(stored) && !ceph.isReady()) return 'until the CephCluster is ready';
-  return judgeDuty(stored, memberName) === 'guest' ? 'until another member has created it' : undefined;
+  return evaluateDuty(stored, memberName) === 'guest' ? 'until another member has created it' : undefined;
 }
 
 /** A pool that cannot have its new size works on, and says why. */
@@ -166,7 +167,7 @@ async function tidy(
   signal: AbortSignal,
 ): Promise<void> {
   for (const { name, isSevered } of observed.volumes) if (isSevered === true) deps.onSevered?.(name);
-  const duty = judgeDuty(stored, deps.memberName);
+  const duty = evaluateDuty(stored, deps.memberName);
   const names = duty === 'guest' ? [] : observed.volumes.map(({ name }) => name);
   deps.onVolumes(
     pool.name,
@@ -204,13 +205,13 @@ interface WantedPool {
 async function converge(
   { logger }: PoolAgentDeps,
   driver: StorageDriver,
-  { pool, isMade, ...wish }: WantedPool,
+  { pool, isMade, ...desired }: WantedPool,
   signal: AbortSignal,
 ): Promise<PoolObservation & { readonly usage: PoolUsage }> {
   try {
     const observed = await (isMade ? findMade(driver, pool, signal) : driver.observe(pool, signal));
     const faults: string[] = [];
-    for (const step of planPool(observed, wish)) {
+    for (const step of planPool(observed, desired)) {
       await driver.apply(pool, step, signal).catch((error: unknown) => {
         if (step.action !== 'removeLeftovers' || signal.aborted || isHostError(error, 'Timeout')) throw error;
         logger.warn({ err: error, pool: pool.name }, 'cannot remove leftovers from a pool');
@@ -244,7 +245,7 @@ function sizeOf({ spec: { size } }: StoragePool): Pick<WantedPool, 'sizeBytes'> 
   return size === undefined ? {} : { sizeBytes: parseBytes(size) };
 }
 
-function sayMoved(source: string, wanted: string | undefined): Pick<StoragePoolStatusMember, 'message'> {
+function describeMoved(source: string, wanted: string | undefined): Pick<StoragePoolStatusMember, 'message'> {
   if (wanted === undefined || wanted === source) return {};
   return { message: `stays at ${source}: an existing pool cannot be moved to ${wanted}` };
 }

@@ -26,10 +26,10 @@ export interface PoolFiles {
 }
 
 export const markFile = '.muster-pool';
-export const volumesFolder = 'instances';
+export const volumesDirectory = 'instances';
 
 export function volumesOf({ source }: PoolRef): string {
-  return join(source, volumesFolder);
+  return join(source, volumesDirectory);
 }
 
 const answerMs = 10_000;

@@ -1,11 +1,11 @@
-import { sayBytes } from '../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../api/formats/quantity.ts';
 import { isThere } from '../../base/is-there.ts';
 import { gibibyte } from '../../base/sizes.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import type { PoolRef } from './driver.ts';
 import type { PoolFiles } from './pool-files.ts';
 
-/** What a pool lies on: a folder, a disk that we format, or a file that we make and format. */
+/** What a pool lies on: a directory, a disk that we format, or a file that we make and format. */
 type Ground = 'disk' | 'file' | 'folder';
 
 export function lieOn(source: string): Ground {
@@ -120,7 +120,7 @@ async function measureFree(files: PoolFiles, path: string, signal: AbortSignal):
 }
 
 /** Before room is taken at once: to try and fail would fill the disk, which may be that of the store. */
-export async function requireRoom(
+export async function requireSpace(
   files: PoolFiles,
   { name, source }: PoolRef,
   bytes: number,
@@ -130,8 +130,8 @@ export async function requireRoom(
   if (bytes + spareBytes <= freeBytes) return;
   throw new HostError(
     'NoSpace',
-    `allocating ${sayBytes(bytes)} for pool ${name} at ${source}: ` +
-      `${Math.floor(freeBytes / 1024 ** 2)} MiB are free, and ${sayBytes(spareBytes)} must stay free; ` +
+    `allocating ${humanizeBytes(bytes)} for pool ${name} at ${source}: ` +
+      `${Math.floor(freeBytes / 1024 ** 2)} MiB are free, and ${humanizeBytes(spareBytes)} must stay free; ` +
       'free some space, or lower spec.size',
   );
 }
@@ -166,7 +166,7 @@ export async function growFile(
   if (had > sizeBytes)
     throw new HostError(
       'NotSupported',
-      `resizing ${source}: it has ${sayBytes(had)} and cannot shrink; set spec.size to at least that`,
+      `resizing ${source}: it has ${humanizeBytes(had)} and cannot shrink; set spec.size to at least that`,
     );
 }
 

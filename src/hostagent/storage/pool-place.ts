@@ -3,7 +3,7 @@ import { HostError } from '../exec/host-error.ts';
 import type { IdMap } from '../id-map.ts';
 import type { PoolRef } from './driver.ts';
 import { ancestorsOf, barrierFormat, findBarrier } from './find-barrier.ts';
-import { markFile, volumesFolder, volumesOf, type PoolFiles } from './pool-files.ts';
+import { markFile, volumesDirectory, volumesOf, type PoolFiles } from './pool-files.ts';
 
 export interface PoolTools {
   readonly files: PoolFiles;
@@ -21,7 +21,7 @@ const claimScript = '[ -s "$1" ] || rm -f -- "$1"; set -C; printf %s "$2" >"$1" 
 const removalScript = `
 cd -- "$1" || exit
 [ ! -e ${markFile} ] || mv ${markFile} ${claimFile} || exit
-[ ! -e ${volumesFolder} ] || rmdir ${volumesFolder} || { mv ${claimFile} ${markFile}; exit 1; }
+[ ! -e ${volumesDirectory} ] || rmdir ${volumesDirectory} || { mv ${claimFile} ${markFile}; exit 1; }
 rm -f ${claimFile}
 cd /
 # It stays when somebody put something into it, or when it is where a disk is mounted.
@@ -57,7 +57,7 @@ export async function createPool(
 
 /**
  * Each container's root is another user and has to pass on the way to its own volume. Nobody may list what there is,
- * and the folder of each volume lets nobody in but its own root: files may carry set-user-id bits.
+ * and the directory of each volume lets nobody in but its own root: files may carry set-user-id bits.
  */
 export async function letPass(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<void> {
   await files.run('chmod', ['711', '--', pool.source, volumesOf(pool)], signal);
@@ -75,7 +75,7 @@ async function claim(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Prom
       throw new HostError('InUse', `using ${source} for pool ${name}: another pool is being created there`);
     }
   }
-  const others = entries.filter((entry) => ![claimFile, fileSystemsOwn, volumesFolder].includes(entry));
+  const others = entries.filter((entry) => ![claimFile, fileSystemsOwn, volumesDirectory].includes(entry));
   if (others.length > 0 || (await files.list(volumesOf(pool), signal)).length > 0) {
     throw new HostError('InUse', `using ${source} for pool ${name}: the directory is not empty`);
   }

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 
 interface Mount {
   readonly source: string;
-  readonly folder: string;
+  readonly directory: string;
   readonly type: string;
   readonly isReadOnly: boolean;
 }
@@ -13,8 +13,8 @@ export async function readMounts(): Promise<readonly Mount[]> {
     .trim()
     .split('\n')
     .map((line) => {
-      const [source = '', folder = '', type = '', options = ''] = line.split(' ', 4).map(unescapeWord);
-      return { source, folder, type, isReadOnly: options.split(',').includes('ro') };
+      const [source = '', directory = '', type = '', options = ''] = line.split(' ', 4).map(unescapeWord);
+      return { source, directory, type, isReadOnly: options.split(',').includes('ro') };
     });
 }
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { withRevert } from '../exec/revert.ts';
-import type { Tell } from '../jobs.ts';
+import type { ReportProgress } from '../jobs.ts';
 import { receiveForeign } from '../transfer/foreign-snapshot.ts';
 import { counted } from '../transfer/receive-tree.ts';
 import { auditTree } from './content/audit-tree.ts';
@@ -17,7 +17,7 @@ import type {
   VolumeSpec,
 } from './driver.ts';
 import { fill } from './content/fill-tree.ts';
-import { readFolderHealth } from './health/folder-health.ts';
+import { readDirectoryHealth } from './health/directory-health.ts';
 import { packTree } from './content/pack-tree.ts';
 import { volumesOf } from './pool-files.ts';
 import { createPool, deletePool, letPass } from './pool-place.ts';
@@ -32,7 +32,7 @@ import {
   removeEntry,
   removeImages,
   removeLeftovers,
-  requireRoomToRename,
+  requireRenameFits,
   volumeOfPart,
   withDraft,
 } from './content/tree-entries.ts';
@@ -49,7 +49,7 @@ import { allowanceOf, equipReader, rightsFor } from './content/tree-rights.ts';
 import type { TreeDriverDeps, TreeDriver } from './content/trees.ts';
 import { growDisk } from './content/grow-disk.ts';
 
-/** A pool in a folder: a volume is a folder in it with the root file system, which belongs to the container's own ids. */
+/** A pool in a directory: a volume is a directory in it with the root file system, which belongs to the container's own ids. */
 export function createTreeDriver(
   driverDeps: TreeDriverDeps,
 ): Pick<Required<StorageDriver>, 'apply' | 'measure' | 'observe' | 'pack'> {
@@ -57,11 +57,11 @@ export function createTreeDriver(
   return {
     observe: (pool, signal) => observe(deps, pool, signal),
     measure: (pool, signal) => measure(deps, pool, signal),
-    apply: (pool, step, signal, tell = () => undefined) => applyStep(deps, pool, step, tell, signal),
+    apply: (pool, step, signal, report = () => undefined) => applyStep(deps, pool, step, report, signal),
     async pack(pool, snapshot, signal) {
       const { entries } = await lookInto(deps.files, pool, signal);
-      const folder = findEntry(pool, entries, nameSnapshot(snapshot));
-      const tree = await readOwned(deps, folder, signal);
+      const directory = findEntry(pool, entries, nameSnapshot(snapshot));
+      const tree = await readOwned(deps, directory, signal);
       const rights = rightsFor(await auditTree(deps.files, tree, signal));
       return packTree(deps.sessions, equipReader(tree, rights), signal);
     },
@@ -72,7 +72,7 @@ async function applyStep(
   deps: TreeDriver,
   pool: PoolRef,
   step: StorageStep,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
   switch (step.action) {
@@ -90,10 +90,10 @@ async function applyStep(
       await deletePool(deps, pool, signal);
       return;
     case 'createVolume':
-      await createVolume(deps, pool, step.volume, tell, signal);
+      await createVolume(deps, pool, step.volume, report, signal);
       return;
     case 'rebuildVolume':
-      await rebuildVolume(deps, pool, step, tell, signal);
+      await rebuildVolume(deps, pool, step, report, signal);
       return;
     case 'renameVolume':
       await renameVolume(deps, pool, step, signal);
@@ -109,7 +109,7 @@ async function applyStep(
       await deleteVolume(deps, pool, step.name, signal);
       return;
     case 'createSnapshot':
-      await createSnapshot(deps, pool, step, tell, signal);
+      await createSnapshot(deps, pool, step, report, signal);
       return;
     case 'deleteSnapshot': {
       const { entries } = await lookInto(deps.files, pool, signal);
@@ -170,12 +170,12 @@ async function migratePool(
 }
 
 async function measure({ files }: TreeDriver, { source }: PoolRef, signal: AbortSignal): Promise<PoolUsage> {
-  const [room = '', path = ''] = (await files.run(diskProgram, ['measure', source], signal)).split('\n');
-  const [blockBytes = 0, blocks = 0, free = 0] = room.split(' ').map(Number);
+  const [capacity = '', path = ''] = (await files.run(diskProgram, ['measure', source], signal)).split('\n');
+  const [blockBytes = 0, blocks = 0, free = 0] = capacity.split(' ').map(Number);
   return {
     totalBytes: blocks * blockBytes,
     usedBytes: (blocks - free) * blockBytes,
-    health: await readFolderHealth(path),
+    health: await readDirectoryHealth(path),
   };
 }
 
@@ -183,7 +183,7 @@ async function createVolume(
   deps: TreeDriver,
   pool: PoolRef,
   { name, from, isShared, idCount = 0 }: VolumeSpec,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
   const { files, ids } = deps;
@@ -197,11 +197,11 @@ async function createVolume(
     const own = isShared === true ? sharedIds : await ids.take(name, Math.max(idCount, count));
     revert.add(() => ids.release(name));
     await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
-      await fill(deps, pool, { from, draft, own, entries }, tell, signal);
+      await fill(deps, pool, { from, draft, own, entries }, report, signal);
       signal.throwIfAborted();
       // Only its deadline ends the last step: called off halfway, it could leave a volume whose ids were released.
       const { signal: unstoppable } = new AbortController();
-      // An image may hold an entry for this folder as well, and its owner says which ids the container gets.
+      // An image may hold an entry for this directory as well, and its owner says which ids the container gets.
       await files.run(
         diskProgram,
         ['give', draft, formatOwner(own), join(volumesOf(pool), name)],
@@ -215,7 +215,7 @@ async function createSnapshot(
   deps: TreeDriver,
   pool: PoolRef,
   step: Extract<StorageStep, { action: 'createSnapshot' }>,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
   const { files, trees } = deps;
@@ -232,13 +232,13 @@ async function createSnapshot(
       if (sizeBytes !== undefined) await trees.limit(draft, sizeBytes, signal);
       const storedAs = trees.rootOf(own);
       await giveTo(files, { base: storedAs }, draft, signal);
-      const tree = { folder: draft, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
-      const origin = { ...step.from, source: counted(deps, source, tell) };
+      const tree = { directory: draft, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
+      const origin = { ...step.from, source: counted(deps, source, report) };
       const allowance = allowanceOf(own, own.base === 0 && origin.isTrusted === true);
       await receiveForeign(deps, { draft: tree, allowance }, origin, signal);
       await giveTo(files, own, draft, signal);
     } else {
-      await fill(deps, pool, { from: step.from, draft, own, entries }, tell, signal);
+      await fill(deps, pool, { from: step.from, draft, own, entries }, report, signal);
       await giveTo(files, own, draft, signal);
     }
     await files.run('mv', ['-T', '--', draft, join(volumesOf(pool), name)], signal);
@@ -271,17 +271,17 @@ async function rebuildVolume(
   deps: TreeDriver,
   pool: PoolRef,
   { volume, from }: Extract<StorageStep, { action: 'rebuildVolume' }>,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
   const { files, trees } = deps;
   const { entries } = await lookInto(files, pool, signal);
-  const folder = findEntry(pool, entries, volume);
-  const own = await readIds(deps, folder, signal);
+  const directory = findEntry(pool, entries, volume);
+  const own = await readIds(deps, directory, signal);
   await withDraft(deps, pool, { name: volume, entries }, signal, async (draft) => {
-    await fill(deps, pool, { from, draft, own, entries }, tell, signal);
+    await fill(deps, pool, { from, draft, own, entries }, report, signal);
     await giveTo(files, own, draft, signal);
-    await files.exchange(draft, folder, signal);
+    await files.exchange(draft, directory, signal);
     await trees.remove(draft, signal);
   });
 }
@@ -301,7 +301,7 @@ async function renameVolume(
   if (!isNamed) findEntry(pool, entries, volume);
   // Snapshots without their volume are those of a rename that was cut off, and is undone by this one.
   const snapshots = entries.filter((name) => parseSnapshot(name)?.volume === volume);
-  requireRoomToRename(snapshots, volume, to);
+  requireRenameFits(snapshots, volume, to);
   await ids.share(volume, to);
   for (const entry of isNamed ? snapshots : [...snapshots, volume]) {
     const paths = [entry, to + entry.slice(volume.length)].map((name) => join(volumesOf(pool), name));

@@ -27,6 +27,6 @@ export async function receiveForeign(
   };
   await receiveFiles({ files, sessions }, pass, signal);
   await receiveState(sessions, pass, signal);
-  await files.run('sh', ['-c', sealScript, 'seal', draft.folder], signal);
-  await flushFiles(files, draft.folder, signal);
+  await files.run('sh', ['-c', sealScript, 'seal', draft.directory], signal);
+  await flushFiles(files, draft.directory, signal);
 }

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { sayBytes } from '../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../api/formats/quantity.ts';
 import { isHostError } from '../exec/host-error.ts';
 import { feedCommand } from '../exec/stream-command.ts';
 import type { IdMap } from '../id-map.ts';
-import type { Tell } from '../jobs.ts';
+import type { ReportProgress } from '../jobs.ts';
 import { lookInto, nameSnapshot, parseSnapshot, removeEntry } from '../storage/content/tree-entries.ts';
 import { giveTo, sharedIds, workerOf } from '../storage/content/tree-owners.ts';
 import { allowanceOf } from '../storage/content/tree-rights.ts';
@@ -14,7 +14,7 @@ import { nameArriving, tagStream, volumeOfTransfer } from './transfer-entries.ts
 import type { TreeStreams, TreeTransferDeps } from './tree-streams.ts';
 import { readSurvey, type Reception, type VolumeSource } from './volume-transfer.ts';
 
-const tellEveryMs = 1_000;
+const reportEveryMs = 1_000;
 const flushMs = 30 * 60_000;
 
 export const dropIndexScript = `rm -f -- "$1"/${indexFile}* "$1"/sort* "$1"/sed*`;
@@ -41,7 +41,7 @@ export async function receiveTree(
   pool: PoolRef,
   reception: Reception,
   signal: AbortSignal,
-  tell: Tell,
+  report: ReportProgress,
 ): Promise<void> {
   const { volume, offer, isChanging } = reception;
   let { entries } = await lookInto(deps.files, pool, signal);
@@ -50,7 +50,7 @@ export async function receiveTree(
     const entry = nameSnapshot({ volume, snapshot });
     if (entries.includes(entry)) continue;
     const source = counted(deps, reception.source, (progress) =>
-      tell(`snapshot ${index + 1} of ${offer.snapshots.length}, ${progress}`),
+      report(`snapshot ${index + 1} of ${offer.snapshots.length}, ${progress}`),
     );
     await receivePart(
       deps,
@@ -59,7 +59,7 @@ export async function receiveTree(
     );
     ({ entries } = await lookInto(deps.files, pool, signal));
   }
-  const source = counted(deps, reception.source, tell);
+  const source = counted(deps, reception.source, report);
   if (reception.isLeftOut !== true)
     await receivePart(
       deps,
@@ -109,26 +109,26 @@ async function tryStream(
 async function fillByFiles(
   deps: TreeTransferDeps,
   part: Part,
-  folder: string,
+  directory: string,
   signal: AbortSignal,
 ): Promise<void> {
   const { files, trees } = deps;
   const { pool, entries, entry, own } = part;
   const isFirst = !entries.includes(entry) && !entries.includes(nameArriving(entry));
-  if (isFirst) await trees.make(folder, signal);
+  if (isFirst) await trees.make(directory, signal);
   else if (entries.includes(entry)) {
     // Most of it is still right.
-    await trees.remove(folder, signal);
-    await files.run('mv', ['-T', '--', join(volumesOf(pool), entry), folder], signal);
+    await trees.remove(directory, signal);
+    await files.run('mv', ['-T', '--', join(volumesOf(pool), entry), directory], signal);
   }
-  if ((isFirst || part.isChanging) && part.isLimited === true) await trees.tryLimit?.(folder, signal);
+  if ((isFirst || part.isChanging) && part.isLimited === true) await trees.tryLimit?.(directory, signal);
   const storedAs = trees.rootOf(own);
-  await giveTo(files, { base: storedAs }, folder, signal);
-  const draft = { folder, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
+  await giveTo(files, { base: storedAs }, directory, signal);
+  const draft = { directory, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
   const pass = { ...part, draft, isFirst, allowance: allowanceOf(own, storedAs === 0) };
   await receiveFiles(deps, pass, signal);
   // Now, and not while the instance stands still.
-  if (part.isChanging) await files.run('sync', ['-f', '--', folder], signal, flushMs);
+  if (part.isChanging) await files.run('sync', ['-f', '--', directory], signal, flushMs);
   else if (part.offer.hasState) await receiveState(deps.sessions, pass, signal);
 }
 
@@ -184,16 +184,16 @@ async function tidy(
 export function counted(
   { clock }: Pick<TreeTransferDeps, 'clock'>,
   source: VolumeSource,
-  tell: Tell,
+  report: ReportProgress,
 ): VolumeSource {
   let bytes = 0;
   let toldMs = -Infinity;
   return async function* (call, signal, input) {
     for await (const chunk of source(call, signal, input)) {
       bytes += chunk.length;
-      if (clock.monotonicMs() - toldMs >= tellEveryMs) {
+      if (clock.monotonicMs() - toldMs >= reportEveryMs) {
         toldMs = clock.monotonicMs();
-        tell(`${sayBytes(bytes)} received`);
+        report(`${humanizeBytes(bytes)} received`);
       }
       yield chunk;
     }

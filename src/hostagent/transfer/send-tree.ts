@@ -40,14 +40,14 @@ export async function* sendTree(
     }
   } else {
     const { snapshot } = call;
-    const folder = findEntry(
+    const directory = findEntry(
       pool,
       entries,
       snapshot === undefined ? volume : nameSnapshot({ volume, snapshot }),
     );
     if (call.kind === 'stream')
-      yield* readCommand(deps.sessions, describeStream(deps, sent, folder, call), signal, input);
-    else yield* answerFilesCall(deps, { folder, call, input }, signal);
+      yield* readCommand(deps.sessions, describeStream(deps, sent, directory, call), signal, input);
+    else yield* answerFilesCall(deps, { directory, call, input }, signal);
   }
 }
 
@@ -56,13 +56,13 @@ async function makeOffer(
   { pool, entries, volume }: Sent,
   signal: AbortSignal,
 ): Promise<VolumeOffer> {
-  const folder = findEntry(pool, entries, volume);
+  const directory = findEntry(pool, entries, volume);
   const snapshots = entries
     .flatMap((entry) => parseSnapshot(entry) ?? [])
     .filter((one) => one.volume === volume);
-  const folders = [folder, ...snapshots.map((one) => join(volumesOf(pool), nameSnapshot(one)))];
-  // A folder last changed when it got its name. The order saves bytes, and nothing else depends on it.
-  const answer = await files.run('sh', ['-c', offerScript, 'offer', ...folders], signal);
+  const directories = [directory, ...snapshots.map((one) => join(volumesOf(pool), nameSnapshot(one)))];
+  // A directory last changed when it got its name. The order saves bytes, and nothing else depends on it.
+  const answer = await files.run('sh', ['-c', offerScript, 'offer', ...directories], signal);
   const lines = answer.split('\n').map((line) => line.split(' '));
   const [own, ...others] = lines.filter(([what]) => what === '0d').map((words) => words.slice(1).map(Number));
   const [owner = 0, , group = 0] = own ?? [];
@@ -76,14 +76,14 @@ async function makeOffer(
     ...(owner !== 0 && idCount > fewestIds ? { idCount } : {}),
     hasState: lines.some(([what]) => what === '1f'),
     hasDisk: lines.some(([what]) => what === 'disk'),
-    format: streams !== undefined && (await streams.canSend(folder, signal)) ? streams.format : undefined,
+    format: streams !== undefined && (await streams.canSend(directory, signal)) ? streams.format : undefined,
   };
 }
 
 function describeStream(
   deps: TreeTransferDeps,
   { pool, entries, volume }: Sent,
-  folder: string,
+  directory: string,
   call: Extract<TransferCall, { kind: 'stream' }>,
 ): StreamedCommand {
   if (deps.streams === undefined)
@@ -91,11 +91,11 @@ function describeStream(
   const pathOf = (tag: string): string => join(volumesOf(pool), nameSent(volume, tag));
   const { tag, parent } = call;
   const hasParent = parent !== undefined && entries.includes(nameSent(volume, parent));
-  return deps.streams.describeSending(folder, pathOf(tag), hasParent ? pathOf(parent) : undefined);
+  return deps.streams.describeSending(directory, pathOf(tag), hasParent ? pathOf(parent) : undefined);
 }
 
 interface FilesAsked {
-  readonly folder: string;
+  readonly directory: string;
   readonly call: Exclude<TransferCall, { kind: 'end' | 'offer' | 'stream' }>;
   readonly input: Readable | undefined;
 }
@@ -110,14 +110,14 @@ export async function* answerFilesCall(
 
 async function openAnswer(
   deps: OwnerTools & { readonly sessions: SessionRunner },
-  { folder, call, input }: FilesAsked,
+  { directory, call, input }: FilesAsked,
   signal: AbortSignal,
 ): Promise<AsyncIterable<Buffer> | readonly Buffer[]> {
   const { files, sessions } = deps;
   const run = (command: StreamedCommand) => readCommand(sessions, command, signal, input);
-  if (call.kind === 'blocks') return run(describeSendingBlocks(folder));
-  if (call.kind === 'state') return run(describePackingState(folder));
-  const found = await readOwned(deps, folder, signal);
+  if (call.kind === 'blocks') return run(describeSendingBlocks(directory));
+  if (call.kind === 'state') return run(describePackingState(directory));
+  const found = await readOwned(deps, directory, signal);
   if (call.kind === 'survey') return [Buffer.from(JSON.stringify(await auditTree(files, found, signal)))];
   const tree = equipReader(found, call.rights ?? 'usual');
   if (call.kind === 'archive') return archiveTree(sessions, tree, signal);

@@ -7,20 +7,24 @@ import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 /** Ours: see `native/muster-blocks.c`. */
 const program = join(findReleaseRoot(import.meta.url), 'build', 'muster-blocks');
 
-/** Prints the line `disk` where the volume in the folder `$1` has that of a machine. */
+/** Prints the line `disk` where the volume in the directory `$1` has that of a machine. */
 export const findDiskScript = `[ ! -f "$1/rootfs/${machineDiskFile}" ] || echo disk`;
 
-export function describeSendingBlocks(folder: string): StreamedCommand {
-  return { program, args: ['send', join(folder, 'rootfs'), machineDiskFile], doing: `sending ${folder}` };
+export function describeSendingBlocks(directory: string): StreamedCommand {
+  return {
+    program,
+    args: ['send', join(directory, 'rootfs'), machineDiskFile],
+    doing: `sending ${directory}`,
+  };
 }
 
 export function describeReceivingBlocks({
-  folder,
+  directory,
   storedAs,
-}: Pick<OwnedTree, 'folder' | 'storedAs'>): StreamedCommand {
+}: Pick<OwnedTree, 'directory' | 'storedAs'>): StreamedCommand {
   return {
     program,
-    args: ['receive', join(folder, 'rootfs'), machineDiskFile, `${storedAs}`],
-    doing: `receiving ${folder}`,
+    args: ['receive', join(directory, 'rootfs'), machineDiskFile, `${storedAs}`],
+    doing: `receiving ${directory}`,
   };
 }

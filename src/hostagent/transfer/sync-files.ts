@@ -55,8 +55,8 @@ mv ${indexFile}.new ${indexFile}
 /** A write to a mapped page moves no time until the page has been flushed, so what changed lately counts as changing. */
 export function describeIndexing(tree: OwnedTree, isChanging: boolean): StreamedCommand {
   const lines = ['(', '-cmin', '-2', '-printf', 'just now ./%P\\0', '-o', '-printf', '%i %C@ ./%P\\0', ')'];
-  const find = ['find', `${tree.folder}/rootfs`, '-type', 'f', ...lines];
-  return { ...asRootOf(tree, find), doing: `listing ${tree.folder}`, tolerated: isChanging ? [1] : [] };
+  const find = ['find', `${tree.directory}/rootfs`, '-type', 'f', ...lines];
+  return { ...asRootOf(tree, find), doing: `listing ${tree.directory}`, tolerated: isChanging ? [1] : [] };
 }
 
 export function describeSending(tree: OwnedTree, call: FilesCall): StreamedCommand {
@@ -67,21 +67,21 @@ export function describeSending(tree: OwnedTree, call: FilesCall): StreamedComma
     everything + abilities,
     ...optionsOf(call),
     '.',
-    `${tree.folder}/rootfs/`,
+    `${tree.directory}/rootfs/`,
   ];
   return {
     ...asRootOf(tree, rsync),
-    doing: `sending ${tree.folder}`,
+    doing: `sending ${tree.directory}`,
     tolerated: call.isChanging ? rsyncRaces : [],
   };
 }
 
-/** As root of the host: nobody inside an instance reaches this folder. */
-export function describePackingState(folder: string): StreamedCommand {
+/** As root of the host: nobody inside an instance reaches this directory. */
+export function describePackingState(directory: string): StreamedCommand {
   return {
     program: 'tar',
-    args: ['--create', '--file=-', '--exclude=./rootfs', `--directory=${folder}`, '.'],
-    doing: `sending ${folder}`,
+    args: ['--create', '--file=-', '--exclude=./rootfs', `--directory=${directory}`, '.'],
+    doing: `sending ${directory}`,
   };
 }
 
@@ -98,15 +98,15 @@ export async function receiveState(
     '--extract',
     '--file=-',
     '--no-same-owner',
-    `--directory=${draft.folder}`,
+    `--directory=${draft.directory}`,
   ]);
   const replace = {
     program: 'sh',
-    args: ['-c', replaceStateScript, draft.folder, unpack.program, ...unpack.args],
+    args: ['-c', replaceStateScript, draft.directory, unpack.program, ...unpack.args],
   };
   await feedCommand(
     sessions,
-    { ...(isFirst ? unpack : replace), doing: `receiving ${draft.folder}` },
+    { ...(isFirst ? unpack : replace), doing: `receiving ${draft.directory}` },
     (_output, until) => source({ kind: 'state', snapshot }, until),
     signal,
   );
@@ -145,8 +145,8 @@ export async function receiveFiles(
   // An archive replaces everything, so an early pass would save nothing.
   if (needs?.needsArchive === true && pass.isChanging) return;
   if (held !== undefined && (needs?.needsArchive === true || !canUpdate(draft, held))) {
-    await files.run('rm', ['-f', '--', join(draft.folder, indexFile)], signal);
-    await files.run(diskProgram, ['remove', join(draft.folder, 'rootfs')], signal, copyMs);
+    await files.run('rm', ['-f', '--', join(draft.directory, indexFile)], signal);
+    await files.run(diskProgram, ['remove', join(draft.directory, 'rootfs')], signal, copyMs);
   }
   if (needs?.needsArchive === true) {
     const call = { kind: 'archive', snapshot, rights: rightsFor(needs) } as const;
@@ -198,10 +198,10 @@ export async function markChanged(
   { draft, source, isChanging, rights }: Pick<SurveyedPass, 'draft' | 'isChanging' | 'rights' | 'source'>,
   signal: AbortSignal,
 ): Promise<void> {
-  const mark = asRootOf(draft, ['bash', '-c', markScript, 'mark', draft.folder]);
+  const mark = asRootOf(draft, ['bash', '-c', markScript, 'mark', draft.directory]);
   await feedCommand(
     sessions,
-    { ...mark, doing: `receiving ${draft.folder}` },
+    { ...mark, doing: `receiving ${draft.directory}` },
     (_output, until) => source({ kind: 'index', isChanging, rights }, until),
     signal,
   );
@@ -221,13 +221,13 @@ export async function pullFiles(
     '--delete',
     '--modify-window=-1',
     'source:./',
-    `${draft.folder}/rootfs/`,
+    `${draft.directory}/rootfs/`,
   ];
   const rsync = asRootOf(draft, ['sh', '-c', receiveScript, 'receive', ...args]);
   const tolerated = call.isChanging ? rsyncRaces : [];
   await feedCommand(
     sessions,
-    { ...rsync, doing: `receiving ${draft.folder}`, tolerated },
+    { ...rsync, doing: `receiving ${draft.directory}`, tolerated },
     (output, until) => source(call, until, output),
     signal,
   );

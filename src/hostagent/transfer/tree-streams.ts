@@ -5,16 +5,16 @@ import type { TreeDriverDeps } from '../storage/content/trees.ts';
 export interface TreeStreams {
   readonly format: string;
   /** Whether streams would carry all content of this volume and its snapshots. */
-  canSend(folder: string, signal: AbortSignal): Promise<boolean>;
+  canSend(directory: string, signal: AbortSignal): Promise<boolean>;
   /** Copies the directory to `kept`, and writes a stream of that copy. */
-  describeSending(folder: string, kept: string, parent: string | undefined): StreamedCommand;
+  describeSending(directory: string, kept: string, parent: string | undefined): StreamedCommand;
   /** Returns the tag of the last complete stream in the inbox, and removes anything after it. */
   findParent(inbox: string, signal: AbortSignal): Promise<string | undefined>;
   describeReceiving(inbox: string, tag: string): StreamedCommand;
   /** Removes the inbox with its content. */
   removeInbox(inbox: string, signal: AbortSignal): Promise<void>;
   /** Creates a writable directory from the stream with this tag. */
-  open(inbox: string, tag: string, folder: string, signal: AbortSignal): Promise<void>;
+  open(inbox: string, tag: string, directory: string, signal: AbortSignal): Promise<void>;
 }
 
 export interface TreeTransferDeps extends TreeDriverDeps {

@@ -34,7 +34,7 @@ export function createUpdateAgent(deps: UpdateAgentDeps): Reconcile {
     const { update: request } = stored.spec;
     if (request !== undefined)
       status.update = canUpdate ? await carryOut(deps, request, signal) : refuse(request);
-    sayReboot(draft, await deps.findRebootReason(), deps.clock.now());
+    describeReboot(draft, await deps.findRebootReason(), deps.clock.now());
     await commitDraft(deps, resource, stored, draft, signal);
     return { recheckMs: request === undefined ? resyncMs : busyRecheckMs };
   };
@@ -48,7 +48,7 @@ function refuse(request: string): MemberStatusUpdate {
   };
 }
 
-function sayReboot(draft: Member, reason: string | undefined, nowMs: number): void {
+function describeReboot(draft: Member, reason: string | undefined, nowMs: number): void {
   const status = (draft.status ??= {});
   if (reason !== undefined)
     say(draft, status, needsRebootCondition, { status: 'True', reason: 'Updated', message: reason }, nowMs);

@@ -20,8 +20,8 @@ export interface VirtualAddressDriver {
   /** Runs the service with this configuration. Idempotent. */
   ensure(spec: VirtualAddressSpec, signal: AbortSignal): Promise<void>;
   /** Signals readiness for a few seconds, so that a hung or dead member loses the address. */
-  sayReady(): Promise<void>;
-  sayNotReady(): Promise<void>;
+  describeReady(): Promise<void>;
+  describeNotReady(): Promise<void>;
   /** Stops the service and removes its files. */
   remove(signal: AbortSignal): Promise<void>;
 }

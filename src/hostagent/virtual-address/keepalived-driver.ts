@@ -8,7 +8,7 @@ import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { HostLink, VirtualAddressDriver } from './driver.ts';
 import { keepalivedFiles, renderKeepalived } from './keepalived-config.ts';
 
-const folders = ['/usr/sbin', '/sbin', '/usr/bin'];
+const directories = ['/usr/sbin', '/sbin', '/usr/bin'];
 
 export interface KeepalivedDeps {
   readonly commands: CommandRunner;
@@ -31,7 +31,7 @@ export function createKeepalivedDriver({ commands, clock, directory }: Keepalive
 
   return {
     async isInstalled() {
-      const found = await Promise.all(folders.map((folder) => canRun(join(folder, 'keepalived'))));
+      const found = await Promise.all(directories.map((dir) => canRun(join(dir, 'keepalived'))));
       return found.includes(true);
     },
 
@@ -51,7 +51,7 @@ export function createKeepalivedDriver({ commands, clock, directory }: Keepalive
       await commands.run({ program: 'keepalived', args }, signal);
     },
 
-    async sayReady() {
+    async describeReady() {
       const now = new Date(clock.now());
       try {
         await utimes(file(keepalivedFiles.ready), now, now);
@@ -61,7 +61,7 @@ export function createKeepalivedDriver({ commands, clock, directory }: Keepalive
       }
     },
 
-    sayNotReady: () => rm(file(keepalivedFiles.ready), { force: true }),
+    describeNotReady: () => rm(file(keepalivedFiles.ready), { force: true }),
 
     async remove(signal) {
       await stop(signal);

@@ -7,8 +7,8 @@ export function createSimVirtualAddress(): VirtualAddressDriver {
     isInstalled: () => Promise.resolve(false),
     listLinks: () => Promise.resolve([]),
     ensure: nothing,
-    sayReady: nothing,
-    sayNotReady: nothing,
+    describeReady: nothing,
+    describeNotReady: nothing,
     remove: nothing,
   };
 }

@@ -1,4 +1,4 @@
-import { findCondition, type Saying } from '../../api/conditions.ts';
+import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { Cluster, ClusterSpec } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { members as resource } from '../../api/generated/resources.ts';
@@ -17,7 +17,7 @@ export interface VirtualAddressAgentDeps extends AgentTools {
   readonly isReady: (signal: AbortSignal) => Promise<boolean>;
 }
 
-type Wish = NonNullable<ClusterSpec['virtualAddress']>;
+type DesiredAddress = NonNullable<ClusterSpec['virtualAddress']>;
 
 const condition = 'VirtualAddress';
 const defaultRouterId = 51;
@@ -28,15 +28,15 @@ const settledLookMs = 60_000;
 export function createVirtualAddressAgent(deps: VirtualAddressAgentDeps): Reconcile {
   const { clusters, driver } = deps;
   return async (name, signal) => {
-    const wish = clusters.get(name)?.spec?.virtualAddress;
-    if (wish === undefined) {
+    const desired = clusters.get(name)?.spec?.virtualAddress;
+    if (desired === undefined) {
       await driver.remove(signal);
-      await tell(deps, undefined, signal);
+      await report(deps, undefined, signal);
       return { recheckMs: settledLookMs };
     }
-    const saying = await keep(deps, wish, signal);
+    const saying = await keep(deps, desired, signal);
     try {
-      await tell(deps, saying, signal);
+      await report(deps, saying, signal);
     } catch (error) {
       // The API may be what has failed: the next look must not wait for longer because of that.
       deps.logger.debug({ reason: describeError(error) }, 'the virtual address could not be reported');
@@ -47,16 +47,16 @@ export function createVirtualAddressAgent(deps: VirtualAddressAgentDeps): Reconc
 
 async function keep(
   { driver, memberName, isReady }: VirtualAddressAgentDeps,
-  wish: Wish,
+  desired: DesiredAddress,
   signal: AbortSignal,
-): Promise<Saying> {
-  const address = canonicalIp(wish.address);
+): Promise<ConditionText> {
+  const address = canonicalIp(desired.address);
   if (!(await driver.isInstalled())) {
     const message = `this host cannot hold ${address}: keepalived is missing; install the package keepalived`;
     return { status: 'False', reason: 'KeepalivedMissing', message };
   }
   const links = await driver.listLinks(signal);
-  const choice = chooseLink(address, wish.interface, links);
+  const choice = chooseLink(address, desired.interface, links);
   if ('problem' in choice) {
     await driver.remove(signal);
     return {
@@ -65,7 +65,7 @@ async function keep(
       message: `this host cannot hold ${address}: ${choice.problem}`,
     };
   }
-  const spec = { address, interface: choice.link, routerId: wish.routerID ?? defaultRouterId, memberName };
+  const spec = { address, interface: choice.link, routerId: desired.routerID ?? defaultRouterId, memberName };
   try {
     await driver.ensure(spec, signal);
   } catch (error) {
@@ -73,7 +73,7 @@ async function keep(
     return { status: 'False', reason: 'KeepalivedFailed', message: describeError(error) };
   }
   const ready = await isReady(signal).catch(() => false);
-  await (ready ? driver.sayReady() : driver.sayNotReady());
+  await (ready ? driver.describeReady() : driver.describeNotReady());
   if (!ready)
     return {
       status: 'False',
@@ -93,9 +93,9 @@ function isHeld(address: string, links: readonly HostLink[]): boolean {
   return links.some(({ addresses }) => addresses.some((own) => own.address === address));
 }
 
-async function tell(
+async function report(
   deps: VirtualAddressAgentDeps,
-  saying: Saying | undefined,
+  saying: ConditionText | undefined,
   signal: AbortSignal,
 ): Promise<void> {
   const stored = deps.members.get(deps.memberName);

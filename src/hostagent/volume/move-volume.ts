@@ -57,7 +57,7 @@ export async function fetchVolume(
     id: move.attempt ?? '',
     isLast: true,
     isLive: false,
-    work: (tell, until) => copies.receiveOne(stored, { isLast: true, tell }, until),
+    work: (notify, until) => copies.receiveOne(stored, { isLast: true, report: notify }, until),
     wake: () => deps.wake(keyOf(stored)),
     end: () => Promise.resolve(),
   });

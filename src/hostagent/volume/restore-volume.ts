@@ -1,4 +1,4 @@
-import { findCondition, type Saying } from '../../api/conditions.ts';
+import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume, StorageVolumeRestore } from '../../api/generated/storage-volume.ts';
 import { readyCondition } from '../../api/report-condition.ts';
@@ -38,7 +38,7 @@ export function findVolumeRestore(
 
 /**
  * What the status says when no restore is due. The spec comes before the record: a database from an older backup has an
- * older wish, which only its status calls done. Were that overwritten, the wish would erase the volume once more.
+ * older wish, which only its status calls done. Were that overwritten, the request would erase the volume once more.
  */
 export function lastRestoreOf(
   { spec }: Pick<StorageVolume, 'spec'>,
@@ -61,7 +61,7 @@ export async function restoreVolume(
   deps: RestoreVolumeDeps,
   { stored, id, path, record, restore, wake }: VolumeToRestore,
   signal: AbortSignal,
-): Promise<Saying> {
+): Promise<ConditionText> {
   const { namespace = 'default', name } = stored.metadata;
   const snapshot = deps.snapshots.get(formatKey({ namespace, name: restore.snapshot }));
   const place = snapshot && locateSnapshot(snapshot);

@@ -2,7 +2,7 @@ import { parseBytes } from '../../api/formats/quantity.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import { roomForDisk, type DiskRoom } from '../storage/room-for-disk.ts';
+import { spaceForDisk, type DiskSpace } from '../storage/space-for-disk.ts';
 
 /** Of a block volume, in whole MiB. */
 export function diskBytesOf({ contentType, size = '0' }: StorageVolume['spec']): number | undefined {
@@ -12,7 +12,7 @@ export function diskBytesOf({ contentType, size = '0' }: StorageVolume['spec']):
 /** See `VolumeSpec.sizeBytes`. */
 export function volumeSizeOf(spec: StorageVolume['spec']): number | undefined {
   const diskBytes = diskBytesOf(spec);
-  if (diskBytes !== undefined) return roomForDisk({ diskBytes });
+  if (diskBytes !== undefined) return spaceForDisk({ diskBytes });
   return spec.size === undefined ? undefined : parseBytes(spec.size);
 }
 
@@ -20,7 +20,7 @@ export function volumeSizeOf(spec: StorageVolume['spec']): number | undefined {
 const mostIsoBytes = 16 * 1024 ** 3;
 
 /** What an image may put into the volume. */
-export function contentSizeOf({ contentType, size }: StorageVolume['spec']): DiskRoom | undefined {
+export function contentSizeOf({ contentType, size }: StorageVolume['spec']): DiskSpace | undefined {
   if (contentType === 'iso') return { diskBytes: mostIsoBytes };
   return size === undefined ? undefined : { diskBytes: parseBytes(size) };
 }

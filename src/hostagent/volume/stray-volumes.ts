@@ -6,7 +6,7 @@ export class StrayVolumes {
   readonly #known: Map<string, StrayVolume>;
   readonly #watchers = new Set<() => void>();
 
-  /** Begins with what was told before: a wish to discard one lasts only while it is told. */
+  /** Begins with what was told before: a request to discard one lasts only while it is told. */
   constructor(told: readonly StrayVolume[]) {
     this.#known = new Map(told.map((stray) => [stray.id, stray]));
   }
@@ -15,7 +15,7 @@ export class StrayVolumes {
     if (isDeepStrictEqual(this.#known.get(id), stray)) return;
     if (stray === undefined) this.#known.delete(id);
     else this.#known.set(id, stray);
-    for (const tell of this.#watchers) tell();
+    for (const report of this.#watchers) report();
   }
 
   list(): readonly StrayVolume[] {

@@ -1,4 +1,4 @@
-import { findCondition, type Saying } from '../../api/conditions.ts';
+import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import { members, storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isWrittenOff } from '../../api/healing/outage.ts';
@@ -21,14 +21,14 @@ export async function takeUpVolume(
   deps: TakeUpDeps,
   stored: StorageVolume,
   signal: AbortSignal,
-): Promise<Saying | undefined> {
+): Promise<ConditionText | undefined> {
   const { disks, records } = deps;
   const { epoch, formerMembers, restored } = stored.status ?? {};
   if (formerMembers === undefined) return undefined;
   const { pool } = stored.spec;
   const volume = volumeIdOf(stored);
   const record = await records.get(volume);
-  if (record?.epoch === epoch) return sayArrived(stored);
+  if (record?.epoch === epoch) return describeArrived(stored);
   // What an earlier stay has mounted may have been taken over since. If it is still used, it has never left.
   if (record !== undefined)
     await disks.detach(pool, volume, signal).catch((error: unknown) => {
@@ -47,11 +47,11 @@ export async function takeUpVolume(
       message: `waiting until member ${formerMembers.join(' or ')} has released it, or is fenced`,
     };
   await records.put(volume, { pool, isMade: true, epoch, restored });
-  return sayArrived(stored);
+  return describeArrived(stored);
 }
 
 /** While it is called `Moving` the controller may hand it on, so nothing is done to it before that word is replaced. */
-function sayArrived({ status }: StorageVolume): Saying | undefined {
+function describeArrived({ status }: StorageVolume): ConditionText | undefined {
   if (findCondition(status, readyCondition)?.reason !== 'Moving') return undefined;
   return { status: 'False', reason: 'Arrived', message: 'has moved to this member' };
 }

@@ -1,6 +1,6 @@
 import { beginsEmpty } from '../../api/instance/adoption.ts';
-import { sayAwaitedBackup } from '../../api/cluster/backup.ts';
-import { findCondition, type Saying } from '../../api/conditions.ts';
+import { describeAwaitedBackup } from '../../api/cluster/backup.ts';
+import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { storageVolumes as resource } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
@@ -15,9 +15,9 @@ import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tool
 import type { DiskOrigin, InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../snapshot/find-snapshot-origin.ts';
 import { promoteVolume } from '../standby/promote-volume.ts';
-import { isMereCopy } from './judge-volume-copy.ts';
+import { isMereCopy } from './evaluate-volume-copy.ts';
 import { findVolumeRestore, lastRestoreOf, restoreVolume, type RestoreVolumeDeps } from './restore-volume.ts';
-import { sayMisplaced } from './say-misplaced.ts';
+import { describeMisplaced } from './describe-misplaced.ts';
 import { takeUpVolume } from './take-up-volume.ts';
 import type { VolumeCopies } from './volume-copies.ts';
 import { volumeIdOf } from './volume-id.ts';
@@ -94,11 +94,11 @@ async function lookAfter(
       (await takeUpVolume(deps, stored, signal)) ??
       (mayGo ? undefined : await promoteVolume(deps, stored, signal));
     if (wait === undefined) return await (mayGo ? remove : keep)(deps, stored, signal);
-    await tell(deps, stored, wait, signal);
+    await report(deps, stored, wait, signal);
     return { recheckMs: takeUpRecheckMs };
   } catch (error) {
     signal.throwIfAborted();
-    await tell(
+    await report(
       deps,
       stored,
       {
@@ -121,7 +121,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   const wasMade = record?.isMade === true || stored.status?.path !== undefined;
   if (!wasMade && !(await disks.isPoolMade(pool))) {
     const message = `pool ${pool} is not ready on this member; "muster storage list" lists the pools`;
-    await tell(deps, stored, { status: 'False', reason: 'PoolNotReady', message }, signal);
+    await report(deps, stored, { status: 'False', reason: 'PoolNotReady', message }, signal);
     return { recheckMs: takeUpRecheckMs };
   }
   const path = isMereCopy(record, stored) ? undefined : await disks.find(pool, id, signal);
@@ -132,14 +132,14 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
       deps.wake(keyOf(stored));
     };
     const order = { stored, id, path, record, restore, wake };
-    await tell(deps, stored, await restoreVolume(deps, order, signal), signal);
+    await report(deps, stored, await restoreVolume(deps, order, signal), signal);
     return { recheckMs: restoreRecheckMs };
   }
   // A restore that was taken back goes on to its end. Called ready before that, the volume would be used or handed over.
   if (disks.findReplacement(id) !== undefined) return { recheckMs: workRecheckMs };
   if (path !== undefined) {
-    const { restored } = await keepRecord(deps, stored, record, signal);
-    await tell(deps, stored, sayMade(stored), signal, {
+    const { restored } = await ensureRecord(deps, stored, record, signal);
+    await report(deps, stored, describeMade(stored), signal, {
       path,
       restored,
       diskBytes: diskBytesOf(stored.spec),
@@ -149,24 +149,24 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   }
   if (wasMade && stored.status?.recovery === undefined) {
     const message = `it was created on this member and is missing from pool ${pool}; an empty one is not created in its place`;
-    await tell(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);
+    await report(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);
     return { recheckMs: unreachableRecheckMs };
   }
   const from = await findOrigin(deps, stored, signal);
   if ('reason' in from) {
-    await tell(deps, stored, from, signal);
+    await report(deps, stored, from, signal);
     return { recheckMs: restoreRecheckMs };
   }
   await records.put(id, { pool, isMade: false });
   const origin =
     stored.status?.recovery === undefined ? withUnpackLimit(from, contentSizeOf(stored.spec)) : from;
   const message = disks.create(pool, id, origin, { isShared: true, sizeBytes: volumeSizeOf(stored.spec) });
-  await tell(deps, stored, { status: 'False', reason: 'Making', message }, signal);
+  await report(deps, stored, { status: 'False', reason: 'Making', message }, signal);
   return { recheckMs: workRecheckMs };
 }
 
-function sayMade(stored: StorageVolume): Saying {
-  return sayMisplaced(stored) ?? { status: 'True', reason: 'Made', message: describeDeletion(stored) };
+function describeMade(stored: StorageVolume): ConditionText {
+  return describeMisplaced(stored) ?? { status: 'True', reason: 'Made', message: describeDeletion(stored) };
 }
 
 /** It serves those that use it until the last is gone, and its row says who they are. */
@@ -176,7 +176,7 @@ function describeDeletion({ status }: StorageVolume): string {
 }
 
 /** Of one that is in its pool: limits it, and takes one that a move has brought for this member's own. */
-async function keepRecord(
+async function ensureRecord(
   deps: VolumeAgentDeps,
   stored: StorageVolume,
   known: VolumeRecord | undefined,
@@ -212,10 +212,12 @@ async function findOrigin(
   deps: VolumeAgentDeps,
   { metadata: { namespace = 'default' }, spec, status }: StorageVolume,
   signal: AbortSignal,
-): Promise<DiskOrigin | Saying> {
+): Promise<DiskOrigin | ConditionText> {
   if (status?.recovery !== undefined) {
     const { backup, digest } = status.recovery;
-    return (await findFiles(deps, namespace, digest)) ?? { status: 'False', ...sayAwaitedBackup(backup) };
+    return (
+      (await findFiles(deps, namespace, digest)) ?? { status: 'False', ...describeAwaitedBackup(backup) }
+    );
   }
   if (spec.from === undefined || beginsEmpty(spec)) return { kind: 'nothing' };
   const { kind, name } = spec.from;
@@ -265,7 +267,7 @@ async function remove(
   if (removal === 'UnderWay') return { recheckMs: workRecheckMs };
   if (removal === 'Unreachable') {
     const message = `it will be deleted when pool ${stored.spec.pool} is reachable again`;
-    await tell(deps, stored, { status: 'False', reason: 'Unreachable', message }, signal);
+    await report(deps, stored, { status: 'False', reason: 'Unreachable', message }, signal);
     return { recheckMs: unreachableRecheckMs };
   }
   await records.remove(id);
@@ -276,10 +278,10 @@ async function remove(
   return undefined;
 }
 
-async function tell(
+async function report(
   deps: VolumeAgentDeps,
   stored: StorageVolume,
-  ready: Saying,
+  ready: ConditionText,
   signal: AbortSignal,
   made?: Pick<NonNullable<StorageVolume['status']>, 'diskBytes' | 'path' | 'recovery' | 'restored'>,
 ): Promise<void> {

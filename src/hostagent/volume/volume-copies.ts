@@ -9,11 +9,11 @@ import type { AgentTools } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { instanceHostName } from '../instance/names.ts';
-import type { Tell } from '../jobs.ts';
+import type { ReportProgress } from '../jobs.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
 import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
-import { judgeVolumeCopy } from './judge-volume-copy.ts';
+import { evaluateVolumeCopy } from './evaluate-volume-copy.ts';
 import type { StrayVolumes } from './stray-volumes.ts';
 import { keyOfVolumeId, volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
@@ -37,7 +37,7 @@ interface VolumeFetch {
   /** Absent for a volume that moves alone. */
   readonly carrier?: Instance;
   readonly isLast: boolean;
-  readonly tell: Tell;
+  readonly report: ReportProgress;
 }
 
 const lookEveryMs = 100;
@@ -108,7 +108,7 @@ export class VolumeCopies {
 
   async #fetch(
     volume: StorageVolume,
-    { carrier, isLast, tell }: VolumeFetch,
+    { carrier, isLast, report }: VolumeFetch,
     signal: AbortSignal,
   ): Promise<void> {
     const { disks, memberName, openRemoteSource, records } = this.#deps;
@@ -119,12 +119,12 @@ export class VolumeCopies {
     const { source } = remote;
     // First: what an earlier move has left here is given up only when the source has shown that it has the volume.
     const offer = await readOffer(source, signal);
-    await this.#makeRoom(volume, signal);
+    await this.#ensureSpace(volume, signal);
     const record = { pool, epoch: epoch + 1, arrivesWith: carrier?.metadata.name ?? '', restored };
     await records.put(id, { ...record, isMade: false });
     const reception = { volume: id, source, offer, tag: tagReceiver(memberName), isChanging: !isLast };
     await disks.receive(pool, { ...reception, sizeBytes: volumeSizeOf(volume.spec) }, signal, (progress) =>
-      tell(`volume ${volume.metadata.name}, ${progress}`),
+      report(`volume ${volume.metadata.name}, ${progress}`),
     );
     if (!isLast) return;
     const sizeBytes = size === undefined ? undefined : parseBytes(size);
@@ -132,7 +132,7 @@ export class VolumeCopies {
     await records.put(id, { ...record, isMade: true, sizeBytes });
   }
 
-  async #makeRoom(volume: StorageVolume, signal: AbortSignal): Promise<void> {
+  async #ensureSpace(volume: StorageVolume, signal: AbortSignal): Promise<void> {
     const id = volumeIdOf(volume);
     const { epoch = 0 } = volume.status ?? {};
     const record = await this.#deps.records.get(id);
@@ -164,7 +164,7 @@ export class VolumeCopies {
     const volume = found !== undefined && volumeIdOf(found) === id ? found : undefined;
     if (await this.#deps.disks.isShared(pool))
       return volume?.status?.member !== memberName && this.#letGo(id, pool, signal);
-    const verdict = judgeVolumeCopy(record, volume, carrier?.status?.move, memberName);
+    const verdict = evaluateVolumeCopy(record, volume, carrier?.status?.move, memberName);
     if (verdict === 'keep' || (await this.#belongsToStray(record, volume))) {
       strays.set(id, undefined);
       return false;

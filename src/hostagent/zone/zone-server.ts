@@ -44,7 +44,7 @@ export class ZoneServer {
   async serve({ name, port, peersConfig, zoneFile }: ServedZone, signal: AbortSignal): Promise<boolean> {
     const text = zoneFile ?? (await readText(join(this.directory, `${name}.zone`)));
     if (text === '') return false;
-    await this.#keepRunning(port, signal);
+    await this.#ensureRunning(port, signal);
     const isNew = this.#loaded.get(`${name}.zone`) !== text;
     if (isNew) await this.#write(`${name}.zone`, text);
     if (this.#loaded.get(`${name}.peers`) !== peersConfig) {
@@ -76,7 +76,7 @@ export class ZoneServer {
     await rm(this.directory, { recursive: true, force: true });
   }
 
-  async #keepRunning(port: number, signal: AbortSignal): Promise<void> {
+  async #ensureRunning(port: number, signal: AbortSignal): Promise<void> {
     const config = buildServerConfig(this.directory, port);
     const isSame = (await readText(join(this.directory, 'knot.conf'))) === config;
     if (isSame && (await findService(this.#service)) !== undefined) return;
@@ -84,7 +84,7 @@ export class ZoneServer {
       throw new HostError('NotSupported', 'serving zones requires Knot DNS: apt-get install knot');
     await stopService(this.#service, this.#clock, signal);
     this.#loaded.clear();
-    // It reads what is ours, through the group that the folder hands down, and writes only below `run`.
+    // It reads what is ours, through the group that the directory hands down, and writes only below `run`.
     const install = (...args: readonly string[]) =>
       this.#commands.run(
         { program: 'install', args: ['--directory', `--group=${knotUser}`, ...args] },

@@ -7,7 +7,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { describeRef, refOf } from '../object-ref.ts';
 import type { FileProblem } from '../plan-directory.ts';
 import { findDrift, gitFieldManager, type Drift } from './find-drift.ts';
-import type { FindKeeper } from './find-keeper.ts';
+import type { FindOwner } from './find-owner.ts';
 import type { PlannedObject } from './plan-commit.ts';
 import { isAsBefore, type ObjectWatches } from './watch-objects.ts';
 
@@ -22,7 +22,7 @@ export interface Finding {
 export interface ApplyDeps {
   /** Authenticates as the repository's ServiceAccount. */
   readonly accountApi: ClusterApi;
-  readonly findKeeper: FindKeeper;
+  readonly findOwner: FindOwner;
   readonly watches: Pick<ObjectWatches, 'get'>;
   /** By the key of the object. */
   readonly findings: Map<string, Finding>;
@@ -35,13 +35,13 @@ export interface Applied {
 }
 
 export async function applyPlanned(
-  { accountApi, findKeeper }: ApplyDeps,
+  { accountApi, findOwner }: ApplyDeps,
   { resource, object }: PlannedObject,
   { isDryRun }: { readonly isDryRun: boolean },
   signal: AbortSignal,
 ): Promise<Applied> {
   const live = await accountApi.get(resource, object.metadata, signal);
-  const keeper = await findKeeper(live, signal);
+  const keeper = await findOwner(live, signal);
   if (keeper !== undefined) throw new Error(`it is managed by ${keeper}: remove it there first`);
   const options = { fieldManager: gitFieldManager, isForced: true, isDryRun };
   return { live, result: await accountApi.apply(resource, object, options, signal) };

@@ -1,5 +1,5 @@
 import { shortenCommit } from '../../api/cluster/git.ts';
-import { findCondition, type Saying } from '../../api/conditions.ts';
+import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { GitRepositoryStatus } from '../../api/generated/git-repository.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { describeRef } from '../object-ref.ts';
@@ -17,8 +17,8 @@ export interface Pass {
 
 export interface Report {
   /** Absent leaves the condition unchanged. */
-  readonly ready: Saying | undefined;
-  readonly drifted?: Saying;
+  readonly ready: ConditionText | undefined;
+  readonly drifted?: ConditionText;
   readonly fields?: Omit<GitRepositoryStatus, 'conditions'>;
 }
 
@@ -28,7 +28,7 @@ export function describeStatus(state: RepositoryState, pass: Pass): Report {
   const { kept, findings, refusal } = state;
   const { fetched, problems } = pass;
   const drift = (kept?.plan.objects ?? []).flatMap(({ key }) => findings.get(key)?.drift ?? []);
-  const drifted = sayDrifted(drift);
+  const drifted = describeDrifted(drift);
   const ofKept = kept?.isApplied === true && {
     applied: { ...kept.stored.content.commit, path: kept.stored.path },
     objectCount: kept.plan.objects.length,
@@ -45,7 +45,7 @@ export function describeStatus(state: RepositoryState, pass: Pass): Report {
   };
 }
 
-function sayDrifted(drift: readonly Drift[]): Saying {
+function describeDrifted(drift: readonly Drift[]): ConditionText {
   const count = drift.length === 1 ? `${drift[0]?.object ?? ''} differs` : `${drift.length} objects differ`;
   return drift.length > 0
     ? { status: 'True', reason: 'ChangedByOthers', message: `${count} from the commit` }
@@ -55,7 +55,7 @@ function sayDrifted(drift: readonly Drift[]): Saying {
 function describeReady(
   { repository, kept, refusal }: RepositoryState,
   { fetched, problems }: Pass,
-): Saying | undefined {
+): ConditionText | undefined {
   const commit = kept?.stored.content.commit;
   if (fetched === undefined) {
     // A new leader has no news before it has asked.

@@ -39,7 +39,7 @@ export async function enforceCommit(
   const found = (drift: Drift, about: KubernetesObject): void => {
     if (!isApplied) done[drift.fields === undefined ? 'created' : 'changed'].push(drift.object);
     else if (!isDryRun) state.healedAtMs = deps.clock.monotonicMs();
-    tellOfObject(deps, state, kept, { drift, about });
+    reportObject(deps, state, kept, { drift, about });
   };
   const problems = [
     ...plan.problems,
@@ -68,7 +68,7 @@ export function describeCommit({ id, author, subject }: GitCommit): string {
 }
 
 /** On the object, where whoever misses their change looks first. */
-function tellOfObject(
+function reportObject(
   { events }: EnforceDeps,
   { repository: { metadata, spec } }: RepositoryState,
   { isApplied, stored }: Kept,

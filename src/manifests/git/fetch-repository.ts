@@ -24,7 +24,7 @@ export async function fetchRepository(
   const { spec, metadata } = repository;
   const { url, branch, tag, commit, path, signedBy, secretName } = spec;
   const asked = sha256Hex(JSON.stringify([url, branch, tag, commit, path, signedBy]));
-  const wish = {
+  const desired = {
     asked,
     path,
     generation: metadata.generation,
@@ -38,13 +38,13 @@ export async function fetchRepository(
     if (secret === undefined)
       throw new GitError('Misconfigured', `the Secret "${secretName}" does not exist`);
     return {
-      ...wish,
+      ...desired,
       content: (await git.fetch({ spec, secret, servers, known, isManifest }, signal)) ?? content,
     };
   } catch (error) {
     signal.throwIfAborted();
     return {
-      ...wish,
+      ...desired,
       content,
       error: error instanceof GitError ? error : new GitError('FetchFailed', describeError(error)),
     };

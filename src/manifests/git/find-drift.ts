@@ -3,7 +3,7 @@ import type { GitRepositoryStatus } from '../../api/generated/git-repository.ts'
 import type { KubernetesObject } from '../../api/meta.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { briefLine } from '../../base/plain-line.ts';
-import { wishOf } from '../../runtime/commit.ts';
+import { requestOf } from '../../runtime/commit.ts';
 import { describeRef, refOf } from '../object-ref.ts';
 
 export type Drift = NonNullable<GitRepositoryStatus['drift']>[number];
@@ -15,7 +15,7 @@ const mostNamed = 10;
 export function findDrift(live: KubernetesObject | undefined, applied: KubernetesObject): Drift | undefined {
   const object = describeRef(refOf(applied));
   if (live === undefined) return { object };
-  const fields = listDifferences(wishOf(live), wishOf(applied), '').take(mostNamed).toArray();
+  const fields = listDifferences(requestOf(live), requestOf(applied), '').take(mostNamed).toArray();
   if (fields.length === 0) return undefined;
   const after = new Map(listOwners(applied).map(({ key, owned }) => [key, owned]));
   // An apply takes the fields that it sets back from those who have changed them.

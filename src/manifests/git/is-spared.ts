@@ -8,13 +8,13 @@ const dataKinds = new Set([
   ...['StoragePool', 'Member', 'Namespace', 'CustomResourceDefinition'],
 ]);
 
-/** Whether an object that has left the folder stays all the same. */
+/** Whether an object that has left the directory stays all the same. */
 export function isSpared(
   { prune = 'KeepData' }: Pick<GitRepository['spec'], 'prune'>,
   { kind, metadata }: KubernetesObject,
 ): boolean {
-  const wish = metadata.annotations?.[pruneAnnotation];
+  const desired = metadata.annotations?.[pruneAnnotation];
   // A word that is misspelt must not cost the object.
-  if (wish !== undefined) return wish !== 'always';
+  if (desired !== undefined) return desired !== 'always';
   return prune === 'Nothing' || (prune === 'KeepData' && dataKinds.has(kind));
 }

@@ -1,6 +1,6 @@
 import { setImmediate as letOthersWork } from 'node:timers/promises';
 import type { GitContent } from '../../api/cluster/git.ts';
-import { makeRoom, parseManifest, type ManifestObject, type Room } from '../parse-manifest.ts';
+import { ensureSpace, parseManifest, type ManifestObject, type BodyQuota } from '../parse-manifest.ts';
 import type { FileProblem, ParsedFile } from '../plan-directory.ts';
 
 export interface ParsedCommit extends Pick<GitContent, 'isBuilt'> {
@@ -14,11 +14,11 @@ const mostObjects = 2_000;
 const longestPath = 4_096;
 
 export async function parseCommit({ files, isBuilt }: Omit<GitContent, 'commit'>): Promise<ParsedCommit> {
-  const room = makeRoom(files.reduce((sum, { text }) => sum + text.length, 0));
+  const capacity = ensureSpace(files.reduce((sum, { text }) => sum + text.length, 0));
   const parsed: (FileProblem | ParsedFile)[] = [];
   let count = 0;
   for (const { file, text } of files) {
-    const found = await parsePieces(file, isBuilt ? text.split(/^---$/m) : [text], room);
+    const found = await parsePieces(file, isBuilt ? text.split(/^---$/m) : [text], capacity);
     count += 'objects' in found ? found.objects.length : 0;
     if (count > mostObjects) {
       const problem = `there are more than ${mostObjects} objects: split the directory among several GitRepositories`;
@@ -32,7 +32,7 @@ export async function parseCommit({ files, isBuilt }: Omit<GitContent, 'commit'>
 async function parsePieces(
   file: string,
   pieces: readonly string[],
-  room: Room,
+  capacity: BodyQuota,
 ): Promise<FileProblem | ParsedFile> {
   if (file.length > longestPath)
     return { file: file.slice(0, 200), problem: `its name has more than ${longestPath} characters` };
@@ -40,7 +40,7 @@ async function parsePieces(
   for (const piece of pieces) {
     if (piece.length > mostChars) return { file, problem: 'it has a document larger than 1 MiB' };
     await letOthersWork();
-    const parsed = parseManifest(piece, room);
+    const parsed = parseManifest(piece, capacity);
     if (parsed.problem !== undefined) return { file, ...parsed };
     objects.push(parsed.objects);
   }

@@ -29,7 +29,7 @@ export interface CommitPlan {
 
 type Named = Pick<GitRepository, 'metadata'>;
 
-/** Stands in the annotation of its objects, before the file. It is the same for a repository that is made anew. */
+/** Stands in the annotation of its objects, before the file. It is the same for a repository that is recreated. */
 export function nameSource({ metadata: { namespace = '', name } }: Named): string {
   return `git:${namespace}:${name}`;
 }

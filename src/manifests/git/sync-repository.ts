@@ -15,7 +15,7 @@ import type { WorkResult } from '../../runtime/work-queue.ts';
 import { describeStatus, type Report } from './describe-status.ts';
 import { enforceCommit } from './enforce-commit.ts';
 import { gitFieldManager } from './find-drift.ts';
-import { createKeeperFinder } from './find-keeper.ts';
+import { createOwnerFinder } from './find-owner.ts';
 import { nameSource } from './plan-commit.ts';
 import type { RepositoryState } from './repository-state.ts';
 import { takeCommit } from './take-commit.ts';
@@ -75,7 +75,7 @@ async function work(
       ...deps,
       accountApi,
       findings,
-      findKeeper: createKeeperFinder(clusterApi, nameSource(repository)),
+      findOwner: createOwnerFinder(clusterApi, nameSource(repository)),
     };
     const fetched = state.fetched?.generation === metadata.generation ? state.fetched : undefined;
     state.refusal = fetched && (await takeCommit(acting, state, fetched, signal));

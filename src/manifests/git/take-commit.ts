@@ -36,13 +36,13 @@ export async function takeCommit(
   if (before !== undefined && deps.clock.monotonicMs() < before.retryAtMs) return before;
 
   const next = await prepareCommit(deps.clusterApi, repository, { asked, path, content }, signal);
-  const problems = await judgeAndStore(deps, repository, next, signal);
+  const problems = await evaluateAndStore(deps, repository, next, signal);
   if (problems.length > 0) {
     const tries = (before?.tries ?? 0) + 1;
     const waitMs = Math.min(retry.mostMs, retry.firstMs * 2 ** (tries - 1));
     return { about, problems, tries, retryAtMs: deps.clock.monotonicMs() + waitMs };
   }
-  // A commit to another folder is no reason to undo drift that is only to be reported.
+  // A commit to another directory is no reason to undo drift that is only to be reported.
   next.isApplied = kept?.isApplied === true && isDeepStrictEqual(kept.stored.content.files, content.files);
   state.kept = next;
   return undefined;
@@ -63,7 +63,7 @@ export async function prepareCommit(
   return { stored, plan, kinds, isApplied: false, done: { created: [], changed: [] } };
 }
 
-async function judgeAndStore(
+async function evaluateAndStore(
   deps: TakeDeps,
   repository: GitRepository,
   { stored, plan }: Kept,

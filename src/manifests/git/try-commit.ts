@@ -1,6 +1,6 @@
 import { isApiError, limitRequiredCause } from '../../api/api-error.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { isSameWish } from '../../runtime/commit.ts';
+import { isSameRequest } from '../../runtime/commit.ts';
 import { formatKind, listDefined } from '../kinds.ts';
 import type { FileProblem } from '../plan-directory.ts';
 import { applyPlanned, recall, toProblem, type ApplyDeps } from './apply-objects.ts';
@@ -26,7 +26,7 @@ export async function tryCommit(
     if (coming.has(`kind ${formatKind(planned.resource)}`)) continue;
     try {
       const { live, result } = await applyPlanned(deps, planned, { isDryRun: true }, signal);
-      if (live === undefined || !isSameWish(live, result)) expect(planned);
+      if (live === undefined || !isSameRequest(live, result)) expect(planned);
     } catch (error) {
       if (listLacking(planned.object, error).some((thing) => coming.has(thing))) expect(planned);
       else problems.push(toProblem(planned, error, signal));

@@ -1,7 +1,7 @@
 import { gitRepositoryLabel } from '../../api/cluster/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf, type Resource } from '../../api/resource.ts';
-import { isSameWish } from '../../runtime/commit.ts';
+import { isSameRequest } from '../../runtime/commit.ts';
 import { createInformer, type InformerOptions } from '../../runtime/create-informer.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { formatKind } from '../kinds.ts';
@@ -68,5 +68,7 @@ export function isAsBefore(
   after: KubernetesObject | undefined,
 ): boolean {
   if (before === undefined || after === undefined) return before === after;
-  return before.metadata.deletionTimestamp === after.metadata.deletionTimestamp && isSameWish(before, after);
+  return (
+    before.metadata.deletionTimestamp === after.metadata.deletionTimestamp && isSameRequest(before, after)
+  );
 }

@@ -18,7 +18,7 @@ export const issuedPlace = { namespace: systemNamespace, name: 'acme-certificate
 
 const directoryAnnotation = 'muster.dev/acme-directory';
 const accountKey = 'account.key';
-// An authority may date a certificate from this very moment, by a clock that is ahead of ours.
+// An CA may date a certificate from this very moment, by a clock that is ahead of ours.
 const clockSkewMs = 5 * 60_000;
 
 export interface Issued extends CertificateFiles, HeldCertificate {
@@ -55,7 +55,7 @@ export function readIssued(secret: Secret, nowMs: number): ChainProblem | Issued
   };
 }
 
-/** One key for every authority, made when the first one is asked. */
+/** One key for every CA, made when the first one is asked. */
 export async function ensureAccountKey(
   clusterApi: Pick<ClusterApi, 'create' | 'get'>,
   signal: AbortSignal,

@@ -1,6 +1,6 @@
 import { realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { acmeHooksFolder } from '../../api/cluster/acme.ts';
+import { acmeHooksDirectory } from '../../api/cluster/acme.ts';
 
 export interface TxtRecord {
   /** With the trailing dot. */
@@ -26,10 +26,10 @@ type Run = (
 const saidChars = 300;
 const [othersWrite, sticky] = [0o022, 0o1000];
 
-/** The API chooses among the programs that root of this host has put into one folder, and nothing else about them. */
+/** The API chooses among the programs that root of this host has put into one directory, and nothing else about them. */
 export function openDnsHook(dataRoot: string, run: Run): DnsHook {
   return async (hook, action, { name, value }, signal) => {
-    const program = await findProgram(path.join(dataRoot, acmeHooksFolder), hook);
+    const program = await findProgram(path.join(dataRoot, acmeHooksDirectory), hook);
     const { exitCode, stderr } = await run(program, '', signal, [action, name, value]);
     if (exitCode === 0) return;
     throw new Error(
@@ -38,18 +38,18 @@ export function openDnsHook(dataRoot: string, run: Run): DnsHook {
   };
 }
 
-async function findProgram(folder: string, hook: string): Promise<string> {
-  const named = path.join(folder, path.basename(hook));
+async function findProgram(directory: string, hook: string): Promise<string> {
+  const named = path.join(directory, path.basename(hook));
   const program = await realpath(named).catch(() => {
     throw new Error(
       `there is no ${named} on the leader; install it as root on every member that can become the leader`,
     );
   });
-  const realFolder = await realpath(folder);
-  // Whoever can change a folder on either way can put another program there.
-  for (const place of [...listWay(realFolder), ...listWay(program)]) {
+  const realDirectory = await realpath(directory);
+  // Whoever can change a directory on either way can put another program there.
+  for (const place of [...listWay(realDirectory), ...listWay(program)]) {
     const found = await stat(place);
-    const isGuarded = found.isDirectory() && (found.mode & sticky) !== 0 && place !== realFolder;
+    const isGuarded = found.isDirectory() && (found.mode & sticky) !== 0 && place !== realDirectory;
     const isOpen = (found.mode & othersWrite) !== 0 && !isGuarded;
     if (found.uid !== 0 || isOpen)
       throw new Error(`${named} was not run: ${place} is writable by users other than root`);

@@ -5,7 +5,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { fetchOutbound } from '../../base/net/outbound/fetch-outbound.ts';
 
-/** The authority has asked for a pause. */
+/** The CA has asked for a pause. */
 export class LimitedError extends Error {
   override readonly name = 'LimitedError';
   readonly retryAfterMs: number;

@@ -28,7 +28,7 @@ const look = { firstMs: 500, longestMs: 10_000 };
 const membersMs = 2_000;
 const cleanupMs = 5_000;
 
-/** One attempt, with a new key. What the authority sends is not checked here. */
+/** One attempt, with a new key. What the CA sends is not checked here. */
 export async function orderCertificate(
   settings: AcmeSettings,
   accountKey: string,

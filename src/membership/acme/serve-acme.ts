@@ -1,6 +1,6 @@
 import { secrets, type Secret } from '../../api/builtin.ts';
 import { acmeSettings, type AcmeSettings } from '../../api/cluster/acme.ts';
-import { findCondition, setCondition, type Saying } from '../../api/conditions.ts';
+import { findCondition, setCondition, type ConditionText } from '../../api/conditions.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { clusters, members } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
@@ -17,7 +17,7 @@ import { parseAddress } from '../client/address.ts';
 import { editOwnStatus, type MemberStatus } from '../edit-own-status.ts';
 import type { OwnMember } from '../files/member-identity.ts';
 import { accountPlace, issuedPlace, readIssued, readThumbprint } from './acme-secrets.ts';
-import { createChallengeDoor } from './challenge-door.ts';
+import { createChallengeListener } from './challenge-listener.ts';
 
 export interface ServeAcmeDeps {
   readonly context: Pick<OwnMember, 'clock' | 'config' | 'logger' | 'random'>;
@@ -38,16 +38,16 @@ export async function serveAcme(deps: ServeAcmeDeps, signal: AbortSignal): Promi
   const account = follow(deps, secrets, accountPlace, signal);
   const issued = follow(deps, secrets, issuedPlace, signal);
   const changes = followChanges([cluster, member, issued], clock);
-  const door = createChallengeDoor(() => readThumbprint(account.get()));
+  const listener = createChallengeListener(() => readThumbprint(account.get()));
   try {
     // Before the first lists it would look as if nothing were asked for.
     await orAborted(Promise.all([cluster.synced, member.synced, issued.synced]), signal);
     while (!isAborted(signal)) {
       const settings = acmeSettings(cluster.get());
       const isAsked = settings.domains.length > 0 && settings.agreeToTerms && settings.dnsHook === undefined;
-      const closed = await door.listenAt(isAsked ? settings.httpPort : undefined).catch(describeError);
+      const closed = await listener.listenAt(isAsked ? settings.httpPort : undefined).catch(describeError);
       const shown = show(deps, settings, issued.get(), member.get());
-      const saying: Saying | undefined =
+      const saying: ConditionText | undefined =
         typeof closed === 'string'
           ? {
               status: 'False',
@@ -55,12 +55,12 @@ export async function serveAcme(deps: ServeAcmeDeps, signal: AbortSignal): Promi
               message: `HTTP-01 challenges cannot be answered here: ${closed}`,
             }
           : shown;
-      const isTold = await tell(deps, member.get(), saying, signal);
+      const isTold = await report(deps, member.get(), saying, signal);
       await changes.wait(isTold && closed === undefined ? lookEveryMs : retryMs, signal);
     }
   } finally {
     changes.close();
-    await door.listenAt(undefined);
+    await listener.listenAt(undefined);
   }
 }
 
@@ -91,7 +91,7 @@ function show(
   { domains }: AcmeSettings,
   secret: Secret | undefined,
   member: Member | undefined,
-): Saying | undefined {
+): ConditionText | undefined {
   const issued =
     domains.length > 0 && secret !== undefined && member !== undefined
       ? readIssued(secret, context.clock.now())
@@ -118,7 +118,7 @@ function show(
   return { status: 'False', reason: 'NameInUse', message };
 }
 
-/** Kubeconfigs that the cluster writes lead to these names, and trust its own authority alone. */
+/** Kubeconfigs that the cluster writes lead to these names, and trust its own CA alone. */
 function listOwnNames(member: Member | undefined): readonly string[] {
   const { address = '', clientAddresses = [] } = member?.spec ?? {};
   return [address, ...clientAddresses]
@@ -127,10 +127,10 @@ function listOwnNames(member: Member | undefined): readonly string[] {
 }
 
 /** Answers whether it stands on the Member. */
-async function tell(
+async function report(
   { clusterApi, context }: ServeAcmeDeps,
   member: Member | undefined,
-  saying: Saying | undefined,
+  saying: ConditionText | undefined,
   signal: AbortSignal,
 ): Promise<boolean> {
   if (member === undefined || findCondition(member.status, conditionType)?.message === saying?.message)

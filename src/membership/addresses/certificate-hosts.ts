@@ -4,12 +4,12 @@ import { showIdentity } from '../authority/shown-identity.ts';
 import { isWildcard, parseAddress } from '../client/address.ts';
 import { signIdentity } from '../files/sign-identity.ts';
 import type { AddressesDeps, Whereabouts } from './whereabouts.ts';
-import type { DoorWishes } from './plan-doors.ts';
+import type { DesiredListeners } from './plan-listeners.ts';
 
 /** Under which names and addresses this member is reached: its certificate has to carry them all. */
 export function listCertificateHosts(
   address: string,
-  { addresses, virtualAddress }: DoorWishes,
+  { addresses, virtualAddress }: DesiredListeners,
   localAddresses: readonly string[],
 ): readonly string[] {
   const all = [address, ...addresses, ...(virtualAddress === undefined ? [] : [virtualAddress])];

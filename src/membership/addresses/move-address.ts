@@ -1,6 +1,6 @@
 import { members } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
-import type { NextDoor } from '../../consensus/consensus.ts';
+import type { NextHandler } from '../../consensus/consensus.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { isWildcard, parseAddress, requireAddress } from '../client/address.ts';
 import { tryMember } from '../client/post-to-member.ts';
@@ -30,7 +30,7 @@ export async function moveAddress(
   const problem = findAddressProblem(deps, to) ?? (await findUnknownName(at.resolveNames, to));
   if (problem !== undefined) return problem;
   const listen = chooseNextListen({ ...at.config, address: to }, at.listen);
-  let next: NextDoor | undefined;
+  let next: NextHandler | undefined;
   try {
     next = listen === undefined ? undefined : await consensus.listen(listen);
   } catch (error) {
@@ -74,7 +74,7 @@ function findAddressProblem({ context, consensus }: AddressesDeps, to: string): 
   return owner === undefined ? undefined : `${to} is the address of member ${owner.name}`;
 }
 
-/** Waits until every other member knows the new address: one that does not would meet a closed door. */
+/** Waits until every other member knows the new address: one that does not would meet a closed listener. */
 async function waitForOthers(deps: AddressesDeps, to: string, signal: AbortSignal): Promise<void> {
   const { clock, logger } = deps.context;
   const endMs = clock.monotonicMs() + followLimitMs;
@@ -105,7 +105,7 @@ async function askOthers({ context, consensus }: AddressesDeps, to: string): Pro
     others.map(async (peer): Promise<readonly ReachAnswer[]> => {
       const asked = { address: peer.address, path: reachPath, content };
       const { code, body, message } = await tryMember(asked, credentialsOf(identity, [peer]), reachLimits);
-      if (code === 200) return [body as unknown as ReachAnswer]; // from a member of the own authority
+      if (code === 200) return [body as unknown as ReachAnswer]; // from a member of the own CA
       logger.debug(
         { member: peer.name, reason: message },
         'a member did not report whether it can reach this one',

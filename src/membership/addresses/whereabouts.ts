@@ -7,7 +7,7 @@ import type { Informer } from '../../runtime/informer.ts';
 import type { HostPort } from '../client/address.ts';
 import type { MemberConfig } from '../files/config.ts';
 import type { OwnMember } from '../files/member-identity.ts';
-import type { ApiDoors } from './api-doors.ts';
+import type { ApiListeners } from './api-listeners.ts';
 import type { NameResolver } from './resolve-names.ts';
 
 export interface AddressesDeps {
@@ -30,6 +30,6 @@ export interface Whereabouts {
   /** The hosts for which the certificate was last checked. */
   certifiedFor: string;
   /** The listeners for clients. */
-  readonly doors: ApiDoors;
+  readonly listeners: ApiListeners;
   readonly resolveNames: NameResolver;
 }

@@ -1,10 +1,10 @@
-import type { ExchangeView } from '../../api/cluster/authority.ts';
+import type { RotationView } from '../../api/cluster/authority.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { PeerDirectory } from '../../consensus/membership/membership.ts';
-import type { AuthorityControl } from '../../reconcilers/cluster/authority-exchange.ts';
-import { viewOf } from './exchange-record.ts';
-import type { StoredExchange } from './stored-exchange.ts';
+import type { AuthorityControl } from '../../reconcilers/cluster/ca-rotation.ts';
+import { viewOf } from './rotation-record.ts';
+import type { StoredRotation } from './stored-rotation.ts';
 
 export interface AuthorityControlDeps {
   readonly peers: Pick<PeerDirectory, 'list'>;
@@ -12,12 +12,12 @@ export interface AuthorityControlDeps {
   readonly clock: Pick<Clock, 'now'>;
 }
 
-/** The exchange of the authority as the controllers of one term see and advance it. They never see a key. */
+/** The exchange of the CA as the controllers of one term see and advance it. They never see a key. */
 export function createAuthorityControl(
-  record: StoredExchange,
+  record: StoredRotation,
   { peers, term, clock }: AuthorityControlDeps,
 ): AuthorityControl {
-  const held: { revision: number; view?: ExchangeView | undefined } = { revision: 0 };
+  const held: { revision: number; view?: RotationView | undefined } = { revision: 0 };
   return {
     exchange() {
       const { revision, exchange } = record.read();
@@ -29,7 +29,7 @@ export function createAuthorityControl(
       return held.view;
     },
     memberNames: () => peers.list().map(({ name }) => name),
-    async advanceExchange(from, move, signal) {
+    async advanceRotation(from, move, signal) {
       const { revision, exchange } = record.read();
       if (exchange === undefined) return;
       const { step, id, endsAt } = viewOf(exchange);

@@ -3,38 +3,38 @@ import {
   authorityPath,
   rotateAuthorityPath,
   type AuthorityAnswer,
-  type ExchangeAnswer,
-  type ExchangeRequest,
+  type RotationAnswer,
+  type RotationRequest,
 } from '../../api/cluster/authority.ts';
 import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import { readBody } from '../../apiserver/http/request-body.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Logger } from '../../base/logger.ts';
-import { beginExchange, cancelExchange, type ChangeExchangeDeps } from './change-exchange.ts';
-import { viewOf, type AuthorityExchange } from './exchange-record.ts';
+import { beginRotation, cancelRotation, type ChangeRotationDeps } from './change-rotation.ts';
+import { viewOf, type CaRotation } from './rotation-record.ts';
 import type { HeldAuthority } from './held-authority.ts';
 
-export interface AuthorityRoutesDeps extends ChangeExchangeDeps {
+export interface AuthorityRoutesDeps extends ChangeRotationDeps {
   readonly authority: HeldAuthority;
   readonly logger: Logger;
 }
 
 const longestSeconds = 366 * 24 * 3_600;
 
-/** Tell everybody who the authority is, and let those exchange it whom RBAC lets at that path. */
+/** Tell everybody who the CA is, and let those exchange it whom RBAC lets at that path. */
 export function createAuthorityRoutes(deps: AuthorityRoutesDeps): readonly ExtraRoute[] {
   return [
     {
       prefix: authorityPath,
       isPublic: true,
-      handle: (exchange) => Promise.resolve(tellAuthority(deps, exchange)),
+      handle: (exchange) => Promise.resolve(answerAuthority(deps, exchange)),
     },
-    { prefix: rotateAuthorityPath, handle: (exchange) => answerExchange(deps, exchange) },
+    { prefix: rotateAuthorityPath, handle: (exchange) => answerRotation(deps, exchange) },
   ];
 }
 
-function tellAuthority({ authority }: AuthorityRoutesDeps, { method }: Exchange): Answer {
+function answerAuthority({ authority }: AuthorityRoutesDeps, { method }: Exchange): Answer {
   if (method !== 'GET') throw apiError('MethodNotAllowed', 'reading the CA requires GET');
   const endsAt = authority.exchange?.endsAt;
   const answer: AuthorityAnswer = {
@@ -44,7 +44,7 @@ function tellAuthority({ authority }: AuthorityRoutesDeps, { method }: Exchange)
   return jsonAnswer(200, answer);
 }
 
-async function answerExchange(deps: AuthorityRoutesDeps, exchange: Exchange): Promise<Answer> {
+async function answerRotation(deps: AuthorityRoutesDeps, exchange: Exchange): Promise<Answer> {
   const { record, logger } = deps;
   const { method, signal, log } = exchange;
   if (method === 'GET') {
@@ -53,22 +53,22 @@ async function answerExchange(deps: AuthorityRoutesDeps, exchange: Exchange): Pr
   }
   if (method !== 'POST')
     throw apiError('MethodNotAllowed', 'starting or cancelling a CA rotation requires POST');
-  const request = parseExchangeRequest(await readBody(exchange));
+  const request = parseRotationRequest(await readBody(exchange));
   const changed =
     request.action === 'cancel'
-      ? await cancelExchange(deps, signal)
-      : await beginExchange(deps, request.endsInSeconds, signal);
+      ? await cancelRotation(deps, signal)
+      : await beginRotation(deps, request.endsInSeconds, signal);
   const { step, endsAt } = changed;
   logger.warn({ ...request, step, endsAt, user: log.user }, 'a CA rotation was requested');
   return answerWith(changed);
 }
 
-function answerWith(exchange: AuthorityExchange | undefined): Answer {
-  const answer: ExchangeAnswer = exchange === undefined ? {} : { exchange: viewOf(exchange) };
+function answerWith(exchange: CaRotation | undefined): Answer {
+  const answer: RotationAnswer = exchange === undefined ? {} : { exchange: viewOf(exchange) };
   return jsonAnswer(200, answer);
 }
 
-export function parseExchangeRequest(body: Buffer): ExchangeRequest {
+export function parseRotationRequest(body: Buffer): RotationRequest {
   const { action, endsInSeconds, ...others } = parseObject(body);
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) throw apiError('BadRequest', `unknown field "${unknown}": ${form}`);

@@ -9,19 +9,19 @@ import { isIssuedBy } from '../pki/is-member-of.ts';
 import { signIdentity } from '../files/sign-identity.ts';
 import type { OwnMember } from '../files/member-identity.ts';
 import { writeFileAtomically } from '../files/write-file.ts';
-import { removeExchangeFile, writeExchangeFile } from './exchange-file.ts';
-import { formerOf, newOf, viewOf, type OpenExchange } from './exchange-record.ts';
+import { removeRotationFile, writeRotationFile } from './rotation-file.ts';
+import { formerOf, newOf, viewOf, type OpenRotation } from './rotation-record.ts';
 import { stateIn } from './held-authority.ts';
 import { listHosts, showIdentity } from './shown-identity.ts';
 
 export interface CarryOutDeps {
   readonly context: Pick<OwnMember, 'clock' | 'config' | 'dataDir' | 'identity' | 'logger'>;
-  readonly apiServer: Pick<ApiServer, 'cutVoidLogins' | 'replaceCertificate'>;
+  readonly apiServer: Pick<ApiServer, 'closeRevokedLogins' | 'replaceCertificate'>;
   readonly kubeconfig: KubeconfigEditor;
 }
 
 /** Takes a step of the exchange on this member. One that was killed in the middle takes it again, to the same end. */
-export async function carryOut(deps: CarryOutDeps, exchange: OpenExchange): Promise<void> {
+export async function carryOut(deps: CarryOutDeps, exchange: OpenRotation): Promise<void> {
   const { context } = deps;
   const { dataDir, identity, logger } = context;
   const state = stateIn(exchange);
@@ -29,16 +29,16 @@ export async function carryOut(deps: CarryOutDeps, exchange: OpenExchange): Prom
     ({ certPem }) => certPem !== state.signing.certPem,
   );
   const isSwitching = identity.authority.certPem !== state.signing.certPem;
-  await writeExchangeFile(dataDir, exchange);
-  // A member that was away first renews the administrator whom the other authority has signed. One that has switched
+  await writeRotationFile(dataDir, exchange);
+  // A member that was away first renews the administrator whom the other CA has signed. One that has switched
   // does not come here after a restart: it would trust again what has ended.
   if (isSwitching && other !== undefined) {
     identity.authority.take({ ...state, other });
-    await signAnew(deps);
+    await reissueCertificates(deps);
     await editKubeconfig(deps, exchange);
   }
   identity.authority.take(state);
-  await signAnew(deps);
+  await reissueCertificates(deps);
   // Before the kubeconfig changes: it may not trust any more what this member has shown so far.
   await show(deps);
   await editKubeconfig(deps, exchange);
@@ -48,14 +48,14 @@ export async function carryOut(deps: CarryOutDeps, exchange: OpenExchange): Prom
   if (step === 'Ended' || step === 'Canceled') {
     // From here on `cluster.crt` and `cluster.key` alone say what counts.
     identity.authority.take({ signing: state.signing, shown: state.shown });
-    await removeExchangeFile(dataDir);
-    deps.apiServer.cutVoidLogins();
+    await removeRotationFile(dataDir);
+    deps.apiServer.closeRevokedLogins();
   }
   logger.info({ step, authority: id }, 'applied a step of the CA rotation');
 }
 
-/** Signs this member's certificates with the authority that signs now, unless they are. The member keeps its key. */
-async function signAnew({ context }: CarryOutDeps): Promise<void> {
+/** Signs this member's certificates with the CA that signs now, unless they are. The member keeps its key. */
+async function reissueCertificates({ context }: CarryOutDeps): Promise<void> {
   const { config, dataDir, identity, clock } = context;
   const certificate = new X509Certificate(await readFile(dataDir.memberCert, 'utf8'));
   if (isIssuedBy(certificate, new X509Certificate(identity.authority.certPem))) return;
@@ -76,7 +76,7 @@ async function show({ context, apiServer }: CarryOutDeps): Promise<void> {
 /** Has the administrator's kubeconfig of this host follow. A broken file there must not keep the member from going on. */
 async function editKubeconfig(
   { context, kubeconfig }: CarryOutDeps,
-  { formerCert, newCert }: OpenExchange,
+  { formerCert, newCert }: OpenRotation,
 ): Promise<void> {
   const { identity, clock, logger } = context;
   try {

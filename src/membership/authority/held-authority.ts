@@ -1,6 +1,6 @@
 import { deriveTokenKey } from '../../apiserver/authn/service-account-tokens.ts';
 import type { KeyedCertificate } from '../pki/certificates.ts';
-import { formerOf, newOf, type OpenExchange } from './exchange-record.ts';
+import { formerOf, newOf, type OpenRotation } from './rotation-record.ts';
 
 /** The CAs that a member trusts, and the role of each. */
 export interface AuthorityState {
@@ -10,7 +10,7 @@ export interface AuthorityState {
   readonly shown: KeyedCertificate;
   /** A second trusted CA, during a rotation. */
   readonly other?: KeyedCertificate;
-  readonly exchange?: OpenExchange;
+  readonly exchange?: OpenRotation;
 }
 
 /** This member's current signing CA. Read it on each use, because it changes during a rotation. */
@@ -21,12 +21,12 @@ export interface HeldAuthority extends KeyedCertificate {
   /** The keys of ServiceAccount tokens, with the signing one first. The array's identity changes only when they do. */
   readonly tokenKeys: readonly [Uint8Array, ...Uint8Array[]];
   /** The rotation in progress, for hosts that join during it. */
-  readonly exchange: OpenExchange | undefined;
+  readonly exchange: OpenRotation | undefined;
   take(state: AuthorityState): void;
 }
 
 /** What a step means for the member that carries it out. */
-export function stateIn(exchange: OpenExchange): AuthorityState {
+export function stateIn(exchange: OpenRotation): AuthorityState {
   const former = formerOf(exchange);
   const next = newOf(exchange);
   switch (exchange.step) {

@@ -11,12 +11,12 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { followChanges } from '../../runtime/follow-changes.ts';
 import { trustPasswordPlace } from '../client/trust-password.ts';
 import type { KeyedCertificate } from '../pki/certificates.ts';
-import { createImmediateExchange } from './change-exchange.ts';
-import type { Leak, StoredExchange } from './stored-exchange.ts';
+import { createImmediateRotation } from './change-rotation.ts';
+import type { Leak, StoredRotation } from './stored-rotation.ts';
 
 export interface ReplaceKeysDeps {
   readonly store: StoreReader;
-  readonly record: StoredExchange;
+  readonly record: StoredRotation;
   /** Authenticates as a controller, in this term. */
   readonly clusterApi: Pick<ClusterApi, 'delete'>;
   readonly authority: KeyedCertificate;
@@ -87,7 +87,7 @@ async function replace(
   signal: AbortSignal,
 ): Promise<void> {
   const { revision } = record.read();
-  const exchange = await createImmediateExchange({ authority, clock });
+  const exchange = await createImmediateRotation({ authority, clock });
   // Whoever has the disk can try lists of passwords against this one's hash.
   await clusterApi.delete(secrets, trustPasswordPlace, {}, signal);
   if (!(await record.write(exchange, { revision, term, leaks }, signal))) return;

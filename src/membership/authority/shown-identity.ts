@@ -19,7 +19,7 @@ interface Shown {
   readonly certPem: string;
 }
 
-/** The authority goes along, so that a host with nothing but a join token can compare its fingerprint. */
+/** The CA goes along, so that a host with nothing but a join token can compare its fingerprint. */
 export async function describeShown(
   { authority, member: { keyPem } }: Pick<MemberIdentity, 'authority' | 'member'>,
   { name, certPem }: Shown,
@@ -42,7 +42,7 @@ export async function showIdentity(
   for (;;) {
     const { trusted } = identity.authority;
     const { tls, outward } = await describeShown(identity, shown, clock);
-    // Signing takes a moment, in which the authority may have been exchanged.
+    // Signing takes a moment, in which the CA may have been exchanged.
     if (identity.authority.trusted !== trusted) continue;
     apiServer.replaceCertificate(tls, outward);
     return;

@@ -17,7 +17,7 @@ const dayMs = 24 * 3_600_000;
 const aheadMs = 365 * dayMs;
 
 /**
- * The certificate of the cluster's authority as it has to be: another one over the same key in the last year of its
+ * The certificate of the cluster's CA as it has to be: another one over the same key in the last year of its
  * life, and the same on every member. What either has signed stays good, as it is the key that vouches for it.
  */
 export async function renewAuthority(

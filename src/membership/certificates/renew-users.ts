@@ -24,7 +24,7 @@ export interface SigningAuthority extends KeyedCertificate {
 }
 
 /**
- * The file with every certificate of its own signed anew, over the same key, when that is due, or another authority
+ * The file with every certificate of its own signed again, over the same key, when that is due, or another CA
  * signs by now. Those that belong to an Identity are given out and voided by people, and are left alone. Undefined when
  * nothing changes.
  */

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { ConfigMap } from '../../api/builtin.ts';
 import { systemNamespace } from '../../api/names.ts';
 
-/** Where the certificate of the cluster's authority is when those that were given out come to their end. It is no secret. */
+/** Where the certificate of the cluster's CA is when those that were given out come to their end. It is no secret. */
 export const authorityPlace = { namespace: systemNamespace, name: 'cluster-authority' } as const;
 
 export const authorityCertificateKey = 'ca.crt';

@@ -8,7 +8,7 @@ import { createRequester } from '../../runtime/request.ts';
 const deadlineMs = 10_000;
 
 /**
- * Who the authority of the cluster is by now: a member says so that one vouches for whom the caller knows. Undefined
+ * Who the CA of the cluster is by now: a member says so that one vouches for whom the caller knows. Undefined
  * where members are of a release that cannot say.
  */
 export async function fetchAuthorities(

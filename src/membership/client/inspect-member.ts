@@ -11,7 +11,7 @@ import { requireAddress } from './address.ts';
 const handshakeMs = 5_000;
 
 /**
- * Connects to an address and returns the certificate of the authority in the presented chain when it has the
+ * Connects to an address and returns the certificate of the CA in the presented chain when it has the
  * fingerprint, undefined when it has not. Nothing is sent: at this point nobody is trusted yet.
  */
 export async function fetchAuthority(

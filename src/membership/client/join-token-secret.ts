@@ -60,7 +60,7 @@ export function parseJoinTokenSecret({ type, data = {} }: Secret): StoredJoinTok
   };
 }
 
-/** A token that names an authority which was exchanged since is void: whoever had its key may have seen it. */
+/** A token that names a CA which was exchanged since is void: whoever had its key may have seen it. */
 export function isOfAuthority(
   { authoritySha256 }: Pick<StoredJoinToken, 'authoritySha256'>,
   certPem: string,

@@ -24,7 +24,7 @@ export interface Authorities {
 const certificatePattern = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g;
 
 /**
- * The file with these authorities at every entry for the cluster of its current context. The cluster's own come
+ * The file with these CAs at every entry for the cluster of its current context. The cluster's own come
  * first: join tokens name the first one. Undefined when nothing changes.
  */
 export function withAuthorities<T extends TrustingKubeconfig>(

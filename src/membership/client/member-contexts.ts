@@ -51,7 +51,7 @@ export function withMemberContexts<T extends KubeconfigFile>(
       .filter((one) => one.cluster['certificate-authority-data'] === authority && isOurs(one.name))
       .map(({ name }) => name),
   );
-  const server = virtualServer ?? keepServer(cluster.cluster.server, members);
+  const server = virtualServer ?? reconcileServer(cluster.cluster.server, members);
   const fresh = members.map((member) => ({ name: nameOf(member.name), server: member.server }));
   const changed = {
     ...file,
@@ -79,7 +79,10 @@ function findBase({ contexts = [], 'current-context': current }: KubeconfigFile)
   return bases.toSorted((a, b) => a.name.length - b.name.length)[0] ?? chosen;
 }
 
-function keepServer(server: string | undefined, members: readonly ReachableMember[]): string | undefined {
+function reconcileServer(
+  server: string | undefined,
+  members: readonly ReachableMember[],
+): string | undefined {
   const isKnown = members.some((member) => member.server === server || member.memberServer === server);
   return isKnown ? server : members[0]?.server;
 }

@@ -50,7 +50,7 @@ export async function tryMember(...sent: Parameters<typeof postToMember>): Promi
   }
 }
 
-/** Sends JSON to one member, whoever of them it is: the authority vouches for it. */
+/** Sends JSON to one member, whoever of them it is: the CA vouches for it. */
 export async function postToMember(
   { address, path, content }: MemberRequest,
   credentials: MemberCredentials,
@@ -79,7 +79,7 @@ function readReply(code: number, body: MemberReply['body']): MemberReply {
   return code === 307 && typeof leaderAddress === 'string' ? { ...reply, leaderAddress } : reply;
 }
 
-/** The authority vouches for the member; the address may be one that only the caller's network uses. */
+/** The CA vouches for the member; the address may be one that only the caller's network uses. */
 function createConnector(
   { authorities, knownKeys = [], certPem: cert, keyPem: key }: MemberCredentials,
   timeout: number,

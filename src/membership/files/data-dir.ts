@@ -1,6 +1,6 @@
 import { chmod } from 'node:fs/promises';
 import path from 'node:path';
-import { makeFolder } from '../../base/make-folder.ts';
+import { makeDirectory } from '../../base/make-directory.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 
 /** The paths in a member's data directory. */
@@ -64,7 +64,7 @@ export async function createDataDir({ root }: DataDir): Promise<void> {
     );
   }
   try {
-    await makeFolder(root, 0o700);
+    await makeDirectory(root, 0o700);
     await chmod(root, 0o700);
   } catch (error) {
     throw new OperatorError(`cannot create the data directory ${root}`, { cause: error });

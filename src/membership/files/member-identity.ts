@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { describeError } from '../../base/describe-error.ts';
-import { readExchangeFile } from '../authority/exchange-file.ts';
+import { readRotationFile } from '../authority/rotation-file.ts';
 import { holdAuthority, stateIn, type HeldAuthority } from '../authority/held-authority.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -38,7 +38,7 @@ export async function readIdentity(dataDir: DataDir): Promise<MemberIdentity> {
     const read = (file: string): Promise<string> => readFile(file, 'utf8');
     const own = { certPem: await read(clusterCert), keyPem: await read(clusterKey) };
     const [certPem, keyPem] = [await read(memberCert), await read(memberKey)];
-    const exchange = await readExchangeFile(dataDir);
+    const exchange = await readRotationFile(dataDir);
     const authority = new X509Certificate(own.certPem);
     const certificate = new X509Certificate(certPem);
     // In an exchange these files are on their way, and its own file says what counts.

@@ -1,8 +1,8 @@
 import { rm } from 'node:fs/promises';
 import { mastersGroup } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
-import { writeExchangeFile } from '../authority/exchange-file.ts';
-import type { OpenExchange } from '../authority/exchange-record.ts';
+import { writeRotationFile } from '../authority/rotation-file.ts';
+import type { OpenRotation } from '../authority/rotation-record.ts';
 import { holdAuthority, stateIn } from '../authority/held-authority.ts';
 import { writeConfig, type MemberConfig } from './config.ts';
 import { listMemberFiles, type DataDir } from './data-dir.ts';
@@ -20,7 +20,7 @@ export interface NewMember {
   readonly authority: KeyedCertificate;
   readonly member: KeyedCertificate;
   /** The CA rotation in progress when the member joins. */
-  readonly exchange?: OpenExchange;
+  readonly exchange?: OpenRotation;
 }
 
 /**
@@ -32,7 +32,7 @@ export async function writeMember(dataDir: DataDir, newMember: NewMember, clock:
   const trusted = exchange === undefined ? [authority.certPem] : holdAuthority(stateIn(exchange)).trusted;
   await writeFileAtomically(dataDir.clusterCert, authority.certPem, 0o644);
   await writeFileAtomically(dataDir.clusterKey, authority.keyPem, 0o600);
-  if (exchange !== undefined) await writeExchangeFile(dataDir, exchange);
+  if (exchange !== undefined) await writeRotationFile(dataDir, exchange);
   await writeFileAtomically(dataDir.memberKey, member.keyPem, 0o600);
   await writeFileAtomically(dataDir.memberCert, member.certPem, 0o644);
   const request = { name: config.name, publicKeyPem: publicKeyPemOf(member.keyPem) };

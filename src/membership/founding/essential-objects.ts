@@ -57,7 +57,7 @@ export async function createGivenPool(
   const { apiVersion, kind } = storagePools;
   const driver = poolSpec?.driver ?? 'dir';
   const spec = {
-    // Otherwise the default manifest says that it is a folder.
+    // Otherwise the default manifest says that it is a directory.
     ...(driver !== 'dir' && { description: `A pool of the driver ${driver}` }),
     ...{ ...poolSpec, driver },
     ...(source !== undefined && { members: [{ name, source }] }),

@@ -2,7 +2,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import { pause } from '../../runtime/backoff.ts';
-import type { OpenExchange } from '../authority/exchange-record.ts';
+import type { OpenRotation } from '../authority/rotation-record.ts';
 import { approachCluster, explainRefusal, type JoiningHost } from '../client/approach-cluster.ts';
 import { joinPath } from '../client/join-protocol.ts';
 import { tryMember } from '../client/post-to-member.ts';
@@ -14,7 +14,7 @@ export interface JoinAnswer {
   /** The cluster's CA. Every member holds its key. */
   readonly authority: { readonly certPem: string; readonly keyPem: string };
   /** During a rotation, both CAs. */
-  readonly exchange?: OpenExchange;
+  readonly exchange?: OpenRotation;
   readonly certPem: string;
   /** All members, including the new one. */
   readonly peers: readonly Peer[];
@@ -22,7 +22,7 @@ export interface JoinAnswer {
 
 export interface JoinOptions extends JoiningHost {
   /** Reports progress to the user. */
-  readonly tell: (progress: string) => void;
+  readonly report: (progress: string) => void;
 }
 
 // A cluster that elects a leader, or is changing its configuration, is back in seconds; one that takes in fifty hosts
@@ -40,11 +40,11 @@ const longestConnectMs = 30_000;
 export async function joinCluster(options: JoinOptions, parent: AbortSignal): Promise<JoinAnswer> {
   const { token, clock } = options;
   const { memberAddress: first, credentials, request: content } = await approachCluster(options, parent);
-  options.tell(`found the cluster at ${first}; its certificate matches the token`);
+  options.report(`found the cluster at ${first}; its certificate matches the token`);
   const addresses = [...new Set([first, ...token.addresses])];
   using deadline = createDeadline(clock, patienceMs, 'joining', parent);
   const { signal } = deadline;
-  const tell = tellOnce(options.tell);
+  const report = reportOnce(options.report);
   let address = first;
   let problem = '';
   let redirects = 0;
@@ -56,11 +56,11 @@ export async function joinCluster(options: JoinOptions, parent: AbortSignal): Pr
     if (code < 500 && code !== 429 && code !== 307) throw explainRefusal(options, message);
     if (leaderAddress === undefined) {
       problem = message;
-      tell(`${address} cannot accept this host now (${problem}); retrying`);
+      report(`${address} cannot accept this host now (${problem}); retrying`);
       // Asks another member next: until a new leader is elected, some still name the one that is gone.
       address = addresses[tries % addresses.length] ?? first;
     } else if (leaderAddress !== address) {
-      tell(`${address} is not the leader; asking ${leaderAddress}`);
+      report(`${address} is not the leader; asking ${leaderAddress}`);
       address = leaderAddress;
       redirects += 1;
       // Two members that name each other, in the middle of an election, would keep us running in a circle.
@@ -75,10 +75,10 @@ export async function joinCluster(options: JoinOptions, parent: AbortSignal): Pr
   );
 }
 
-function tellOnce(tell: JoinOptions['tell']): JoinOptions['tell'] {
+function reportOnce(report: JoinOptions['report']): JoinOptions['report'] {
   const told = new Set<string>();
   return (progress) => {
-    if (!told.has(progress)) tell(progress);
+    if (!told.has(progress)) report(progress);
     told.add(progress);
   };
 }

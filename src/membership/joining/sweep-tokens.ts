@@ -28,13 +28,13 @@ export function sweepTokens(
 ): Promise<number> {
   const isDone = ({ claimedBy, memberName }: StoredJoinToken): boolean =>
     claimedBy !== undefined && hasArrived(memberName);
-  const isVoid = (token: StoredJoinToken): boolean =>
+  const isRevoked = (token: StoredJoinToken): boolean =>
     isExpired(token, clock.now()) || !isOfAuthority(token, authority.certPem);
-  return deleteTokens(clusterApi, (token) => isDone(token) || isVoid(token), signal);
+  return deleteTokens(clusterApi, (token) => isDone(token) || isRevoked(token), signal);
 }
 
 /** Before a member goes: the tokens of its name, and those that its host has used, under whatever name that was. */
-export async function voidJoinTokens(
+export async function revokeJoinTokens(
   {
     clusterApi,
     peers,

@@ -7,7 +7,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { readText } from '../../runtime/request.ts';
-import { dialMember, StrangerError, type LinkTrust } from './dial-link.ts';
+import { dialMember, UntrustedPeerError, type LinkTrust } from './dial-link.ts';
 
 export interface Question {
   readonly address: string;
@@ -42,7 +42,7 @@ export async function askMember(
       describeError(deadline.signal.aborted ? deadline.signal.reason : error),
       mostSaidChars,
     );
-    return { kind: error instanceof StrangerError ? 'stranger' : 'silent', message };
+    return { kind: error instanceof UntrustedPeerError ? 'stranger' : 'silent', message };
   }
 }
 

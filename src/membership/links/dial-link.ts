@@ -20,8 +20,8 @@ export interface LinkTrust {
 }
 
 /** Somebody answers, and is not who is meant. Nothing was sent. */
-export class StrangerError extends Error {
-  override readonly name = 'StrangerError';
+export class UntrustedPeerError extends Error {
+  override readonly name = 'UntrustedPeerError';
 }
 
 const connectMs = 5_000;
@@ -74,7 +74,7 @@ export async function dialMember(
     const certificate = readPeerCertificate(socket);
     if (certificate !== undefined && trust.isPeer(certificate))
       return socket.setNoDelay().setKeepAlive(true, keepAliveMs);
-    throw new StrangerError('its key does not match this link');
+    throw new UntrustedPeerError('its key does not match this link');
   } catch (error) {
     socket.destroy();
     throw deadline.signal.aborted ? deadline.signal.reason : error;

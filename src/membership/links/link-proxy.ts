@@ -104,8 +104,8 @@ function openLine(uid: string, find: () => Way, clock: Clock): Line {
   };
   const agent = new Agent({ keepAlive: true, keepAliveMsecs: 15_000, timeout: idleMs });
   agent.createConnection = (_options, connected) => {
-    const tell = connected as (error: unknown, stream?: Duplex) => void; // Node looks at no stream after an error
-    dial().then((stream) => tell(null, stream), tell);
+    const report = connected as (error: unknown, stream?: Duplex) => void; // Node looks at no stream after an error
+    dial().then((stream) => report(null, stream), report);
     return undefined;
   };
   return { uid, agent, revoked };

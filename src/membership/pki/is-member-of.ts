@@ -10,7 +10,7 @@ export interface Vouching {
 }
 
 /**
- * Recognises a member's certificate by its key, or by the signature of the cluster's authority. Dates do not count: a
+ * Recognises a member's certificate by its key, or by the signature of the cluster's CA. Dates do not count: a
  * certificate that has expired must never keep members from talking. The name does not either: who serves is found by
  * address.
  */

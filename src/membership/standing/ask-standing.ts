@@ -15,7 +15,7 @@ export interface AskDeps {
 // Asked at each start, so a host that is down must not cost much. A living member answers from memory.
 const limits = { connectMs: 1_000, replyMs: 2_000 };
 
-/** This member knows the others by their keys: if it was away, it may not know the authority that they have by now. */
+/** This member knows the others by their keys: if it was away, it may not know the CA that they have by now. */
 export function credentialsOf(
   { authority, member }: MemberIdentity,
   others: readonly Pick<Peer, 'publicKeySha256'>[],
@@ -36,7 +36,7 @@ export async function askStanding(
       try {
         const request = { address, path: standingPath, content };
         const { code, body } = await postToMember(request, credentialsOf(identity, [peer]), limits);
-        if (code === 200) return [body as unknown as StandingAnswer]; // from a member of the own authority
+        if (code === 200) return [body as unknown as StandingAnswer]; // from a member of the own CA
         logger.debug({ member: name, code, message: body['message'] }, 'a member does not know yet');
       } catch (error) {
         logger.debug({ member: name, cause: describeError(error) }, 'a member does not answer');

@@ -11,7 +11,7 @@ import { OperatorError } from '../../base/operator-error.ts';
 import type { MemberIdentity } from '../files/member-identity.ts';
 import { askStanding } from './ask-standing.ts';
 import { adviseReset, ExpelledError } from './expelled-error.ts';
-import { decideStart } from './judge-standing.ts';
+import { decideStart } from './evaluate-standing.ts';
 import { askToRejoin } from './rejoin.ts';
 
 export interface PrepareDeps {
@@ -24,7 +24,7 @@ export interface PrepareDeps {
 
 /**
  * Before the database runs: does this member still belong to the cluster, and is its database fit to vote? One that
- * is not is moved aside and filled anew by the others, under a new id. Answers the configuration to start with.
+ * is not is moved aside and filled again by the others, under a new id. Answers the configuration to start with.
  */
 export async function prepareStart(deps: PrepareDeps): Promise<MemberConfig> {
   const { dataDir, config, identity, logger } = deps;
@@ -35,7 +35,7 @@ export async function prepareStart(deps: PrepareDeps): Promise<MemberConfig> {
   const verdict = decideStart(await askStanding(deps, others), config.epoch ?? 1);
   if (verdict.kind === 'stay down')
     throw new ExpelledError(verdict.because, adviseReset(dataDir.root), verdict.isReleased);
-  if (verdict.kind === 'start anew') return await startAnew(deps, others, verdict.because);
+  if (verdict.kind === 'start anew') return await startFresh(deps, others, verdict.because);
   const problem = await findDatabaseProblem(deps);
   if (problem === undefined) {
     await markDatabase(dataDir.root, dataDir.database, config.id);
@@ -43,7 +43,7 @@ export async function prepareStart(deps: PrepareDeps): Promise<MemberConfig> {
   }
   logger.error({ problem, database: dataDir.database }, 'the database of this member cannot be used');
   if (others.length === 0) throw new OperatorError(explainTotalLoss(deps, problem));
-  return await startAnew(deps, others, problem);
+  return await startFresh(deps, others, problem);
 }
 
 async function findDatabaseProblem({ dataDir, config }: PrepareDeps): Promise<string | undefined> {
@@ -55,7 +55,11 @@ async function findDatabaseProblem({ dataDir, config }: PrepareDeps): Promise<st
   return isLost ? `its database is gone from ${database}` : undefined;
 }
 
-async function startAnew(deps: PrepareDeps, others: readonly Peer[], because: string): Promise<MemberConfig> {
+async function startFresh(
+  deps: PrepareDeps,
+  others: readonly Peer[],
+  because: string,
+): Promise<MemberConfig> {
   const { dataDir, config, clock, logger } = deps;
   logger.warn({ because }, 'requesting the database from the other members');
   const { id, epoch, peers } = await askToRejoin(deps, others);

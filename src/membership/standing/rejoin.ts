@@ -11,7 +11,7 @@ const limits = { connectMs: 2_000, replyMs: 30_000 };
 // Long enough for hosts that start together after a power failure; a service manager begins again afterwards.
 const patienceMs = 600_000;
 const retryMs = 1_000;
-const tellEveryTries = 15;
+const reportEveryTries = 15;
 
 /** Asks the others until the one that leads gives this member a new id, under which it may begin with nothing. */
 export async function askToRejoin(
@@ -24,9 +24,9 @@ export async function askToRejoin(
   for (let tries = 0; !deadline.signal.aborted; tries += 1) {
     const peer = others[tries % others.length];
     const reply = peer === undefined ? undefined : await tryOne(deps, peer.address, others);
-    if (reply?.code === 200) return reply.body as unknown as RejoinAnswer; // from a member of the own authority
+    if (reply?.code === 200) return reply.body as unknown as RejoinAnswer; // from a member of the own CA
     problem = reply?.message ?? problem;
-    if (tries % tellEveryTries === 0) {
+    if (tries % reportEveryTries === 0) {
       const advice =
         'if the members with the database are lost, see "musterd cluster recover-from-quorum-loss"';
       logger.warn(

@@ -14,7 +14,7 @@ export interface StandingRequest {
 
 export type Standing =
   | 'member'
-  /** It belongs to the cluster under another id, with which it has to begin anew. */
+  /** It belongs to the cluster under another id, with which it has to begin again. */
   | 'replaced'
   | 'removed'
   /** The cluster was restored from a backup that was taken when the member was there. */

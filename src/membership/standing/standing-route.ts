@@ -16,7 +16,7 @@ import {
 } from '../../consensus/membership/peer-entry.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import { answerElsewhere, provenKeyOf, readPosted } from '../member-routes.ts';
-import { isReleased, judgeStanding, type StandingView } from './judge-standing.ts';
+import { isReleased, evaluateStanding, type StandingView } from './evaluate-standing.ts';
 import {
   parseStandingRequest,
   rejoinPath,
@@ -54,7 +54,7 @@ async function answerStanding(deps: StandingRouteDeps, exchange: Exchange): Prom
     throw apiError('ServiceUnavailable', message, { retryAfterSeconds: 1 });
   }
   const view = viewOf(deps);
-  const standing = judgeStanding(asker, view);
+  const standing = evaluateStanding(asker, view);
   const release = standing === 'removed' && isReleased(asker.id, view) ? { isReleased: true as const } : {};
   const answer: StandingAnswer = { clusterId, epoch: epochOf(store), standing, member, ...release };
   return jsonAnswer(200, answer);
@@ -65,7 +65,7 @@ async function answerRejoin(deps: StandingRouteDeps, exchange: Exchange): Promis
   const asker = await readAsker(deps, exchange);
   const elsewhere = answerElsewhere({ leadership: store.leadership, peers: membership.peers }, exchange);
   if (elsewhere !== undefined) return elsewhere;
-  const standing = judgeStanding(asker, viewOf(deps));
+  const standing = evaluateStanding(asker, viewOf(deps));
   const peer = membership.peers.findByPublicKey(asker.publicKeySha256);
   if (peer === undefined)
     throw apiError('Forbidden', `this host is not a member of the cluster (${standing})`);

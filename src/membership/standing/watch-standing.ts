@@ -8,7 +8,7 @@ import type { DataDir } from '../files/data-dir.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { askStanding, type AskDeps } from './ask-standing.ts';
 import { adviseReset, ExpelledError } from './expelled-error.ts';
-import { decideStart } from './judge-standing.ts';
+import { decideStart } from './evaluate-standing.ts';
 
 export interface WatchDeps extends AskDeps {
   readonly dataDir: DataDir;

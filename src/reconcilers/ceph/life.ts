@@ -33,7 +33,7 @@ export const ending: Step<Draft<CephCluster>, InUseDeps> = {
 export function viewUse({ getCluster, listDisks, listMembers, listPools }: CephDeps): InUseDeps {
   return {
     listUsers: ({ metadata }) => [
-      // Those of a Ceph that is lost stay, and are made anew in the next one.
+      // Those of a Ceph that is lost stay, and are recreated in the next one.
       ...(isGivenUp(metadata) ? [] : listPools()).map((name) => `pool ${name}`),
       ...listDisks().flatMap((disk) => (isDeleting(disk.metadata) ? [] : [`disk ${disk.metadata.name}`])),
     ],

@@ -1,5 +1,5 @@
 import type { AcmeSettings } from '../../api/cluster/acme.ts';
-import type { Saying } from '../../api/conditions.ts';
+import type { ConditionText } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 
@@ -25,12 +25,12 @@ export interface AcmeWorld {
 /** The Cluster's ACME status. Without a condition, the existing one stays. */
 export interface AcmeReport {
   readonly status: AcmeStatus;
-  readonly saying?: Saying;
+  readonly saying?: ConditionText;
 }
 
 export type AcmePlan =
   | { readonly kind: 'off' }
-  /** Its report is stored before the authority is asked: a leader that dies of it does not make the next one ask at once. */
+  /** Its report is stored before the CA is asked: a leader that dies of it does not make the next one ask at once. */
   | (AcmeReport & { readonly kind: 'order' })
   | (AcmeReport & { readonly kind: 'rest'; readonly untilMs: number });
 

@@ -36,15 +36,15 @@ const settleMs = 15_000;
 
 /** The next thing to write for an upgrade. A step is in the status before anything is done for it, so any leader can go on. */
 export function planUpgrade({ spec, status }: Cluster, world: UpgradeWorld, nowMs: number): UpgradePlan {
-  const [wish, before] = [spec?.upgrade, status?.upgrade];
-  if (wish === undefined) return cancel(before);
-  if (before?.request !== wish.request) return { status: takeUp(wish, before, nowMs) };
+  const [desired, before] = [spec?.upgrade, status?.upgrade];
+  if (desired === undefined) return cancel(before);
+  if (before?.request !== desired.request) return { status: takeUp(desired, before, nowMs) };
   if (before.state !== 'Running') return { status: before };
   const member = world.members.find(({ metadata }) => metadata.name === before.member);
   const plan =
     member === undefined || before.step === undefined
-      ? { status: chooseNext(wish, before, world, nowMs) }
-      : carryOut(before, member.metadata.name, moves[before.step](member, wish, world), nowMs);
+      ? { status: chooseNext(desired, before, world, nowMs) }
+      : carryOut(before, member.metadata.name, moves[before.step](member, desired, world), nowMs);
   const limit = limitMinutes[plan.status.step ?? 'Between'];
   if (plan.status.state !== 'Running' || nowMs - Date.parse(plan.status.since) < limit * minuteMs)
     return plan;
@@ -120,27 +120,30 @@ function carryOut(
   return { status: { ...moved, member: undefined, step: undefined, done: [...(before.done ?? []), member] } };
 }
 
-const moves: Readonly<Record<Step, (member: Member, wish: ClusterUpgrade, world: UpgradeWorld) => Move>> = {
-  Evacuating(member, { allowDowntime }, world) {
-    const { metadata, spec } = member;
-    // Before, and once more after it: an evacuation may take hours.
-    const obstacle = findUpgradeObstacle(world, metadata.name);
-    if (obstacle !== undefined) return { wait: `waits: ${obstacle}` };
-    if (spec.evacuated === true)
-      return isIn(member, 'Evacuated') ? { next: 'Updating' } : { wait: describeLeft('evacuating', member) };
-    const ignoreQuorum = (allowDowntime === true && world.members.length === 1) || null;
-    const evacuation = { mode: null, ignoreBudgets: null, skipReturn: null, ignoreQuorum };
-    return { wait: 'evacuating', spec: { evacuated: true, evacuation } };
-  },
-  Updating: (member, wish) => followHost(member, wish, 'Updating'),
-  Rebooting: (member, wish) => followHost(member, wish, 'Rebooting'),
-  Restoring(member) {
-    const { evacuated, update } = member.spec;
-    if (evacuated === true || update !== undefined)
-      return { wait: 'restoring', spec: { evacuated: null, evacuation: null, update: null } };
-    return isIn(member, 'Online') ? { next: 'Done' } : { wait: describeLeft('restoring', member) };
-  },
-};
+const moves: Readonly<Record<Step, (member: Member, desired: ClusterUpgrade, world: UpgradeWorld) => Move>> =
+  {
+    Evacuating(member, { allowDowntime }, world) {
+      const { metadata, spec } = member;
+      // Before, and once more after it: an evacuation may take hours.
+      const obstacle = findUpgradeObstacle(world, metadata.name);
+      if (obstacle !== undefined) return { wait: `waits: ${obstacle}` };
+      if (spec.evacuated === true)
+        return isIn(member, 'Evacuated')
+          ? { next: 'Updating' }
+          : { wait: describeLeft('evacuating', member) };
+      const ignoreQuorum = (allowDowntime === true && world.members.length === 1) || null;
+      const evacuation = { mode: null, ignoreBudgets: null, skipReturn: null, ignoreQuorum };
+      return { wait: 'evacuating', spec: { evacuated: true, evacuation } };
+    },
+    Updating: (member, desired) => followHost(member, desired, 'Updating'),
+    Rebooting: (member, desired) => followHost(member, desired, 'Rebooting'),
+    Restoring(member) {
+      const { evacuated, update } = member.spec;
+      if (evacuated === true || update !== undefined)
+        return { wait: 'restoring', spec: { evacuated: null, evacuation: null, update: null } };
+      return isIn(member, 'Online') ? { next: 'Done' } : { wait: describeLeft('restoring', member) };
+    },
+  };
 
 function followHost(
   { spec, status }: Member,

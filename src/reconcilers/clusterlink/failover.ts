@@ -1,4 +1,4 @@
-import { findCondition, type Saying } from '../../api/conditions.ts';
+import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import { wantsRunning } from '../../api/defaults.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
@@ -26,7 +26,7 @@ export interface Takeover {
 }
 
 export interface FailoverVerdict {
-  readonly saying: Saying;
+  readonly saying: ConditionText;
   /** Set when a takeover is due. */
   readonly takeover?: Takeover;
 }
@@ -43,7 +43,7 @@ export function isFencing({ status }: ClusterLink): boolean {
 }
 
 /** Whether the other cluster is to be switched off now. Undefined where nobody has asked for that. */
-export function judgeFailover(link: ClusterLink, facts: FailoverFacts): FailoverVerdict | undefined {
+export function evaluateFailover(link: ClusterLink, facts: FailoverFacts): FailoverVerdict | undefined {
   const { metadata, spec, status } = link;
   if (spec.failover === undefined) return undefined;
   const { afterSeconds, maxAgeSeconds = 86_400 } = spec.failover;

@@ -1,4 +1,4 @@
-import { setCondition, type Saying } from '../../api/conditions.ts';
+import { setCondition, type ConditionText } from '../../api/conditions.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import { mostLinkedMembers, type Estate } from '../../api/link/failover.ts';
 import { linkTypeOf } from '../../api/link/link.ts';
@@ -50,7 +50,7 @@ const expectedReasons = new Set(['Active', 'Accepted', 'TokenIssued', 'Unconfirm
 const mostNamed = 5;
 
 export function describeLink(link: ClusterLink, finding: Finding, nowMs: number): LinkReport {
-  const { saying, recheckMs, ...facts } = judge(finding);
+  const { saying, recheckMs, ...facts } = evaluate(finding);
   const status: Status = {
     ...facts,
     type: linkTypeOf(link),
@@ -87,7 +87,7 @@ function followEstate({ status }: ClusterLink, finding: Finding): Pick<Status, '
     : { estate: { namespaces, members } };
 }
 
-function judge(finding: Finding): Status & { readonly saying: Saying; readonly recheckMs: number } {
+function evaluate(finding: Finding): Status & { readonly saying: ConditionText; readonly recheckMs: number } {
   if (finding.kind === 'accepted') {
     return {
       saying: { status: 'True', reason: 'Accepted', message: 'the other cluster may log in here' },
@@ -104,12 +104,12 @@ function judge(finding: Finding): Status & { readonly saying: Saying; readonly r
     members: [...members],
     addresses: members.map(({ address }) => address),
     activeMembers: `${members.length - failing.length}/${members.length}`,
-    saying: judgeMembers(members.length, failing),
+    saying: evaluateMembers(members.length, failing),
     recheckMs: failing.length === 0 ? usualMs : soonMs,
   };
 }
 
-function judgeMembers(count: number, failing: readonly RemoteMember[]): Saying {
+function evaluateMembers(count: number, failing: readonly RemoteMember[]): ConditionText {
   const named = failing
     .slice(0, mostNamed)
     .map(({ address, state }) => `${address} is ${state}`)

@@ -5,7 +5,7 @@ import type { Draft } from '../draft.ts';
 import type { MaintenanceDeps } from '../maintenance/plan.ts';
 import type { Step } from '../step.ts';
 
-/** For people and for `kubectl drain`. Who interrupts an instance counts anew. */
+/** For people and for `kubectl drain`. Who interrupts an instance counts again. */
 export const allowance: Step<Draft<DisruptionBudget>, Pick<MaintenanceDeps, 'instancesIn'>> = {
   condition: 'DisruptionAllowed',
   isBookkeeping: true,

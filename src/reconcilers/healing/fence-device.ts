@@ -36,7 +36,7 @@ export const confirmed: Step<Draft<FenceDevice>, ConfirmedDeps> = {
     if (missing !== undefined) return missing;
     const untried = isConfirmed(device)
       ? good
-      : (findStranger(device, deps) ??
+      : (findUnknownMember(device, deps) ??
         wait('MemberOffline', `it will be tested when member ${member} is online`));
     if (!isAlive()) return untried;
     const outcome = await readPower(device, signal).then(
@@ -86,7 +86,10 @@ export function findGroupProblem(
 }
 
 /** Only while every member of the other cluster answers are all their names known. */
-function findStranger({ spec: { remote } }: FenceDevice, { getLink }: ConfirmedDeps): Outcome | undefined {
+function findUnknownMember(
+  { spec: { remote } }: FenceDevice,
+  { getLink }: ConfirmedDeps,
+): Outcome | undefined {
   if (remote === undefined) return undefined;
   const link = getLink(remote.cluster);
   const names = listAnswering(link);

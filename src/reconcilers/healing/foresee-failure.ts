@@ -7,7 +7,7 @@ import { isDeleting } from '../finalizers.ts';
 import { quorumOf } from '../member/role-view.ts';
 import type { FindPlace } from '../placement/place.ts';
 import { orderWaiting } from '../placement/waiting-order.ts';
-import { judgeTakeover } from './lease.ts';
+import { evaluateTakeover } from './lease.ts';
 import { findRescue } from './rescue.ts';
 
 export interface FailureDeps {
@@ -31,9 +31,9 @@ export interface Failure {
 
 /** What the healer would do by itself if the member fell silent now. */
 export function foreseeFailure(name: string, deps: FailureDeps): Failure {
-  const quorumProblem = judgeLoss(name, deps.listMembers());
+  const quorumProblem = evaluateLoss(name, deps.listMembers());
   const planned = new Map<string, string>();
-  const findPlace: FindPlace = (instance, wish) => deps.findPlace(instance, { ...wish, planned });
+  const findPlace: FindPlace = (instance, desired) => deps.findPlace(instance, { ...desired, planned });
   const trusts = deps.lacksFencing(name) ? 'Watchdog' : 'Guard';
   const instances = orderWaiting(deps.instancesOn(name))
     .filter(({ metadata }) => !isDeleting(metadata))
@@ -49,7 +49,7 @@ export function foreseeFailure(name: string, deps: FailureDeps): Failure {
 }
 
 /** Unlike an evacuated one, a member that fails hands its vote to nobody. */
-function judgeLoss(name: string, members: readonly Member[]): string | undefined {
+function evaluateLoss(name: string, members: readonly Member[]): string | undefined {
   const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
   const left = voters.filter(
     ({ metadata, status }) => metadata.name !== name && isTrue(status, 'Online'),
@@ -65,7 +65,7 @@ function findFate(instance: Instance, trusts: 'Guard' | 'Watchdog', findPlace: F
   if (healable?.status !== 'True') return down(healable?.message ?? 'healing is not enabled for it');
   const lease = findRunLease(instance);
   const revoked = lease && { ...lease, revocation: 'supposed' };
-  if (revoked && judgeTakeover(revoked, { revokedMs: Infinity, trusts, isOff: false }) === 'Unproven')
+  if (revoked && evaluateTakeover(revoked, { revokedMs: Infinity, trusts, isOff: false }) === 'Unproven')
     return down('the cluster could not verify that it has stopped until you confirm that its host is off');
   const place = findRescue(instance, healable, findPlace);
   return place.kind === 'none'

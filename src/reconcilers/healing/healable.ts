@@ -1,4 +1,4 @@
-import type { Saying } from '../../api/conditions.ts';
+import type { ConditionText } from '../../api/conditions.ts';
 import type { Instance, InstanceDevice } from '../../api/generated/instance.ts';
 import { findFreshUntilMs } from '../../api/healing/standby.ts';
 import type { EvacuationMode } from '../../api/placement/evacuation.ts';
@@ -29,15 +29,15 @@ export function wantsHealing({ spec: { healing = 'auto', standby }, status }: In
 }
 
 /** The condition `Healable`; undefined for an instance that does not ask for healing. */
-export function judgeHealable(instance: Instance, facts: HealableFacts): Saying | undefined {
+export function evaluateHealable(instance: Instance, facts: HealableFacts): ConditionText | undefined {
   if (!wantsHealing(instance)) return undefined;
-  return findObstacle(instance, facts) ?? judgeDisk(instance, facts);
+  return findObstacle(instance, facts) ?? evaluateDisk(instance, facts);
 }
 
 function findObstacle(
   { spec, status }: Instance,
   { isHealingOn, devices, evacuation, freeVolumes }: HealableFacts,
-): Saying | undefined {
+): ConditionText | undefined {
   if (!isHealingOn) return no('HealingOff', 'healingThresholdSeconds of the Cluster is 0');
   if (evacuation.endsWith('stop'))
     return no('StaysOnMember', `its evacuation mode is ${evacuation}, which keeps it on its member`);
@@ -50,13 +50,13 @@ function findObstacle(
   return local === undefined ? undefined : no('LocalDevice', `device ${local} exists only on its member`);
 }
 
-function judgeDisk(instance: Instance, facts: HealableFacts): Saying {
+function evaluateDisk(instance: Instance, facts: HealableFacts): ConditionText {
   const { spec, status = {} } = instance;
   if (status.sharedPool !== undefined)
     return yes('SharedDisk', 'starts elsewhere with its disk when its member fails');
   if (facts.isPoolShared && status.imageDigest === undefined)
     return no('NoDisk', 'its disk has not been created yet');
-  if (spec.standby !== undefined) return judgeStandby(instance, facts);
+  if (spec.standby !== undefined) return evaluateStandby(instance, facts);
   // A new disk would have the name of one that another member is about to delete.
   if (facts.isPoolShared && status.spareDisk !== undefined)
     return no('SpareDisk', `a move has a copy of its disk in pool ${status.spareDisk.pool}`);
@@ -69,7 +69,10 @@ function judgeDisk(instance: Instance, facts: HealableFacts): Saying {
   return yes('Recreatable', 'is recreated elsewhere when its member fails');
 }
 
-function judgeStandby(instance: Instance, { isCopySuperseded = false, lastHeardMs }: HealableFacts): Saying {
+function evaluateStandby(
+  instance: Instance,
+  { isCopySuperseded = false, lastHeardMs }: HealableFacts,
+): ConditionText {
   const untilMs = findFreshUntilMs(instance);
   if (untilMs !== undefined && lastHeardMs <= untilMs && !isCopySuperseded)
     return yes('HasStandby', 'starts from its standby copy when its member fails');
@@ -87,10 +90,10 @@ function isPortable({ type, disk }: InstanceDevice, freeVolumes: readonly string
   return type === 'nic' || type === 'proxy' || type === 'tpm';
 }
 
-function yes(reason: string, message: string): Saying {
+function yes(reason: string, message: string): ConditionText {
   return { status: 'True', reason, message };
 }
 
-function no(reason: string, message: string): Saying {
+function no(reason: string, message: string): ConditionText {
   return { status: 'False', reason, message };
 }

@@ -31,7 +31,7 @@ export interface TakeoverFacts {
 }
 
 /** The lease is waited out also when the host is said to be off: devices and people can be wrong. */
-export function judgeTakeover(
+export function evaluateTakeover(
   lease: RunLease,
   { revokedMs, isOff, trusts }: TakeoverFacts,
 ): 'MayRun' | 'Stopped' | 'Unproven' {

@@ -20,7 +20,7 @@ export interface MemberFacts {
 
 // For an election, should the leader be the one that fails, and for a start from an image that is at hand.
 const allowanceMs = 20_000;
-// Well above the longest wait for a lease. A tenant that turns healing off and on has that wait begin anew, for ever.
+// Well above the longest wait for a lease. A tenant that turns healing off and on has that wait begin again, for ever.
 const turnMs = 120_000;
 
 /** From the last word of the member until the first of its instances run elsewhere. */
@@ -30,13 +30,13 @@ function computeBoundSeconds({ spec }: Member, { thresholdMs }: HealingSettings)
 }
 
 /** How a member stands: Watched, then Waiting, Fencing and Fenced while it is away, and Quarantined when it is back. */
-export function judgeMember(member: Member, facts: MemberFacts): Healing | undefined {
+export function evaluateMember(member: Member, facts: MemberFacts): Healing | undefined {
   if (facts.settings.thresholdMs === 0) return undefined;
-  const judged = isUnheard(member) ? judgeAway(member, facts) : judgePresent(member);
+  const judged = isUnheard(member) ? evaluateAway(member, facts) : evaluatePresent(member);
   return { ...judged, boundSeconds: computeBoundSeconds(member, facts.settings) };
 }
 
-function judgePresent({ status }: Member): Healing {
+function evaluatePresent({ status }: Member): Healing {
   const { state = 'Watched', reconciled = false } = status?.healing ?? {};
   if (state === 'Watched' || state === 'Waiting' || reconciled) {
     return { state: 'Watched', message: 'its healable instances start elsewhere if it fails' };
@@ -47,7 +47,7 @@ function judgePresent({ status }: Member): Healing {
   };
 }
 
-function judgeAway(member: Member, facts: MemberFacts): Healing {
+function evaluateAway(member: Member, facts: MemberFacts): Healing {
   const { state, switchedOffBy } = member.status?.healing ?? {};
   const hasBegun = state === 'Fencing' || state === 'Fenced';
   const delay = hasBegun || isDeclaredOff(member) ? undefined : findDelay(member, facts);

@@ -1,4 +1,4 @@
-import type { Saying } from '../../api/conditions.ts';
+import type { ConditionText } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceStatusHealed } from '../../api/generated/instance.ts';
 import { describeHealed } from '../../api/healing/describe-healed.ts';
@@ -7,7 +7,7 @@ import { isHandedOver } from '../../api/placement/move.ts';
 import { reportCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 import { exchangeDisks } from '../instance/pool-change.ts';
-import type { FindPlace, Place, PlaceWish } from '../placement/place.ts';
+import type { FindPlace, Place, PlacementRequest } from '../placement/place.ts';
 
 type Disk = NonNullable<InstanceStatusHealed['disk']>;
 
@@ -19,12 +19,12 @@ export interface Rescue {
 /** Where a healable instance goes on, and with which disk: the newest that can be had. */
 export function findRescue(
   instance: Instance,
-  healable: Saying | undefined,
+  healable: ConditionText | undefined,
   findPlace: FindPlace,
 ): Place & Pick<Rescue, 'disk'> {
   const { move, sharedPool, standby } = instance.status ?? {};
   const ask = (disk: Disk, member?: string) => ({
-    ...findPlace(instance, wishFor(instance, disk, member)),
+    ...findPlace(instance, placementRequestFor(instance, disk, member)),
     disk,
   });
   if (sharedPool !== undefined) return ask('Shared');
@@ -66,7 +66,7 @@ export function healOn(
 }
 
 /** Strict rules hold on the member that keeps a copy too, unless the owner has named it. */
-function wishFor({ spec }: Instance, disk: Disk, member: string | undefined): PlaceWish {
+function placementRequestFor({ spec }: Instance, disk: Disk, member: string | undefined): PlacementRequest {
   const hasCopies = disk === 'Standby';
   return hasCopies && member !== undefined && member !== spec.standby?.member
     ? { reason: 'healing', among: [member], hasCopies }

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isInGroups } from '../../api/access/restriction.ts';
-import { isTrue, type Saying } from '../../api/conditions.ts';
+import { isTrue, type ConditionText } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceStandby } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -55,11 +55,11 @@ export function planStandby(instance: Instance, facts: StandbyFacts): StandbyPla
 }
 
 /** The condition `StandbyFresh`; undefined for an instance that wants no copy. */
-export function sayStandby(
+export function describeStandby(
   instance: Instance,
   problem: string | undefined,
   { nowMs, volumes }: Pick<StandbyFacts, 'nowMs' | 'volumes'>,
-): Saying | undefined {
+): ConditionText | undefined {
   if (instance.spec.standby === undefined) return undefined;
   const { standby } = instance.status ?? {};
   const { member = '', copy } = locateCopy(standby) ?? {};
@@ -80,12 +80,12 @@ function isBeingPromoted(instance: Instance): boolean {
   return findPromoted(instance) !== undefined && !isTrue(instance.status, 'Prepared');
 }
 
-function chooseMember(instance: Instance, wish: InstanceStandby, facts: StandbyFacts): StandbyPlan {
+function chooseMember(instance: Instance, desired: InstanceStandby, facts: StandbyFacts): StandbyPlan {
   const { member: own, standby } = instance.status ?? {};
-  const named = wish.member === own ? undefined : wish.member;
+  const named = desired.member === own ? undefined : desired.member;
   const keeper =
     standby === undefined || standby.member === own ? undefined : facts.getMember(standby.member);
-  if (keeper === undefined) return chooseAnew(instance, named, facts);
+  if (keeper === undefined) return chooseAgain(instance, named, facts);
   const { name } = keeper.metadata;
   const away = unavailability(keeper);
   // It would not be healed on a member that its namespace may not use.
@@ -95,11 +95,11 @@ function chooseMember(instance: Instance, wish: InstanceStandby, facts: StandbyF
     if (facts.nowMs <= (findFreshUntilMs(instance) ?? 0))
       return { standby, problem: `member ${name} ${away}` };
   }
-  const other = chooseAnew(instance, named, facts);
+  const other = chooseAgain(instance, named, facts);
   return { ...other, standby: other.standby ?? standby };
 }
 
-function chooseAnew(
+function chooseAgain(
   instance: Instance,
   named: string | undefined,
   { localPool, listMembers, findPlace }: StandbyFacts,
@@ -109,10 +109,10 @@ function chooseAnew(
   const clean = listMembers()
     .filter(({ status }) => status?.strays?.some((stray) => formatKey(stray) === keyOf(instance)) !== true)
     .map(({ metadata }) => metadata.name);
-  const wish = { reason: 'healing', member: named, hasCopies: true } as const;
-  const best = findPlace(instance, { ...wish, among: clean });
+  const desired = { reason: 'healing', member: named, hasCopies: true } as const;
+  const best = findPlace(instance, { ...desired, among: clean });
   // A member with a stray of it says itself what would help.
-  const place = best.kind === 'found' ? best : findPlace(instance, wish);
+  const place = best.kind === 'found' ? best : findPlace(instance, desired);
   return place.kind === 'found'
     ? { standby: { member: place.member, pool: localPool } }
     : { standby: undefined, problem: place.message };

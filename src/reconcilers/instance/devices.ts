@@ -10,7 +10,7 @@ export function findRootDisk(devices: Devices): InstanceDevice['disk'] {
 }
 
 /** Of two disks with one path, one would be hidden or ignored. */
-export function sayPathTwice(devices: Devices): string | undefined {
+export function describePathTwice(devices: Devices): string | undefined {
   const names = new Map<string, string>();
   for (const [name, { disk: { path } = {} }] of devices) {
     if (path === undefined) continue;

@@ -15,9 +15,9 @@ import { unavailability } from '../member/availability.ts';
 import { settled, type Outcome, type Step } from '../step.ts';
 import { isStopMode } from '../maintenance/find-tie.ts';
 import { mustKeepOff } from '../maintenance/leave.ts';
-import { findWish, isWished, noteGroup } from './move-wish.ts';
+import { findDesiredMember, isRequested, noteGroup } from './desired-member.ts';
 import type { PlacementDeps } from './placement.ts';
-import { dropVoidClaim, exchangeDisks } from './pool-change.ts';
+import { dropStaleClaim, exchangeDisks } from './pool-change.ts';
 
 export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
   readonly getMember: (name: string) => Member | undefined;
@@ -43,7 +43,7 @@ interface Obstacle {
 
 // Each try may stop the instance.
 const retryMs = 5 * 60_000;
-const roomRecheckMs = 30_000;
+const capacityRecheckMs = 30_000;
 const startGraceMs = 30_000;
 
 /**
@@ -54,7 +54,7 @@ export const move: Step<Draft<Instance>, MoveDeps> = {
   run(draft, deps) {
     const { status } = draft;
     if (status.move !== undefined) advance(draft, status.move, deps);
-    dropVoidClaim(status, (name) => deps.getMember(name) !== undefined);
+    dropStaleClaim(status, (name) => deps.getMember(name) !== undefined);
     noteGroup(draft, deps.getMember);
     const to =
       status.move === undefined && findRetryMs(draft, deps) === 0 ? findTarget(draft, deps) : undefined;
@@ -70,12 +70,13 @@ export const move: Step<Draft<Instance>, MoveDeps> = {
 export const retryMove: Step<Draft<Instance>, MoveDeps> = {
   run(draft, deps) {
     const { move: current } = draft.status;
-    if (findWish(draft) === undefined || (current !== undefined && !isHandedOver(current))) return settled;
+    if (findDesiredMember(draft) === undefined || (current !== undefined && !isHandedOver(current)))
+      return settled;
     return {
       kind: 'waiting',
       reason: cannotMoveReason,
       message: '',
-      recheckMs: findGraceMs(draft, deps) || findRetryMs(draft, deps) || roomRecheckMs,
+      recheckMs: findGraceMs(draft, deps) || findRetryMs(draft, deps) || capacityRecheckMs,
     };
   },
 };
@@ -90,7 +91,7 @@ export function withMove<Deps>(
       const outcome = await placement.run(draft, deps, signal);
       // It may have got its first member in this very pass.
       noteGroup(draft, deps.getMember);
-      return sayMove(draft, deps) ?? outcome;
+      return describeMove(draft, deps) ?? outcome;
     },
   };
 }
@@ -185,7 +186,7 @@ function findEnding(draft: Draft<Instance>, current: Move, deps: MoveDeps): Endi
   }
   if (phase === 'Failed') return { result: 'Failed', message };
   if (isHandedOver(current)) return findArrival(draft, deps);
-  const isWithdrawn = reason === 'Requested' && !isWished(draft, to, deps.getMember);
+  const isWithdrawn = reason === 'Requested' && !isRequested(draft, to, deps.getMember);
   return isWithdrawn
     ? { result: 'Cancelled', message: `spec.placement no longer requests ${to}` }
     : undefined;
@@ -200,7 +201,7 @@ function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined
   if (isTrue(status, 'Running') || isTrue(status, 'Ready')) return { result: 'Moved' };
   if (findGraceMs(draft, deps) > 0) return undefined;
   // One that cannot start there has to be able to move on, or back.
-  const next = isWished(draft, status.member ?? '', deps.getMember) ? undefined : findTarget(draft, deps);
+  const next = isRequested(draft, status.member ?? '', deps.getMember) ? undefined : findTarget(draft, deps);
   if (typeof next !== 'string') return undefined;
   return { result: 'Failed', message: `it was redirected to ${next} before it had started` };
 }
@@ -229,9 +230,9 @@ function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
     end(draft, asked, { result: 'Failed', message }, deps);
     return;
   }
-  const { live: _before, volumes: _carried, sharedVolumes: _shared, ...wish } = asked;
+  const { live: _before, volumes: _carried, sharedVolumes: _shared, ...desired } = asked;
   status.move = {
-    ...wish,
+    ...desired,
     ...(isLive ? { live: true } : {}),
     ...(volumes.length > 0 ? { volumes } : {}),
     ...(sharedVolumes.length > 0 ? { sharedVolumes } : {}),
@@ -277,7 +278,7 @@ function findRetryMs(draft: Draft<Instance>, { getMember, nowMs }: MoveDeps): nu
   const { lastMove } = draft.status;
   if (
     lastMove?.result !== 'Failed' ||
-    !isWished(draft, lastMove.to, getMember) ||
+    !isRequested(draft, lastMove.to, getMember) ||
     lastMove.generation !== draft.metadata.generation
   )
     return 0;
@@ -286,13 +287,13 @@ function findRetryMs(draft: Draft<Instance>, { getMember, nowMs }: MoveDeps): nu
 
 /** The member that the spec sends it to, or what is in the way; undefined when it is where it should be. */
 function findTarget(draft: Draft<Instance>, deps: MoveDeps): Obstacle | string | undefined {
-  const wish = findWish(draft);
-  if (wish === undefined) return undefined;
+  const desired = findDesiredMember(draft);
+  if (desired === undefined) return undefined;
   const { member = '', lastMove } = draft.status;
   // Its owner has had a try, and could name one target after the other.
   if (lastMove?.from === member && isAwaited(draft, deps))
     return { kind: 'unavailable', message: `the evacuation of member ${member} takes precedence` };
-  if (!wish.startsWith('@')) return findObstacle(draft, wish, deps) ?? wish;
+  if (!desired.startsWith('@')) return findObstacle(draft, desired, deps) ?? desired;
   const place = deps.findPlace(draft, { reason: 'move' });
   if (place.kind === 'none') return { kind: 'unfit', message: place.message };
   return findObstacle(draft, place.member, deps) ?? place.member;
@@ -342,12 +343,12 @@ function isTakenOut(member: Member): boolean {
   return !isUnheard(member) && (isDeleting(member.metadata) || member.spec.evacuated === true);
 }
 
-function sayMove(draft: Draft<Instance>, deps: MoveDeps): Outcome | undefined {
+function describeMove(draft: Draft<Instance>, deps: MoveDeps): Outcome | undefined {
   const { member = '', move: current, lastMove } = draft.status;
   const say = (reason: string, message: string): Outcome => ({ kind: 'settled', reason, message });
   if (current !== undefined)
     return say('Moving', `moving from member ${current.from ?? member} to ${current.to}`);
-  const to = findWish(draft);
+  const to = findDesiredMember(draft);
   if (to === undefined) return undefined;
   const target = findTarget(draft, deps);
   const { kind, message } =

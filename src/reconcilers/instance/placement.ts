@@ -1,4 +1,4 @@
-import type { Saying } from '../../api/conditions.ts';
+import type { ConditionText } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { assumeNoStraysAnnotation } from '../../api/names.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -31,10 +31,10 @@ export const placement: Step<Draft<Instance>, PlacementDeps> = {
     if (status.member !== undefined) return placed(draft);
     delete status.placement;
     const holder = deps.findStray(keyOf(draft));
-    if (holder !== undefined) return sayLost(holder);
+    if (holder !== undefined) return describeLost(holder);
     // One that has been placed before is fenced by its epoch.
     const unreported = status.epoch === undefined ? deps.listUnreported() : [];
-    if (unreported.length > 0) return sayUnreported(unreported);
+    if (unreported.length > 0) return describeUnreported(unreported);
     const choice = choose(draft, deps);
     const chosen = choice.kind === 'found' ? { member: choice.member } : {};
     if (choice.passedOver !== undefined) status.placement = { ...chosen, passedOver: [...choice.passedOver] };
@@ -63,14 +63,14 @@ function choose(draft: Instance, { findPlace, memberOfSnapshot }: PlacementDeps)
 }
 
 /** As after a recovery, when manifests bring back by name what still runs: a second one would begin without its data. */
-function sayLost(member: string): Outcome {
+function describeLost(member: string): Outcome {
   const message =
     `member ${member} has a stray instance with this name: "muster stray adopt" adopts it in place ` +
     'of this one, and "muster stray discard" removes it';
   return { kind: 'waiting', reason: 'NameTaken', message, recheckMs: strayRecheckMs };
 }
 
-function sayUnreported(members: readonly string[]): Outcome {
+function describeUnreported(members: readonly string[]): Outcome {
   const message =
     `the database was recovered, and this instance may still run on a member that has not reported since: ${enumerate(members)}. ` +
     `Start it, delete it if it is lost, or skip it with "kubectl annotate member NAME ${assumeNoStraysAnnotation}=true"`;
@@ -90,8 +90,8 @@ function placed({ status: { member, placement: decision } }: Draft<Instance>): O
 export function summarizeUnplaced(
   stored: Instance,
   draft: Instance,
-  unsettled: Saying | undefined,
-): Saying | undefined {
+  unsettled: ConditionText | undefined,
+): ConditionText | undefined {
   if (stored.status?.member !== undefined) return undefined;
   if (unsettled !== undefined) return { ...unsettled, status: 'False' };
   return { status: 'False', reason: 'Placed', message: `it is now on member ${draft.status?.member ?? ''}` };

@@ -20,7 +20,7 @@ export function exchangeDisks(status: InstanceStatus, to: string, pool: string |
 }
 
 /** Nobody will give up the claim of a member that is gone, or that on a copy which a healing has made the disk. */
-export function dropVoidClaim(status: InstanceStatus, hasMember: (name: string) => boolean): void {
+export function dropStaleClaim(status: InstanceStatus, hasMember: (name: string) => boolean): void {
   const { sharedPool, spareDisk } = status;
   if (spareDisk !== undefined && (!hasMember(spareDisk.member) || spareDisk.pool === sharedPool))
     delete status.spareDisk;

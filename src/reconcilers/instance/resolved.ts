@@ -3,24 +3,31 @@ import { isTrue } from '../../api/conditions.ts';
 import { imageType, instanceProfiles, instanceType } from '../../api/defaults.ts';
 import { expandInstance, expandPresent, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { findDenied, sayDenied, type HostAccess } from '../../api/instance/host-access.ts';
+import { findDenied, describeDenied, type HostAccess } from '../../api/instance/host-access.ts';
 import { findUnmetRequirement } from '../../api/image/requirements.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { admitsNamespace, sayNotAdmitted } from '../../api/network/network.ts';
+import { admitsNamespace, describeNotAdmitted } from '../../api/network/network.ts';
 import { isClosedTo } from '../../api/pending-deletion.ts';
 import { parseSchedule, ScheduleError } from '../../api/formats/schedule.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
-import { sayNoRootPool } from '../../api/storage/say-no-root-pool.ts';
+import { describeNoRootPool } from '../../api/storage/describe-no-root-pool.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
 import type { Outcome, Step } from '../step.ts';
-import { findRootDisk, networksOf, poolsOf, reservationsOf, sayPathTwice, volumesOf } from './devices.ts';
+import {
+  findRootDisk,
+  networksOf,
+  poolsOf,
+  reservationsOf,
+  describePathTwice,
+  volumesOf,
+} from './devices.ts';
 import { findTakenAddress, listHeldAddresses, type AddressHolders } from './taken-address.ts';
-import { sayUnserved } from '../../api/instance/machines.ts';
+import { describeUnserved } from '../../api/instance/machines.ts';
 
 export interface ResolvedDeps extends AddressHolders {
   readonly images: Lookup<Image>;
@@ -137,11 +144,11 @@ function checkExpanded(
   const { config, devices } = expanded;
   const problems = findConfigProblems(config, instanceConfigPrefixes);
   if (problems.length > 0) return blocked('ConfigNotServed', problems.join('; '));
-  const unserved = sayUnserved(expanded);
+  const unserved = describeUnserved(expanded);
   if (unserved !== undefined) return blocked('NotServed', unserved);
   const denied = findDenied(expanded, hostAccess);
-  if (denied.length > 0) return blocked('NotAllowed', sayDenied(denied, instance.metadata));
-  const twice = sayPathTwice(devices);
+  if (denied.length > 0) return blocked('NotAllowed', describeDenied(denied, instance.metadata));
+  const twice = describePathTwice(devices);
   if (twice !== undefined) return blocked('PathTaken', twice);
   const root = findRootDisk(devices);
   if (root === undefined) {
@@ -151,7 +158,7 @@ function checkExpanded(
     );
   }
   if (root.pool === undefined) return blocked('NoRootDisk', 'the disk with the path "/" has no storage pool');
-  const unfit = sayNoRootPool(pools.get(root.pool));
+  const unfit = describeNoRootPool(pools.get(root.pool));
   if (unfit !== undefined) return blocked('NotServed', unfit);
   return (
     firstMissing(instance, 'storage pool', poolsOf(devices), pools) ??
@@ -167,7 +174,7 @@ function checkAdmitted(
 ): Blocked | undefined {
   const { namespace = defaultNamespace } = metadata;
   const closed = networks.find((network) => network !== undefined && !admitsNamespace(network, namespace));
-  return closed && blocked('NotAllowed', sayNotAdmitted(closed, namespace));
+  return closed && blocked('NotAllowed', describeNotAdmitted(closed, namespace));
 }
 
 function checkAcls(

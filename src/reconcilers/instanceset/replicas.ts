@@ -88,7 +88,7 @@ function planUpdate(owned: readonly Instance[], isUpdated: (instance: Instance) 
   const outdated = owned
     .filter((one) => !isUpdated(one))
     .toSorted((a, b) => b.metadata.name.localeCompare(a.metadata.name, 'en', { numeric: true }));
-  // One that is down anyway goes first: it may be what the new template mends.
+  // One that is down anyway goes first: it may be what the new template fixes.
   const next = outdated.find((one) => !isReady(one)) ?? outdated[0];
   if (next === undefined) return { outcome: { kind: 'settled' } };
   return { remove: [next], outcome: waiting('Replacing', `replacing ${next.metadata.name}`) };

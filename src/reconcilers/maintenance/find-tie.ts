@@ -13,7 +13,7 @@ export function isStopMode(mode: EvacuationMode | undefined): boolean {
   return mode === 'stop' || mode === 'force-stop' || mode === 'stateful-stop';
 }
 
-/** A folder, a port or a card of the same name on another member is not the same one. Whether a volume can go along, placement says. */
+/** A directory, a port or a NIC of the same name on another member is not the same one. Whether a volume can go along, placement says. */
 function isPortable({ type, disk }: InstanceDevice): boolean {
   return type === 'nic' || disk?.path === '/' || disk?.source === 'tmpfs:' || disk?.volume !== undefined;
 }

@@ -55,14 +55,14 @@ function findRefuge(
   planned: Turn['planned'],
   { findPlace, listMembers }: MaintenanceDeps,
 ): Place {
-  const wish = { reason: 'evacuation', planned } as const;
-  const best = findPlace(instance, wish);
+  const desired = { reason: 'evacuation', planned } as const;
+  const best = findPlace(instance, desired);
   const { result, to } = instance.status?.lastMove ?? {};
   if (best.kind === 'none' || result !== 'Failed' || to !== best.member) return best;
   const among = listMembers()
     .map(({ metadata }) => metadata.name)
     .filter((name) => name !== to);
-  const other = findPlace(instance, { ...wish, among });
+  const other = findPlace(instance, { ...desired, among });
   return other.kind === 'found' ? other : best;
 }
 

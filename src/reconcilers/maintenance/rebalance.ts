@@ -79,7 +79,7 @@ export function planRebalance(deps: RebalanceDeps, round = new Round(deps)): rea
 }
 
 /** Since when there has been something to move without a break, and whether that is long enough. */
-export function judgeHold(
+export function evaluateHold(
   sinceMs: number | undefined,
   hasPlan: boolean,
   nowMs: number,

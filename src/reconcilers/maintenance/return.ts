@@ -3,7 +3,7 @@ import type { Instance, InstanceStatusEvacuation } from '../../api/generated/ins
 import type { Member } from '../../api/generated/member.ts';
 import { evacuatedReason, isCordoned, isHeld } from '../../api/placement/evacuation.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
-import { isWished } from '../instance/move-wish.ts';
+import { isRequested } from '../instance/desired-member.ts';
 import { isOnline, unavailability } from '../member/availability.ts';
 import { isStopMode } from './find-tie.ts';
 import { beginMove, findGivenUp, mustKeepOff, waitForTurn, findActiveMove } from './leave.ts';
@@ -75,7 +75,7 @@ function isOver(instance: Instance, home: Member | undefined): boolean {
   const { name } = home.metadata;
   if (status?.member === name) return findCondition(status, 'Running')?.reason !== evacuatedReason;
   const { member, clusterGroup } = spec.placement ?? {};
-  return (member ?? clusterGroup) !== undefined && !isWished(instance, name, () => home);
+  return (member ?? clusterGroup) !== undefined && !isRequested(instance, name, () => home);
 }
 
 /** Ends a hold. An eviction that has ended must not come alive with the next cordon. */

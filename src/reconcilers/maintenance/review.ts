@@ -1,11 +1,11 @@
-import { judgeQuorum } from '../../api/placement/evacuation.ts';
+import { evaluateQuorum } from '../../api/placement/evacuation.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { MaintenanceReview, MaintenanceReviewStatus } from '../../api/generated/maintenance-review.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 import { foreseeFailure, type FailureDeps } from '../healing/foresee-failure.ts';
-import { judgeVotes, listObstacles, type RemovalFacts } from '../member/removal.ts';
+import { evaluateVotes, listObstacles, type RemovalFacts } from '../member/removal.ts';
 import { blocked, settled, type Step } from '../step.ts';
 import { describeEntry, Round } from './plan.ts';
 import { planMember } from './plan-member.ts';
@@ -72,7 +72,7 @@ function reviewMember(
   const entries = deps.supposing(supposed, () => planMember(supposed, deps, new Round(deps), shownMax));
   return {
     instances: entries.map(describeEntry),
-    quorumProblem: evacuated ? judgeQuorum(name, deps.listMembers()).problem : undefined,
+    quorumProblem: evacuated ? evaluateQuorum(name, deps.listMembers()).problem : undefined,
     message: `instances affected: ${entries.length}`,
   };
 }
@@ -89,7 +89,7 @@ function reviewFailure(name: string, deps: FailureDeps): Plan {
 }
 
 function reviewRemoval(name: string, facts: RemovalFacts): Plan {
-  const quorumProblem = judgeVotes(name, facts)?.message;
+  const quorumProblem = evaluateVotes(name, facts)?.message;
   const obstacles = listObstacles(name, facts).flatMap(({ message }) => message ?? []);
   const instances = facts.instancesOn(name).map((key) => ({ name: key, action: 'Delete' as const }));
   return {

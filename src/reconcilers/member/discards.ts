@@ -4,15 +4,15 @@ import { straysOf } from '../../api/healing/strays.ts';
 import { settled, type Step } from '../step.ts';
 
 /**
- * Takes back the wish to discard a stray as soon as its host has none of it. The same instance may be adopted, and be
+ * Takes back the request to discard a stray as soon as its host has none of it. The same instance may be adopted, and be
  * lost again some day: then nobody has said that its disk may go.
  */
 export const discards: Step<Member, unknown> = {
   run({ metadata, status }) {
-    const { [discardAnnotation]: wish, ...annotations } = metadata.annotations ?? {};
-    if (wish === undefined) return settled;
+    const { [discardAnnotation]: desired, ...annotations } = metadata.annotations ?? {};
+    if (desired === undefined) return settled;
     const strays = new Set(straysOf({ status }).map(({ id }) => id));
-    const left = wish.split(',').filter((id) => strays.has(id));
+    const left = desired.split(',').filter((id) => strays.has(id));
     metadata.annotations =
       left.length === 0 ? annotations : { ...annotations, [discardAnnotation]: left.join(',') };
     return settled;

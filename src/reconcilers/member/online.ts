@@ -1,5 +1,5 @@
 import { findLevelProblem } from '../../api/cluster/feature-level.ts';
-import { findCondition, isTrue, type Saying } from '../../api/conditions.ts';
+import { findCondition, isTrue, type ConditionText } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Member, MemberStatus } from '../../api/generated/member.ts';
 import type { Draft } from '../draft.ts';
@@ -27,7 +27,7 @@ export const online: Step<Draft<Member>, OnlineDeps> = {
   condition: 'Online',
   run(draft, { nowMs, offlineThresholdMs, silenceOf, clusterLevel }) {
     const silence = silenceOf(draft.metadata.name);
-    const reachable = judge(draft, silence, offlineThresholdMs());
+    const reachable = evaluate(draft, silence, offlineThresholdMs());
     const lastHeard = formatTimestamp(nowMs() - silence.ms);
     const message = reachable ? 'Fully operational' : offlineMessage(silence, draft, lastHeard);
     const maintenance = describeMaintenance(draft, reachable);
@@ -50,7 +50,7 @@ export const online: Step<Draft<Member>, OnlineDeps> = {
 };
 
 /** A new leader has not heard anybody yet: until the threshold has passed, what its predecessor knew holds. */
-function judge({ status }: Draft<Member>, { ms, isHeard }: Silence, thresholdMs: number): boolean {
+function evaluate({ status }: Draft<Member>, { ms, isHeard }: Silence, thresholdMs: number): boolean {
   if (ms >= thresholdMs) return false;
   return isHeard || isTrue(status, 'Online');
 }
@@ -93,8 +93,8 @@ function outcome(reachable: boolean, message: string): Outcome {
 export function summarizeMember(
   _stored: Member,
   { status }: Member,
-  unsettled: Saying | undefined,
-): Saying | undefined {
+  unsettled: ConditionText | undefined,
+): ConditionText | undefined {
   if (unsettled !== undefined) return { ...unsettled, status: 'False' };
   const { state = 'Offline', message = '' } = status ?? {};
   const isAsWanted = state === 'Online' || state === 'Evacuated';

@@ -35,7 +35,7 @@ export interface RemovalFacts {
 
 export interface RemovalDeps extends RemovalFacts {
   /** Revokes the tokens with which its host could rejoin. */
-  readonly voidJoinTokens: (member: string, signal: AbortSignal) => Promise<void>;
+  readonly revokeJoinTokens: (member: string, signal: AbortSignal) => Promise<void>;
   readonly removeFromDatabase: (member: string, manner: RemovalManner, signal: AbortSignal) => Promise<void>;
   /** Takes `namespace/name`. Succeeds if the instance is already gone. */
   readonly deleteInstance: (key: string, signal: AbortSignal) => Promise<void>;
@@ -56,7 +56,7 @@ const deletedAtOnce = 50;
 
 /**
  * Lets a deleted Member leave the cluster, but not with something that nobody else has, unless somebody has said
- * that it is lost. Its instances are then deleted and not placed anew: they would come back empty, and the host
+ * that it is lost. Its instances are then deleted and not placed again: they would come back empty, and the host
  * may still be running them.
  */
 export const removal: Step<Draft<Member>, RemovalDeps> = {
@@ -77,16 +77,16 @@ async function letGo({ metadata }: Member, deps: RemovalDeps, signal: AbortSigna
   const isCompromised = annotations?.[compromisedAnnotation] === 'true';
   const isForced = isGivenUp(metadata);
   // First: whoever is refused must not have lost anything by asking.
-  const refusal = judgeVotes(name, deps) ?? (isForced ? undefined : listObstacles(name, deps)[0]);
+  const refusal = evaluateVotes(name, deps) ?? (isForced ? undefined : listObstacles(name, deps)[0]);
   if (refusal !== undefined) return refusal;
   if (isForced) await deleteAll(deps.instancesOn(name), deps, signal);
-  await deps.voidJoinTokens(name, signal);
+  await deps.revokeJoinTokens(name, signal);
   await deps.removeFromDatabase(name, { isForced, isCompromised }, signal);
   return { kind: 'settled', status: 'False', reason: 'Leaving', message: 'it is leaving the cluster' };
 }
 
 /** Why not even force takes it out now. */
-export function judgeVotes(name: string, deps: RemovalFacts): Outcome | undefined {
+export function evaluateVotes(name: string, deps: RemovalFacts): Outcome | undefined {
   if (deps.countMembers() === 1) return blocked('LastMember', 'it is the only member of the cluster');
   const voters = deps.countOtherVoters(name);
   const needed = quorumOf(voters.all);

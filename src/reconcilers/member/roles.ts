@@ -116,8 +116,8 @@ function dropLeavingVoter(view: RoleView): RoleChange | undefined {
   // The next leader takes the vote of this one.
   const leaving = voters.find((voter) => voter.isLeaving && !voter.isLeader && isOnline(voter));
   if (leaving === undefined) return undefined;
-  const hasRoom = onlineStandbys.length < standbyTarget && isEligible(leaving);
-  return assign(leaving, hasRoom ? 'stand-by' : 'spare', `voter ${leaving.name} is stopping`);
+  const hasCapacity = onlineStandbys.length < standbyTarget && isEligible(leaving);
+  return assign(leaving, hasCapacity ? 'stand-by' : 'spare', `voter ${leaving.name} is stopping`);
 }
 
 /**

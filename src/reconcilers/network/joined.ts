@@ -39,17 +39,17 @@ export const joined: Step<Draft<Network>, JoinedDeps> = {
 function chooseTunnelId(network: Draft<Network>, claims: Claims): number | undefined {
   const { name, uid = '' } = network.metadata;
   const isFree = (id: number): boolean => claims.isFreeFor(name, { scope: tunnelScope, value: `${id}` });
-  const wish = networkSettings(network).bridge.tunnelId;
+  const desired = networkSettings(network).bridge.tunnelId;
   const { tunnelId: held } = network.status;
-  if (wish !== undefined) return [wish, held].find((id) => id !== undefined && isFree(id));
+  if (desired !== undefined) return [desired, held].find((id) => id !== undefined && isFree(id));
   let id = held ?? 1 + (createHash('sha256').update(uid).digest().readUInt32BE() % tunnelIds);
   while (!isFree(id)) id = 1 + (id % tunnelIds);
   return id;
 }
 
 function findTunnelProblem(network: Draft<Network>): Outcome | undefined {
-  const wish = networkSettings(network).bridge.tunnelId;
-  if (wish === undefined || wish === network.status.tunnelId) return undefined;
+  const desired = networkSettings(network).bridge.tunnelId;
+  if (desired === undefined || desired === network.status.tunnelId) return undefined;
   const message = 'another network has this spec.bridge.tunnelId; choose another, or omit it';
   return blocked('TunnelIdTaken', message, true);
 }
@@ -85,7 +85,7 @@ function listNodes(network: Draft<Network>, members: readonly Member[], claims: 
     });
 }
 
-/** Of those that are nobody's to sell, and not of the cards' prefix. */
+/** Of those that are nobody's to sell, and not of the NICs' prefix. */
 function nodeHwaddr(networkUid: string, { metadata }: Member): string {
   const digest = sha256Hex(`${networkUid}\n${metadata.uid ?? ''}\n${metadata.name}`);
   return `0e${digest.slice(0, 10).replaceAll(/../g, ':$&')}`;

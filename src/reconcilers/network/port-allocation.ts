@@ -56,7 +56,7 @@ export const portAllocation: Step<Draft<NetworkPort>, PortAllocationDeps> = {
     claims.add(keyOf(port), claimsOfPort(port));
     const trouble = refusal ?? findLostRoute(port);
     if (trouble === undefined) return { kind: 'settled', message: addressesOfPort(port).join(', ') };
-    // The instance repeats it, and may have several cards.
+    // The instance repeats it, and may have several NICs.
     return { ...trouble, message: `card ${spec.device}: ${trouble.message ?? ''}` };
   },
 };
@@ -72,12 +72,12 @@ function takeAddresses({ spec, status }: Draft<NetworkPort>, asking: Asking, see
 }
 
 function chooseIpv4({ port, network, isFree }: Asking, seen: readonly string[]): Choice {
-  const { network: name, ipv4Address: wish } = port.spec;
+  const { network: name, ipv4Address: desired } = port.spec;
   const address = network.status?.ipv4Address;
   if (address === undefined) return undefined;
-  if (wish !== undefined) {
-    if (!isInRanges([usableRange(address)], wish)) return outside(wish, name, address);
-    return isFree(wish) ? wish : taken(wish, name);
+  if (desired !== undefined) {
+    if (!isInRanges([usableRange(address)], desired)) return outside(desired, name, address);
+    return isFree(desired) ? desired : taken(desired, name);
   }
   const { bridge, ipv4 } = networkSettings(network);
   const ranges = lendableRanges({ address, dhcpRanges: ipv4.dhcpRanges });
@@ -97,18 +97,18 @@ function chooseIpv4({ port, network, isFree }: Asking, seen: readonly string[]):
 }
 
 function chooseIpv6({ port, network, isFree }: Asking): Choice {
-  const { network: name, hwaddr, ipv6Address: wish } = port.spec;
+  const { network: name, hwaddr, ipv6Address: desired } = port.spec;
   const address = network.status?.ipv6Address;
   if (address === undefined) return undefined;
   const derived = deriveIpv6(address, hwaddr);
-  if (wish === undefined || wish === derived) return derived;
-  if (!containsSubnet(address, wish)) return outside(wish, name, address);
-  if (isDerivedIpv6(wish))
+  if (desired === undefined || desired === derived) return derived;
+  if (!containsSubnet(address, desired)) return outside(desired, name, address);
+  if (isDerivedIpv6(desired))
     return blocked(
       'AddressTaken',
-      `address ${wish} contains ff:fe, which is reserved for SLAAC addresses; choose another`,
+      `address ${desired} contains ff:fe, which is reserved for SLAAC addresses; choose another`,
     );
-  return isFree(wish) ? wish : taken(wish, name);
+  return isFree(desired) ? desired : taken(desired, name);
 }
 
 /** Members route it for all their networks, so it has to be one port's in the whole cluster. */

@@ -1,6 +1,6 @@
 import {
   flattenTiers,
-  type CardGroup,
+  type NicGroup,
   type Direction,
   type FlatRule,
   type Match,
@@ -12,7 +12,7 @@ import { families, familyOf, hashOf, matchAny, pairs, present, row, type Row } f
 
 const actions = { Allow: 'allow-related', Drop: 'drop', Reject: 'reject' } as const;
 const firstPriority = 30_000;
-/** Of one card and direction, when the rules of the network are multiplied with those of the namespace. */
+/** Of one NIC and direction, when the rules of the network are multiplied with those of the namespace. */
 const mostRules = 5_000;
 const longestName = 63;
 
@@ -62,7 +62,7 @@ export function renderAcls(
     });
     return row('Port_Group', group.name, {
       name,
-      ports: group.cards.flatMap((id) => ports.get(id) ?? []),
+      ports: group.nics.flatMap((id) => ports.get(id) ?? []),
       acls: [...acls, tracking],
     });
   });
@@ -77,7 +77,7 @@ export function renderAddressSets(prefix: string, subnets: readonly string[]): r
   });
 }
 
-function listRules(group: CardGroup, direction: Direction, problems: string[]): readonly FlatRule[] {
+function listRules(group: NicGroup, direction: Direction, problems: string[]): readonly FlatRule[] {
   const tiers = group[direction];
   if (tiers.reduce((product, tier) => product * tier.length, 1) <= mostRules) return flattenTiers(tiers);
   const origin = tiers.at(-1)?.at(-1)?.origin ?? '';

@@ -89,9 +89,9 @@ function renderBalancer(
             row('Load_Balancer_Health_Check', `${key} ${protocol} ${vip}`, { vip, options }),
           ),
     ip_port_mappings: new Map(
-      (check === undefined ? [] : targets).map(({ card, address }) => [
+      (check === undefined ? [] : targets).map(({ nic, address }) => [
         bracket(address),
-        `${logicalPortName(network.metadata, card)}:${prober}`,
+        `${logicalPortName(network.metadata, nic)}:${prober}`,
       ]),
     ),
   });

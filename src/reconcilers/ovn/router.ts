@@ -71,8 +71,8 @@ function renderInside(logical: LogicalNetwork): RouterParts {
     networks: gatewaysOf(network),
     ipv6_ra_configs: pairs(network.status?.ipv6Address !== undefined && ipv6.dhcp ? advertisements : {}),
   });
-  const routes = ports.flatMap((card) =>
-    card.routes.flatMap((subnet) => renderRoute(subnet, card.addresses, portNameOf(network, 'inside'))),
+  const routes = ports.flatMap((nic) =>
+    nic.routes.flatMap((subnet) => renderRoute(subnet, nic.addresses, portNameOf(network, 'inside'))),
   );
   return { ports: [port], routes };
 }

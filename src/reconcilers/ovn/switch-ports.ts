@@ -7,7 +7,7 @@ import { nameserversOf, type LogicalNetwork, type LogicalPort, type Segment } fr
 import { familyOf, pairs, present, row, type Row } from './rows.ts';
 import { routerHwaddr } from './uplinks.ts';
 
-/** By the ids of the cards. */
+/** By the ids of the NICs. */
 export function renderPorts(logical: LogicalNetwork): ReadonlyMap<string, Row> {
   const rows = new Map<string, Row>();
   for (const [namespace, ports] of Map.groupBy(logical.ports, (port) => port.namespace)) {
@@ -20,7 +20,7 @@ export function renderPorts(logical: LogicalNetwork): ReadonlyMap<string, Row> {
 function renderPort({ network }: LogicalNetwork, port: LogicalPort, dhcp: Row['columns']): Row {
   const { id, hwaddr, addresses, routes, isUnfiltered, chassis } = port;
   const { dhcpStateful } = networkSettings(network).ipv6;
-  // Unless DHCPv6 hands out addresses, a card makes one for itself whatever is reserved for it.
+  // Unless DHCPv6 hands out addresses, a NIC makes one for itself whatever is reserved for it.
   const own = [
     ...new Set([...addresses, ...present(!dhcpStateful && deriveIpv6(network.status?.ipv6Address, hwaddr))]),
   ];

@@ -89,12 +89,12 @@ function deviceTrouble(
   const pool = pools.find((name) => !partsOf('pool', name).has(metadata.name));
   if (pool !== undefined) return `has not created storage pool ${pool}`;
   const volume = volumes.find(({ member }) => member !== metadata.name);
-  if (volume !== undefined) return sayMissing(volume);
+  if (volume !== undefined) return describeMissing(volume);
   const network = networks.find((name) => !partsOf('network', name).has(metadata.name));
   return network === undefined ? undefined : `has not created network ${network}`;
 }
 
-function sayMissing({ name, member, sharedWith }: Need['volumes'][number]): string {
+function describeMissing({ name, member, sharedWith }: Need['volumes'][number]): string {
   if (member === undefined) return `does not have volume ${name} yet`;
   const why = sharedWith === undefined ? '' : ` and stays there because ${sharedWith} uses it too`;
   return `does not have volume ${name}, which is on ${member}${why}`;

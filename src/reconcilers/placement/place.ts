@@ -14,7 +14,7 @@ import { buildGroupRules } from './group-rules.ts';
 import { buildLabelRules } from './label-rules.ts';
 import type { Ledger } from './ledger.ts';
 import type { Program } from './program-rules.ts';
-import { buildLuggageFilters, buildRoomFilter, type Luggage } from './room.ts';
+import { buildVolumeFilters, buildCapacityFilter, type AttachedVolume } from './capacity.ts';
 import {
   applyFilter,
   applyScore,
@@ -26,7 +26,7 @@ import {
   type Verdict,
 } from './sieve.ts';
 
-export interface PlaceWish {
+export interface PlacementRequest {
   /** Any reason but `new` requires a different member from the current one, whatever the spec names. */
   readonly reason: PlacementReason;
   /** The only candidate, as if the spec named it. */
@@ -44,7 +44,7 @@ export type Place = (
 ) & { readonly message: string; readonly passedOver?: readonly Verdict[] };
 
 /** Where an instance could go. It changes nothing, and the same input gives the same answer. */
-export type FindPlace = (instance: Instance, wish: PlaceWish) => Place;
+export type FindPlace = (instance: Instance, desired: PlacementRequest) => Place;
 
 /** The facts about the cluster and one instance that placement uses. */
 export interface Situation {
@@ -58,7 +58,7 @@ export interface Situation {
   readonly demand: Demand;
   /** Whether its root disk's pool is shared by all members. */
   readonly isPoolShared: boolean;
-  readonly luggage: readonly Luggage[];
+  readonly attachedVolumes: readonly AttachedVolume[];
   /** The volumes that other planned moves bring to their targets. */
   readonly plannedVolumes: readonly Claim[];
   readonly group: PlacementGroup | undefined;
@@ -69,27 +69,29 @@ const fewestInstances: Score = {
   against: 'has more instances',
 };
 
-export function place(instance: Instance, wish: PlaceWish, situation: Situation): Place {
-  const named = wish.member ?? (wish.reason === 'new' ? instance.spec.placement?.member : undefined);
+export function place(instance: Instance, desired: PlacementRequest, situation: Situation): Place {
+  const named = desired.member ?? (desired.reason === 'new' ? instance.spec.placement?.member : undefined);
   const barrier =
-    wish.reason === 'new' || wish.reason === 'healing'
+    desired.reason === 'new' || desired.reason === 'healing'
       ? undefined
-      : refusePoolChange(instance, wish, situation);
+      : refusePoolChange(instance, desired, situation);
   if (barrier !== undefined) return { kind: 'none', reason: 'PoolChange', message: barrier };
   // It is never in its own way.
   const supposed = {
     without: keyOf(instance),
-    targets: wish.planned ?? new Map<string, string>(),
+    targets: desired.planned ?? new Map<string, string>(),
     volumes: situation.plannedVolumes,
   };
   return situation.ledger.supposing(supposed, () =>
-    named === undefined ? choose(instance, wish, situation) : checkNamed(instance, wish, named, situation),
+    named === undefined
+      ? choose(instance, desired, situation)
+      : checkNamed(instance, desired, named, situation),
   );
 }
 
 function refusePoolChange(
   instance: Instance,
-  { member, reason }: PlaceWish,
+  { member, reason }: PlacementRequest,
   { demand, isPoolShared }: Situation,
 ): string | undefined {
   if (findPoolChange(instance, demand.pool, isPoolShared) === undefined) return undefined;
@@ -100,14 +102,19 @@ function refusePoolChange(
   return `member ${spare.member} has not yet deleted the leftovers of an earlier move in pool ${spare.pool}`;
 }
 
-function checkNamed(instance: Instance, wish: PlaceWish, member: string, situation: Situation): Place {
+function checkNamed(
+  instance: Instance,
+  desired: PlacementRequest,
+  member: string,
+  situation: Situation,
+): Place {
   const { ledger, need, partsOf } = situation;
   const host = ledger.getHost(member);
   if (host === undefined)
     return { kind: 'none', reason: 'MemberNotFound', message: `member "${member}" does not exist` };
   const trouble =
     unfitness(host.member, { ...need, isNamed: true }, partsOf) ??
-    listRoomFilters(instance, wish, situation)
+    listCapacityFilters(instance, desired, situation)
       .map((filter) => filter(host))
       .find((found) => found !== undefined);
   if (trouble === undefined) return { kind: 'found', member, message: describePlacement({ member }) };
@@ -119,7 +126,7 @@ function checkNamed(instance: Instance, wish: PlaceWish, member: string, situati
 }
 
 /** Every filter, then the scores in their order: a later one only decides between those that the earlier ones found equal. */
-function choose(instance: Instance, wish: PlaceWish, situation: Situation): Place {
+function choose(instance: Instance, desired: PlacementRequest, situation: Situation): Place {
   const { ledger, need, demand, group } = situation;
   const groupName = instance.spec.placement?.placementGroup;
   if (groupName !== undefined && group === undefined) {
@@ -129,18 +136,18 @@ function choose(instance: Instance, wish: PlaceWish, situation: Situation): Plac
       message: `placement group "${groupName}" does not exist`,
     };
   }
-  const abandoned = ['evacuation', 'healing'].includes(wish.reason) ? instance.status?.member : undefined;
+  const abandoned = ['evacuation', 'healing'].includes(desired.reason) ? instance.status?.member : undefined;
   const fit = situation.findFit(need);
   const own = [
     ...(group === undefined ? [] : [buildGroupRules(group, ledger, abandoned)]),
     buildLabelRules(instance, { ledger, fit: fit.hosts, abandoned }),
   ];
-  const rules = [...own, situation.program(instance, demand, wish.reason)];
+  const rules = [...own, situation.program(instance, demand, desired.reason)];
   const filters = [
-    ...listWishFilters(instance, wish),
-    ...listRoomFilters(instance, wish, situation),
+    ...listRequestFilters(instance, desired),
+    ...listCapacityFilters(instance, desired, situation),
     ...rules.flatMap((rule) => rule.filters),
-    ...(wish.reason === 'rebalance' ? keepPreferences(instance, own, ledger) : []),
+    ...(desired.reason === 'rebalance' ? keepPreferences(instance, own, ledger) : []),
   ];
   const scores = [...rules.flatMap((rule) => rule.scores), fewestInstances, drawLots(instance)];
   const { hosts, verdicts: passedOver } = scores.reduce(applyScore, filters.reduce(applyFilter, fit));
@@ -158,28 +165,28 @@ function keepPreferences({ status }: Instance, rules: readonly Rules[], ledger: 
   return present === undefined ? [] : [buildNoWorseFilter(present, scores)];
 }
 
-function listRoomFilters(
+function listCapacityFilters(
   { status }: Instance,
-  { reason }: PlaceWish,
+  { reason }: PlacementRequest,
   situation: Situation,
 ): readonly Filter[] {
-  const { isPoolShared, ledger, luggage, settings, partsOf } = situation;
+  const { isPoolShared, ledger, attachedVolumes, settings, partsOf } = situation;
   const isStaying =
     status?.sharedPool !== undefined && (reason === 'healing' || status.sharedPool === situation.demand.pool);
   // A disk that is in a shared pool has its room, however full that is.
   const demand = isStaying ? { ...situation.demand, diskBytes: 0 } : situation.demand;
   return [
-    buildRoomFilter(
+    buildCapacityFilter(
       demand,
       settings,
       partsOf,
       isPoolShared ? ledger.reservations.inSharedPool(demand.pool) : undefined,
     ),
-    ...buildLuggageFilters(luggage, demand, settings, partsOf),
+    ...buildVolumeFilters(attachedVolumes, demand, settings, partsOf),
   ];
 }
 
-function listWishFilters({ status }: Instance, { reason, among }: PlaceWish): readonly Filter[] {
+function listRequestFilters({ status }: Instance, { reason, among }: PlacementRequest): readonly Filter[] {
   const allowed = new Set(among);
   const elsewhere: Filter = ({ name }) => (name === status?.member ? 'is the source of the move' : undefined);
   const asked: Filter = ({ name }) => (allowed.has(name) ? undefined : 'was not considered');

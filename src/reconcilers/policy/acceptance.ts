@@ -3,7 +3,7 @@ import { networkSettings } from '../../api/defaults.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { admitsNamespace, sayNotAdmitted } from '../../api/network/network.ts';
+import { admitsNamespace, describeNotAdmitted } from '../../api/network/network.ts';
 import { genevePort, ovnDatabases } from '../../api/network/ovn.ts';
 import {
   acceptedCondition,
@@ -52,7 +52,8 @@ function findRefusal(forward: NetworkForward, deps: AcceptanceDeps): Outcome | u
       'NotServed',
       'only networks of type ovn support health checks; on a bridge, set spec.readiness on the instances',
     );
-  if (!admitsNamespace(network, namespace)) return refuse('NotAllowed', sayNotAdmitted(network, namespace));
+  if (!admitsNamespace(network, namespace))
+    return refuse('NotAllowed', describeNotAdmitted(network, namespace));
   if (!isGranted(forward, network)) {
     const remedy = 'an administrator can add it to spec.grants[].listenAddresses of the Network';
     return refuse('NotAllowed', `network ${name} does not grant it the address ${listenAddress}; ${remedy}`);

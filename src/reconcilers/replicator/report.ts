@@ -1,4 +1,4 @@
-import { findCondition, type Saying } from '../../api/conditions.ts';
+import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { Replicator, ReplicatorStatus } from '../../api/generated/replicator.ts';
 import type { Transfer } from '../../api/generated/transfer.ts';
 
@@ -8,7 +8,7 @@ const allowanceMs = 5 * minuteMs;
 
 export interface RunReport {
   readonly lastRunStatus: NonNullable<ReplicatorStatus['lastRunStatus']>;
-  readonly ready: Saying;
+  readonly ready: ConditionText;
 }
 
 export function reportRun({ run }: ReplicatorStatus, transfers: readonly Transfer[]): RunReport {
@@ -49,11 +49,11 @@ export function findOldestCopy(transfers: readonly Transfer[]): string | undefin
 }
 
 /** One run may fail or be slow before anybody is warned. `earlierDueMs` is the last time but one that it was due. */
-export function judgeLag(
+export function evaluateLag(
   { metadata, spec: { maxLagSeconds } }: Replicator,
   transfers: readonly Transfer[],
   { nowMs, earlierDueMs }: { readonly nowMs: number; readonly earlierDueMs: number | undefined },
-): Saying {
+): ConditionText {
   const leastMs =
     maxLagSeconds === undefined ? (earlierDueMs ?? -Infinity) - allowanceMs : nowMs - maxLagSeconds * 1_000;
   // What never had a copy has lacked one since somebody wanted it.

@@ -1,8 +1,8 @@
 import {
   findViolations,
   isInGroups,
-  sayViolation,
-  type Judge,
+  describeViolation,
+  type RestrictionContext,
   type Violation,
 } from '../../api/access/restriction.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -13,7 +13,7 @@ import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
 import type { Step } from '../step.ts';
 
-export interface ComplianceDeps extends Omit<Judge, 'allowed'> {
+export interface ComplianceDeps extends Omit<RestrictionContext, 'allowed'> {
   /** Returns the namespace's objects that still request something. A completed snapshot does not. */
   readonly listObjects: () => readonly KubernetesObject[];
 }
@@ -24,11 +24,11 @@ const mostListed = 100;
 export const compliance: Step<Draft<Restriction>, ComplianceDeps> = {
   condition: 'Compliant',
   run({ spec: allowed, status }, { listObjects, ...lookups }) {
-    const judge = { allowed, ...lookups };
+    const evaluate = { allowed, ...lookups };
     const found = listObjects()
       .toSorted((a, b) => compareText(a.kind, b.kind) || compareText(a.metadata.name, b.metadata.name))
       .flatMap((object) =>
-        [...findViolations(object, judge), ...judgePlace(object, judge)].map((violation) => ({
+        [...findViolations(object, evaluate), ...evaluatePlace(object, evaluate)].map((violation) => ({
           ...{ kind: object.kind, name: object.metadata.name },
           violation,
         })),
@@ -36,7 +36,7 @@ export const compliance: Step<Draft<Restriction>, ComplianceDeps> = {
     status.violationCount = found.length;
     status.violations = found.slice(0, mostListed).map(({ kind, name, violation }) => ({
       ...{ kind, name, rule: violation.rule },
-      message: sayViolation(violation, allowed),
+      message: describeViolation(violation, allowed),
     }));
     if (found.length === 0) return { kind: 'settled', message: 'nothing violates it' };
     const names = new Set(found.map(({ kind, name }) => `${kind} ${name}`));
@@ -45,7 +45,10 @@ export const compliance: Step<Draft<Restriction>, ComplianceDeps> = {
   },
 };
 
-function judgePlace(object: KubernetesObject, { allowed, getMember }: Judge): readonly Violation[] {
+function evaluatePlace(
+  object: KubernetesObject,
+  { allowed, getMember }: RestrictionContext,
+): readonly Violation[] {
   const member = (object as Partial<Instance>).status?.member; // a volume says it in the same way
   return member === undefined || isInGroups(getMember(member), allowed.clusterGroups)
     ? []

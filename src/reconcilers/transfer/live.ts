@@ -4,15 +4,15 @@ import { expandPresent } from '../../api/instance/expand-instance.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { volumesOf } from '../instance/devices.ts';
 import { findBurden } from '../instance/move.ts';
-import { sayDisk, type Origin } from './judge-plan.ts';
+import { describeDisk, type Origin } from './evaluate-plan.ts';
 
 type GetProfile = Origin['getProfile'];
 
 const restart = 'without --live it is shut down, and started on the target';
 
 /** Why it cannot move live. */
-export function judgeLive(original: Instance, getProfile: GetProfile): string | undefined {
-  const what = sayDisk(original);
+export function evaluateLive(original: Instance, getProfile: GetProfile): string | undefined {
+  const what = describeDisk(original);
   if (instanceType(original.spec) !== 'virtual-machine')
     return `${what} is a container, and only virtual machines move live; ${restart}`;
   if (original.status?.state !== 'Running')
@@ -28,9 +28,9 @@ export function withHwaddrs(
   profiles: { readonly here: GetProfile; readonly there: GetProfile },
 ): InstanceSpec {
   const before = expandPresent(original, profiles.here).devices;
-  const cards = [...expandPresent({ spec: carried }, profiles.there).devices].flatMap(([name, device]) => {
+  const nics = [...expandPresent({ spec: carried }, profiles.there).devices].flatMap(([name, device]) => {
     const hwaddr = before.get(name)?.nic?.hwaddr ?? nicHwaddr(original.metadata.uid ?? '', name);
     return device.nic === undefined ? [] : [[name, { ...device, nic: { ...device.nic, hwaddr } }] as const];
   });
-  return { ...carried, devices: { ...carried.devices, ...Object.fromEntries(cards) } };
+  return { ...carried, devices: { ...carried.devices, ...Object.fromEntries(nics) } };
 }

@@ -8,15 +8,15 @@ import { describeOddFiles, writeOddFiles } from '../../support/disks/odd-files.t
 import { repack } from '../../support/disks/repack.ts';
 
 describe('what an import makes of archives that tar has written', () => {
-  let folder = '';
-  const at = (...names: readonly string[]): string => path.join(folder, ...names);
-  const sh = (script: string): Promise<string> => runCommand('sh', ['-ec', `cd "$0"; ${script}`, folder]);
+  let directory = '';
+  const at = (...names: readonly string[]): string => path.join(directory, ...names);
+  const sh = (script: string): Promise<string> => runCommand('sh', ['-ec', `cd "$0"; ${script}`, directory]);
   const attempt = () => repack(at('archive'), at('out'));
   beforeEach(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'import-'));
+    directory = await mkdtemp(path.join(tmpdir(), 'import-'));
     await mkdir(at('in'));
   });
-  afterEach(() => rm(folder, { recursive: true, force: true }));
+  afterEach(() => rm(directory, { recursive: true, force: true }));
 
   for (const flags of [
     '--sparse --xattrs --xattrs-include=*',

@@ -192,8 +192,8 @@ describe('host: hostagent/agent', function () {
       () => host.findLeftovers(),
       (left) => left.length === 0,
     );
-    const files = ['instances', 'networks', 'pools', 'images'].flatMap((folder) =>
-      readdirSync(join(host.dataDir, folder)),
+    const files = ['instances', 'networks', 'pools', 'images'].flatMap((directory) =>
+      readdirSync(join(host.dataDir, directory)),
     );
     assert.deepEqual(files.toSorted(), ['attach-nic']);
   });

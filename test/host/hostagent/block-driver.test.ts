@@ -41,7 +41,7 @@ describe('host: hostagent: volumes that are disks', function () {
     },
   });
   const disks = () => end('disks');
-  const folders = () => end('folders', dir);
+  const directories = () => end('folders', dir);
   const apply = ({ driver, pool }: TransferEnd, step: StorageStep) => driver.apply(pool, step, signal);
 
   before(async () => {
@@ -54,7 +54,7 @@ describe('host: hostagent: volumes that are disks', function () {
       parseYaml: (text) => load(text),
     });
     [loop, dir] = [await createLoopDriver(host), host.storage.dir];
-    for (const one of [disks(), folders()]) await apply(one, { action: 'createPool' });
+    for (const one of [disks(), directories()]) await apply(one, { action: 'createPool' });
   });
   after(() => {
     broker.close();
@@ -67,15 +67,15 @@ describe('host: hostagent: volumes that are disks', function () {
   }));
   describeBlockDriver('loop files', disks);
   describeMachineDisk('loop files', disks);
-  describeTransfer('disks to dir', disks, folders);
-  describeTransfer('dir to disks', folders, disks);
+  describeTransfer('disks to dir', disks, directories);
+  describeTransfer('dir to disks', directories, disks);
 
   it('receives more than a volume holds by default', async () => {
-    await apply(folders(), { action: 'createVolume', volume: { name: sent, from: { kind: 'nothing' } } });
-    const sum = await runInVolume(folders(), sent, 'yes | head -c 40M >large; cksum large');
-    await transferOnce(folders(), disks(), false);
+    await apply(directories(), { action: 'createVolume', volume: { name: sent, from: { kind: 'nothing' } } });
+    const sum = await runInVolume(directories(), sent, 'yes | head -c 40M >large; cksum large');
+    await transferOnce(directories(), disks(), false);
     assert.equal(await runInVolume(disks(), received, 'cksum large'), sum);
-    await apply(folders(), { action: 'deleteVolume', name: sent });
+    await apply(directories(), { action: 'deleteVolume', name: sent });
     await apply(disks(), { action: 'deleteVolume', name: received });
   });
 

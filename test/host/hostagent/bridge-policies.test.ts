@@ -25,7 +25,7 @@ for (const [title, memberCount] of [
     // An ICMP error that is back before connect() returns counts only at the second try, a second later.
     const attempt = (from: Party | 'n1', address: string, port = 80, protocol: 'tcp' | 'udp' = 'tcp') =>
       stage.prober(from).attempt({ address, port, protocol, waitMs: 1_500 });
-    /** Who answers and whom it sees, or else the fate. Each way is tried anew where the machine was slow. */
+    /** Who answers and whom it sees, or else the fate. Each way is tried again where the machine was slow. */
     const expectAll = (
       rows:
         | readonly (readonly [...Parameters<typeof attempt>, RegExp])[]

@@ -99,7 +99,7 @@ describe('host: bridges', () => {
         spec: { dns: { search: ['corp.example'] }, ...spec, ipv6: { dhcpStateful: true, ...spec.ipv6 } },
       });
     const keep = async (spec: Partial<Network['spec']>) => lab.hosts[0]?.keep(build(spec));
-    /** The source that a ping of the card has when it reaches the second host; none if it does not. */
+    /** The source that a ping of the NIC has when it reaches the second host; none if it does not. */
     const findSource = (to: string): string | undefined => {
       lab.run(
         'm2',

@@ -322,8 +322,8 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     await apply(pool, create, createVolume('default_web_1'));
     const rootfs = (await observe(pool)).volumes[0]?.rootfs ?? '';
     const letters = ['srv/one', 'srv/deeper/two', 'srv/deeper/closed/three', 'home/four'];
-    for (const folder of ['srv', 'srv/deeper', 'srv/deeper/closed', 'home'])
-      run('btrfs', 'subvolume', 'create', join(rootfs, folder));
+    for (const directory of ['srv', 'srv/deeper', 'srv/deeper/closed', 'home'])
+      run('btrfs', 'subvolume', 'create', join(rootfs, directory));
     for (const letter of letters) writeFileSync(join(rootfs, letter), letter);
     run('btrfs', 'property', 'set', '-ts', join(rootfs, 'srv/deeper/closed'), 'ro', 'true');
     await apply(pool, { action: 'createSnapshot', ...web });

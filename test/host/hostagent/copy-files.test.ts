@@ -25,7 +25,7 @@ describe('host: hostagent/storage/copy-files', function () {
     const test = stack.adopt(await createTestHost('copy'), (one) => one.dispose());
     const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());
     const treeIn = (place: string) => ({
-      folder: join(test.dataDir, place, 'tree'),
+      directory: join(test.dataDir, place, 'tree'),
       owner: ids.base,
       storedAs: ids.base,
       ids,
@@ -35,7 +35,8 @@ describe('host: hostagent/storage/copy-files', function () {
     const copying = copyFiles(commands, { from, to }, neverAborted);
     try {
       const pid = await eventually(
-        () => Promise.resolve(spawnSync('pgrep', ['-r', 'D', '-f', `^cp .*${to.folder}`]).stdout.toString()),
+        () =>
+          Promise.resolve(spawnSync('pgrep', ['-r', 'D', '-f', `^cp .*${to.directory}`]).stdout.toString()),
         (found) => found !== '',
       );
       test.run('sh', '-ec', `cd "$0/source"; ${script}`, test.dataDir, pid.trim());

@@ -218,7 +218,7 @@ describe('host: devices', function () {
       devices: { key: { type: 'usb', usb: { vendorId: '1050' } }, trust: { type: 'tpm' } },
     });
     assert.match(await untilRefused('NotAllowed'), /the USB device 1050:\*, a TPM/);
-    await patch('web', { devices: { key: null, trust: null, card: { type: 'gpu' } } });
+    await patch('web', { devices: { key: null, trust: null, nic: { type: 'gpu' } } });
     assert.match(await untilRefused('DeviceNotHere'), /no gpu device that matches "card"/);
     await plug('card', null);
     await untilReady();
@@ -500,10 +500,10 @@ describe('host: devices', function () {
   it('cloud-init finds its seed, which nobody but root inside can read', async () => {
     const cloudInit = { userData: '#cloud-config\nhostname: other\n' };
     const seeded = await tenants.startInstance('blue', 'seeded', { cloudInit });
-    const folder = '/var/lib/cloud/seed/nocloud-net';
-    assert.equal(tenants.within(seeded, 'cat', `${folder}/user-data`), cloudInit.userData);
-    assert.match(tenants.within(seeded, 'cat', `${folder}/meta-data`), /^local-hostname: seeded$/m);
-    assert.match(tenants.within(seeded, 'stat', '-c', '%u %a', `${folder}/user-data`), /^0 600$/m);
+    const directory = '/var/lib/cloud/seed/nocloud-net';
+    assert.equal(tenants.within(seeded, 'cat', `${directory}/user-data`), cloudInit.userData);
+    assert.match(tenants.within(seeded, 'cat', `${directory}/meta-data`), /^local-hostname: seeded$/m);
+    assert.match(tenants.within(seeded, 'stat', '-c', '%u %a', `${directory}/user-data`), /^0 600$/m);
   });
 
   it('an instance is ready when something in it listens, and a command in it says so', async () => {

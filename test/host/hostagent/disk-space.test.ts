@@ -13,14 +13,14 @@ const mebibyte = 1024 * 1024;
 
 describe('host: hostagent: the space of root disks', function () {
   this.timeout(30_000);
-  let [folder, mounted] = ['', ''];
+  let [directory, mounted] = ['', ''];
   let broker: CommandBroker;
   let unmount: () => Promise<void>;
-  const rootIn = (pool: string): string => join(folder, pool, 'instances', 'web', 'rootfs');
+  const rootIn = (pool: string): string => join(directory, pool, 'instances', 'web', 'rootfs');
 
   before(async () => {
     broker = createCommandBroker(silentLogger);
-    folder = mkdtempSync(join(tmpdir(), 'muster-space-'));
+    directory = mkdtempSync(join(tmpdir(), 'muster-space-'));
     mounted = rootIn('mounted');
     unmount = await mountSmallDisk(dirname(mounted), 8);
     mkdirSync(join(mounted, 'srv'), { recursive: true });
@@ -29,7 +29,7 @@ describe('host: hostagent: the space of root disks', function () {
   after(async () => {
     broker.close();
     await unmount();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
 
   it('is that of a file system of its own, and unknown of a plain folder', async () => {
@@ -43,7 +43,7 @@ describe('host: hostagent: the space of root disks', function () {
 
   it('is told of other pools while one hangs, which is asked only once', async () => {
     mkdirSync(rootIn('content'), { recursive: true });
-    const disk = await mountHangingDisk(join(folder, 'content'), join(folder, 'hanging'));
+    const disk = await mountHangingDisk(join(directory, 'content'), join(directory, 'hanging'));
     let runs = 0;
     const run: CommandBroker['run'] = (...asked) => {
       runs += 1;

@@ -110,17 +110,17 @@ describe('host: files of a container', function () {
         const put = { action: 'put', path: '/srv/deep/letter', owner, makesParents: false } as const;
         const session = await host.instances.files(name, put, gone.signal);
         session.stdin.write('half');
-        const folder = join(rootfs, 'srv', 'deep');
+        const directory = join(rootfs, 'srv', 'deep');
         await eventually(
-          () => execFileSync('ls', ['-A', folder], { encoding: 'utf8' }),
+          () => execFileSync('ls', ['-A', directory], { encoding: 'utf8' }),
           (names) => names.includes('.muster-'),
         );
         session.stdin.destroy();
         await eventually(
-          () => execFileSync('ls', ['-A', folder], { encoding: 'utf8' }),
+          () => execFileSync('ls', ['-A', directory], { encoding: 'utf8' }),
           (names) => names === 'letter\n',
         );
-        assert.equal(statSync(join(folder, 'letter')).size, 3_000_000);
+        assert.equal(statSync(join(directory, 'letter')).size, 3_000_000);
         session.ended.catch(() => undefined);
         gone.abort();
       });

@@ -5,7 +5,7 @@ import { openTenants, type Running, type Tenants } from '../../support/host/tena
 import { eventually } from '../../support/host/test-host.ts';
 
 const address = '10.91.172.10';
-const card = (nic: object) => ({ type: 'nic', nic: { network: 'muster0', ...nic } });
+const nicInfo = (nic: object) => ({ type: 'nic', nic: { network: 'muster0', ...nic } });
 const proxy = (listen: string, connect: string, nat = false) => ({
   type: 'proxy',
   proxy: { listen, connect, nat },
@@ -23,8 +23,8 @@ describe('host: what is forwarded to an instance', function () {
     tenants.agent.ask({ verb: 'patch', resource: instances, name: { namespace, name }, patch: { spec } });
   const untilSays = (namespace: string, name: string, wanted: RegExp) =>
     tenants.until(namespace, name, ({ status }) => wanted.test(JSON.stringify(status?.conditions)));
-  const plug = async (door: object | null): Promise<void> => {
-    await patch('blue', 'web', { devices: { door } });
+  const plug = async (listener: object | null): Promise<void> => {
+    await patch('blue', 'web', { devices: { listener } });
     await tenants.until(
       'blue',
       'web',
@@ -61,7 +61,7 @@ describe('host: what is forwarded to an instance', function () {
     });
     const addresses = ['tcp:0.0.0.0:8000-8999', 'udp:0.0.0.0:53', 'udp:0.0.0.0:5000-5001', 'tcp:[::]:8000'];
     await tenants.create(clusters, 'cluster', { spec: { hostAccess: [{ instances: ['*'], addresses }] } });
-    const eth0 = card({
+    const eth0 = nicInfo({
       ipv4Address: address,
       ipv6Address: 'fd42:172::10',
       ipv4Routes: ['192.0.2.0/28'],
@@ -72,7 +72,7 @@ describe('host: what is forwarded to an instance', function () {
     [web, far] = await Promise.all([
       tenants.startInstance('blue', 'web', { devices: { eth0 } }),
       tenants.startInstance('red', 'far', {
-        devices: { eth0: card({ network: 'muster1' }) },
+        devices: { eth0: nicInfo({ network: 'muster1' }) },
       }),
     ]);
     // Ready means that the addresses are there, also on a network that has only just been made.
@@ -123,7 +123,7 @@ describe('host: what is forwarded to an instance', function () {
     ['another’s name', { hostName: 'veth-web' }, /another interface of this member is called veth-web/],
   ] as const) {
     it(`refuses ${what}`, async () => {
-      await patch('red', 'far', { devices: { eth1: card(nic) } });
+      await patch('red', 'far', { devices: { eth1: nicInfo(nic) } });
       await untilSays('red', 'far', refusal);
       assert.match(
         tenants.host.run('ip', 'route', 'show', 'proto', '177'),
@@ -148,7 +148,7 @@ describe('host: what is forwarded to an instance', function () {
     assert.match(fetch(far, '192.0.2.5:8001'), /refused/);
   });
 
-  for (const [what, door, refusal] of [
+  for (const [what, listener, refusal] of [
     [
       'ports beyond the grant',
       proxy('tcp:0.0.0.0:8999-9000', 'tcp:127.0.0.1:80'),
@@ -168,9 +168,9 @@ describe('host: what is forwarded to an instance', function () {
     ['a udp port of the host', proxy('udp:0.0.0.0:53', 'udp:127.0.0.1:53'), /53: Address already in use/],
   ] as const) {
     it(`refuses ${what}`, async () => {
-      await patch('red', 'far', { devices: { door } });
+      await patch('red', 'far', { devices: { listener } });
       await untilSays('red', 'far', refusal);
-      await patch('red', 'far', { devices: { door: null } });
+      await patch('red', 'far', { devices: { listener: null } });
     });
   }
 
@@ -178,14 +178,14 @@ describe('host: what is forwarded to an instance', function () {
   const aimAt = (ipv4Address: string) =>
     patch('red', 'far', {
       devices: {
-        eth0: card({ network: 'muster1', ipv4Address }),
-        door: proxy('tcp:0.0.0.0:8600', `tcp:${ipv4Address}:80`, true),
+        eth0: nicInfo({ network: 'muster1', ipv4Address }),
+        listener: proxy('tcp:0.0.0.0:8600', `tcp:${ipv4Address}:80`, true),
       },
     });
 
   it('refuses nat to an address that a card reserves while a neighbour has it', async () => {
     const near = await tenants.startInstance('blue', 'near', {
-      devices: { eth0: card({ network: 'muster1' }) },
+      devices: { eth0: nicInfo({ network: 'muster1' }) },
     });
     await aimAt(near.address);
     await untilSays('red', 'far', /another instance on this member has it/);

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { instances } from '../../../src/api/generated/resources.ts';
 import { cgroupBaseOf, locateCgroup } from '../../../src/hostagent/cgroup/cgroup-places.ts';
-import { leaseFolderOf } from '../../../src/hostagent/lease/lease-folder.ts';
+import { leaseDirectoryOf } from '../../../src/hostagent/lease/lease-directory.ts';
 import { buildPlacedInstance, createSurroundings, getInstance } from '../../support/host/host-objects.ts';
 import { createTestHost, eventually, type TestAgent, type TestHost } from '../../support/host/test-host.ts';
 
@@ -42,7 +42,7 @@ describe('host: the guard of run leases', function () {
 
   after(() => {
     host.dispose();
-    rmSync(leaseFolderOf(containers()), { recursive: true, force: true });
+    rmSync(leaseDirectoryOf(containers()), { recursive: true, force: true });
   });
 
   it('kills an instance without musterd, also a frozen one, and lets it boot only with a new lease', async () => {
@@ -57,7 +57,7 @@ describe('host: the guard of run leases', function () {
       writeFileSync(join(place, '.inner', 'cgroup.procs'), `${pid}`);
       for (const cgroup of ['.', '.inner']) writeFileSync(join(place, cgroup, 'freezer.state'), 'FROZEN');
     }
-    writeFileSync(join(leaseFolderOf(containers()), 'default_web'), '1\n');
+    writeFileSync(join(leaseDirectoryOf(containers()), 'default_web'), '1\n');
     await eventually(
       () => existsSync(`/proc/${pid}`),
       (isThere) => !isThere,

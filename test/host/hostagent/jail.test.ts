@@ -24,16 +24,16 @@ print 'persistence: ', syscall(16, 102, 0x400454cb, 1) < 0 ? $! : 'changed', "\\
 /** The attacker's program runs in the place of the one that he has taken over. */
 describe('host: hostagent: the jail of a virtual machine', () => {
   let work = '';
-  let folder = '';
+  let directory = '';
 
   beforeEach(async () => {
     work = await mkdtemp(join(tmpdir(), 'muster-jail-'));
-    await mkdir((folder = join(work, 'volume')));
+    await mkdir((directory = join(work, 'volume')));
   });
   afterEach(() => rm(work, { recursive: true }));
 
   it('lets QEMU neither give its tap the address of a neighbour nor leave it behind', async () => {
-    const jail = { folder, ids, storedAs: ids.base };
+    const jail = { directory, ids, storedAs: ids.base };
     const { program, args } = inJail(
       jail,
       ['perl', '-e', changeTap],
@@ -64,11 +64,11 @@ describe('host: hostagent: the jail of a virtual machine', () => {
     await unpackImage(
       tools,
       image,
-      { folder, ids, storedAs: ids.base, allowance: usualAllowance },
+      { directory, ids, storedAs: ids.base, allowance: usualAllowance },
       () => undefined,
       neverAborted,
     );
-    assert((await lstat(join(folder, 'rootfs'))).isDirectory());
-    await lstat(join(folder, 'rootfs', 'rootfs.done'));
+    assert((await lstat(join(directory, 'rootfs'))).isDirectory());
+    await lstat(join(directory, 'rootfs', 'rootfs.done'));
   });
 });

@@ -49,14 +49,14 @@ describe('emulated memory', function () {
   this.timeout(90_000);
 
   it('loses no write while it is copied in several rounds', async () => {
-    await using folder = await mkdtempDisposable(path.join(tmpdir(), 'muster-writes-'));
+    await using directory = await mkdtempDisposable(path.join(tmpdir(), 'muster-writes-'));
     const rom = Buffer.alloc(0x10000, 0xf4); // hlt
     rom.write(program.join(''), 0xffc0, 'hex');
     rom.write('ebce', 0xfff0, 'hex'); // from the reset vector to the program
-    await writeFile(path.join(folder.path, 'rom'), rom);
-    await using target = startQemu(folder.path, '-incoming', 'unix:move');
+    await writeFile(path.join(directory.path, 'rom'), rom);
+    await using target = startQemu(directory.path, '-incoming', 'unix:move');
     await target.until('query-status', /inmigrate/);
-    await using source = startQemu(folder.path);
+    await using source = startQemu(directory.path);
     await source.ask('migrate-set-parameters', { 'downtime-limit': 1, 'max-bandwidth': 1e6 });
     await source.ask('migrate', { uri: 'unix:move' });
     await source.until('query-migrate', /completed|"dirty-sync-count": ([3-9]|\d\d)/);

@@ -17,7 +17,7 @@ import { firmware } from '../../../src/hostagent/instance/qemu/qemu-args.ts';
 import { stopInstances } from '../../../src/hostagent/instance/stop-instances.ts';
 import { buildInstance, neverAborted as signal } from '../../support/build-objects.ts';
 import {
-  machineCard,
+  vmNic,
   machineLimits,
   machineName as name,
   openEmptyMachine,
@@ -56,26 +56,27 @@ describe('host: a virtual machine', () => {
   }
 
   async function stopWithMemory(changes: Partial<InstanceSpec> = {}): Promise<void> {
-    const stop = () => here.wish({ ...changes, keepsMemory: true }, { isRunning: false }).then(here.observe);
+    const stop = () =>
+      here.desired({ ...changes, keepsMemory: true }, { isRunning: false }).then(here.observe);
     await eventually(stop, (seen) => seen?.state === 'Stopped', 40_000);
   }
 
   async function freezeAndSave(): Promise<void> {
-    await here.wish();
-    await here.wish({}, { isFrozen: true });
+    await here.desired();
+    await here.desired({}, { isFrozen: true });
     await memoryOf(here).withSaved(name, () => Promise.resolve(), signal);
   }
 
   /** Up to the hand-over. */
   async function sendOver(changes: Partial<InstanceSpec> = {}): Promise<void> {
-    await there.wish(changes, { isRunning: false });
+    await there.desired(changes, { isRunning: false });
     const open: LiveSource['open'] = (answers, until) =>
       memoryOf(here).send(name, { answers, limits: readLiveLimits() }, until);
-    await memoryOf(there).receive(name, { open, tell: () => undefined }, signal);
+    await memoryOf(there).receive(name, { open, report: () => undefined }, signal);
   }
 
   it('stands still until the last of two copies has ended', async () => {
-    await here.wish();
+    await here.desired();
     const [endFirst, endSecond] = [await beginCopy(), await beginCopy()];
     assert.deepEqual([await endFirst(), await here.readStatus()], [true, 'paused']);
     assert.equal((await here.observe())?.isFrozen, false);
@@ -83,7 +84,7 @@ describe('host: a virtual machine', () => {
   });
 
   it('goes on when a copy has had its time', async () => {
-    await here.wish();
+    await here.desired();
     const end = await beginCopy(50);
     await eventually(here.readStatus, (status) => status === 'running');
     assert.equal(await end(), false);
@@ -94,10 +95,10 @@ describe('host: a virtual machine', () => {
     ['thawed', { isFrozen: true }, 'paused'],
   ] as const) {
     it(`waits for a copy during which it is ${what}`, async () => {
-      await here.wish({}, before);
-      await here.wish({}, before);
+      await here.desired({}, before);
+      await here.desired({}, before);
       const end = await beginCopy();
-      await here.wish();
+      await here.desired();
       assert.deepEqual(
         [await here.readStatus(), await end(), await here.readStatus()],
         [status, true, 'running'],
@@ -106,16 +107,16 @@ describe('host: a virtual machine', () => {
   }
 
   it('stays frozen after a copy during which that was wished', async () => {
-    await here.wish();
+    await here.desired();
     const end = await beginCopy();
-    await here.wish({}, { isFrozen: true });
+    await here.desired({}, { isFrozen: true });
     assert.deepEqual([await end(), await here.readStatus()], [true, 'paused']);
   });
 
   it('has its time to shut down after a copy, and no more for each further one', async () => {
-    await here.wish();
+    await here.desired();
     const end = await beginCopy();
-    const stop = () => here.wish({}, { isRunning: false, stopGraceMs: 2_000 });
+    const stop = () => here.desired({}, { isRunning: false, stopGraceMs: 2_000 });
     await stop();
     await delay(2_000);
     await stop();
@@ -131,13 +132,17 @@ describe('host: a virtual machine', () => {
   });
 
   it('is stopped by force also during a snapshot with memory', async () => {
-    await here.wish();
-    await memoryOf(here).withSaved(name, () => here.wish({}, { isRunning: false, stopGraceMs: 0 }), signal);
+    await here.desired();
+    await memoryOf(here).withSaved(
+      name,
+      () => here.desired({}, { isRunning: false, stopGraceMs: 0 }),
+      signal,
+    );
     assert.equal((await here.observe())?.state, 'Stopped');
   });
 
   it('is woken on neither side of a move by a host that shuts down', async () => {
-    await here.wish();
+    await here.desired();
     await sendOver();
     for (const [{ driver, observe, places }, move] of [
       [here, 'leaving'],
@@ -160,7 +165,7 @@ describe('host: a virtual machine', () => {
   });
 
   it('is saved by a host that shuts down, however little time it has for a shutdown', async () => {
-    await here.wish({ keepsMemory: true });
+    await here.desired({ keepsMemory: true });
     const records = { get: () => Promise.resolve(undefined) };
     await stopInstances(
       { clock, driver: here.driver, logger, records },
@@ -180,9 +185,9 @@ describe('host: a virtual machine', () => {
   it('is saved again when it has grown since its memory was', async () => {
     const limits = { ...machineLimits, memoryBytes: 256 * mebibyte, diskBytes: 4 * mebibyte };
     await freezeAndSave();
-    await here.wish({ limits }, { isFrozen: true });
+    await here.desired({ limits }, { isFrozen: true });
     await stopWithMemory({ limits });
-    await here.wish({ limits, keepsMemory: true });
+    await here.desired({ limits, keepsMemory: true });
     assert.equal((await here.monitor.list('query-memory-devices', {}, signal)).length, 1);
   });
 
@@ -200,7 +205,7 @@ describe('host: a virtual machine', () => {
     const script =
       'truncate -s 8M $0.img && mkfs.ext4 -q -m0 $0.img && mount -m -o loop $0.img $0 && mkdir $1';
     here.host.run('sh', '-c', script, pool, rootfs);
-    await here.wish({ rootfs });
+    await here.desired({ rootfs });
     here.host.run('fallocate', '-l', '4M', join(pool, 'others'));
     await assert.rejects(stopWithMemory({ rootfs }), /NoSpace/);
     assert.deepEqual(
@@ -211,18 +216,18 @@ describe('host: a virtual machine', () => {
 
   it('knows what it has after a change that failed in part', async () => {
     const mostBytes = machineLimits.memoryBytes + 32 * 1024 * mebibyte;
-    await here.wish();
-    await here.wish({ limits: { ...machineLimits, memoryBytes: mostBytes } });
+    await here.desired();
+    await here.desired({ limits: { ...machineLimits, memoryBytes: mostBytes } });
     const limits = { cpuCount: 2, memoryBytes: mostBytes + 128 * mebibyte, diskBytes: 4 * mebibyte };
-    const failure = await here.wish({ limits }).catch(String);
+    const failure = await here.desired({ limits }).catch(String);
     assert.deepEqual((await here.observe())?.runsWith?.limits, { ...limits, memoryBytes: mostBytes });
     assert.match(failure ?? '', /at the next start/);
   });
 
   it('is held to the rates of its disk and to its CPUs, also after a move', async () => {
     const limits = { ...machineLimits, cpuSet: '0', diskWrite: { unit: 'operations', count: 77 } } as const;
-    await here.wish();
-    await here.wish({ limits });
+    await here.desired();
+    await here.desired({ limits });
     await sendOver({ limits });
     for (const { monitor, observe } of [here, there]) {
       assert.match(JSON.stringify(await monitor.ask('query-block', {}, signal)), /"iops_wr":77/);
@@ -234,23 +239,23 @@ describe('host: a virtual machine', () => {
   });
 
   it('gets a card back that it was slow to let go of', async () => {
-    const devices = [machineCard];
-    await here.wish({ devices });
-    await assert.rejects(here.wish({}, { isFrozen: true }), /has not released it/);
+    const devices = [vmNic];
+    await here.desired({ devices });
+    await assert.rejects(here.desired({}, { isFrozen: true }), /has not released it/);
     await here.monitor.ask('system_reset', {}, signal);
-    await here.wish({ devices });
+    await here.desired({ devices });
     assert.match(here.host.run('ip', 'link'), /tap0.*master br0/);
   });
 
   for (const [what, devices] of [
     ['removed', []],
-    ['changed', [{ ...machineCard, hwaddr: '00:16:3e:00:00:02' }]],
+    ['changed', [{ ...vmNic, hwaddr: '00:16:3e:00:00:02' }]],
   ] as const) {
     it(`is asked for a card that was ${what} while it moved`, async () => {
-      await here.wish({ devices: [machineCard] });
-      await sendOver({ devices: [machineCard] });
-      const wish = () => there.wish({ devices }, { isFrozen: true });
-      await assert.rejects(wish().then(wish), /has not released it/);
+      await here.desired({ devices: [vmNic] });
+      await sendOver({ devices: [vmNic] });
+      const desired = () => there.desired({ devices }, { isFrozen: true });
+      await assert.rejects(desired().then(desired), /has not released it/);
     });
   }
 
@@ -258,38 +263,38 @@ describe('host: a virtual machine', () => {
     const template = await readFile(firmware.plain.template);
     await writeFile(join(here.rootfs, firmware.plain.variables), template.fill('entry', 0x30000, 0x30005));
     // So that the firmware does not run, which would tidy that away.
-    await here.wish({}, { isRunning: false });
+    await here.desired({}, { isRunning: false });
     const end = await beginCopy();
-    await here.wish();
-    await here.wish({}, { isFrozen: true });
+    await here.desired();
+    await here.desired({}, { isFrozen: true });
     await end();
     await sendOver();
-    await there.wish();
+    await there.desired();
     assert((await readFile(join(there.rootfs, firmware.plain.variables))).includes('entry'));
   });
 
   it('grows only after a snapshot with memory', async () => {
-    const grow = () => here.wish({ limits: { ...machineLimits, diskBytes: 4 * mebibyte } });
-    await here.wish();
+    const grow = () => here.desired({ limits: { ...machineLimits, diskBytes: 4 * mebibyte } });
+    await here.desired();
     await memoryOf(here).withSaved(name, () => assert.rejects(grow(), /until its snapshot is taken/), signal);
     await grow();
     assert.equal(await here.readStatus(), 'running');
   });
 
   it('is ended and started anew when QEMU cannot go on with it', async () => {
-    await here.wish();
+    await here.desired();
     // Only KVM has internal errors. This state, too, is left by nothing but a reset.
     await here.monitor.ask('set-action', { reboot: 'shutdown', shutdown: 'pause' }, signal);
     await here.monitor.ask('system_reset', {}, signal);
     await eventually(here.readStatus, (status) => status === 'shutdown');
-    await here.wish();
+    await here.desired();
     assert.equal((await here.observe())?.state, 'Stopped');
-    await here.wish();
+    await here.desired();
     assert.equal(await here.readStatus(), 'running');
   });
 
   it('is not thought to have a descriptor because QEMU answers an earlier command', async () => {
-    await here.wish();
+    await here.desired();
     const handAfter = async (stale: string): Promise<void> => {
       const qemu = await connectIn(join(here.places.machines, name), 'monitor');
       await using relay = createServer((helper) => {
@@ -305,7 +310,7 @@ describe('host: a virtual machine', () => {
   });
 
   it('is lent a file, and says why it refuses one', async () => {
-    await here.wish();
+    await here.desired();
     const file = join(here.host.dataDir, 'lent');
     await writeFile(file, Buffer.alloc(512));
     const node = (filename: string) => ({ driver: 'file', 'node-name': 'lent', locking: 'off', filename });

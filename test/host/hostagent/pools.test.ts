@@ -132,17 +132,17 @@ describe('host: hostagent: pools whose disks are in trouble', function () {
     await createInstance('fat', 'good');
     await untilReady('fat');
     const disks: (() => Promise<void>)[] = [];
-    for (const folder of ['instances', 'records'].map((name) => join(host.dataDir, name))) {
-      cpSync(folder, `${folder}.before`, { recursive: true });
-      disks.push(await mountSmallDisk(folder, 4));
-      cpSync(`${folder}.before`, folder, { recursive: true });
-      await fillDisk(folder, 0);
+    for (const directory of ['instances', 'records'].map((name) => join(host.dataDir, name))) {
+      cpSync(directory, `${directory}.before`, { recursive: true });
+      disks.push(await mountSmallDisk(directory, 4));
+      cpSync(`${directory}.before`, directory, { recursive: true });
+      await fillDisk(directory, 0);
     }
     try {
       await deleteInstances('fat');
       assert.deepEqual(readdirSync(join(sourceOf('good'), 'instances')), []);
     } finally {
-      // It would take up the old folder that comes to light, and write into it while that is removed.
+      // It would take up the old directory that comes to light, and write into it while that is removed.
       await agent.stop();
       for (const unmount of disks) await unmount();
     }

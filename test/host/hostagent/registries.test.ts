@@ -19,7 +19,7 @@ import { login, startRegistry, type LayerEntry, type TestRegistry } from '../../
 import { startTinyproxy } from '../../support/servers/tinyproxy.ts';
 import { createSelfSigned } from '../../support/servers/web-server.ts';
 
-interface Wish {
+interface DesiredAddress {
   readonly from?: TestRegistry;
   readonly caBundle?: string;
   readonly credentials?: object;
@@ -56,8 +56,8 @@ describe('host: images of a registry', () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  function find(alias: string, wish: Wish = {}) {
-    const { from = registry, caBundle, credentials, mostBytes, status, digest } = wish;
+  function find(alias: string, desired: DesiredAddress = {}) {
+    const { from = registry, caBundle, credentials, mostBytes, status, digest } = desired;
     const sessions = createSessionRunner(commands, join(directory, 'shells.sock'));
     const about = { apiVersion: '', kind: '', metadata: { name: 'ours' } };
     const server = { ...about, spec: { url: from.url, protocol: 'oci' as const, caBundle } };
@@ -78,12 +78,16 @@ describe('host: images of a registry', () => {
       deps,
       { image, server, digest },
       () => undefined,
-      wish.signal ?? AbortSignal.timeout(60_000),
+      desired.signal ?? AbortSignal.timeout(60_000),
     );
   }
-  async function bring(alias: string, wish: Wish = {}): Promise<StoredImage> {
+  async function bring(alias: string, desired: DesiredAddress = {}): Promise<StoredImage> {
     const store = createImageStore({ commands, directory: join(directory, 'images'), parseYaml: load });
-    return store.add(await find(alias, wish), wish.digest, wish.signal ?? AbortSignal.timeout(60_000));
+    return store.add(
+      await find(alias, desired),
+      desired.digest,
+      desired.signal ?? AbortSignal.timeout(60_000),
+    );
   }
   const tar = ({ file }: StoredImage, ...words: string[]): string =>
     execFileSync('tar', ['--numeric-owner', `--file=${file.path}`, ...words], { encoding: 'utf8' });
@@ -190,17 +194,17 @@ describe('host: images of a registry', () => {
       try {
         behind.push('small:latest', { layers: [small] });
         const from = Object.assign(behind, { url: behind.url.replace('127.0.0.1', 'oci.muster.test') });
-        const wish = { from, ...(tls && { caBundle: tls.cert }) };
-        assert.equal(read(await bring('small', wish), 'hello'), 'world');
+        const desired = { from, ...(tls && { caBundle: tls.cert }) };
+        assert.equal(read(await bring('small', desired), 'hello'), 'world');
         behind.push('foreign:latest', { layers: [small], foreignUrl: 'https://oci.muster.test/secret' });
-        await assert.rejects(bring('foreign', wish), /blobs outside the registry/);
+        await assert.rejects(bring('foreign', desired), /blobs outside the registry/);
         const location = stranger.url.replace('127.0.0.1', '0.0.0.0');
         behind.intervene = ({ url = '' }, response) =>
           url.includes('/manifests/') && Boolean(response.writeHead(307, { location }).end());
-        await assert.rejects(find('small', wish), /0\.0\.0\.0 is not on the public Internet/);
+        await assert.rejects(find('small', desired), /0\.0\.0\.0 is not on the public Internet/);
         credentials.password = 'hunter3';
         await assert.rejects(
-          find('small', wish),
+          find('small', desired),
           /^(?!.*hunter).*(40[17]|rejected the credentials|unauthorized)/,
         );
       } finally {

@@ -84,18 +84,18 @@ for (const [driver, subnet] of [
 
     it('keeps the files of one moment, however much is written', async () => {
       // A round writes the same number to all of them, and a copy takes its time from each to the next.
-      const folders = Array.from({ length: 6 }, (_, index) => `/srv/${index}`);
-      const fill = `for f in ${folders.join(' ')}; do mkdir -p $f; head -c 20000000 /dev/zero >$f/much; done`;
-      const round = `for f in ${folders.join(' ')}; do echo $i >$f/letter; done`;
+      const directories = Array.from({ length: 6 }, (_, index) => `/srv/${index}`);
+      const fill = `for f in ${directories.join(' ')}; do mkdir -p $f; head -c 20000000 /dev/zero >$f/much; done`;
+      const round = `for f in ${directories.join(' ')}; do echo $i >$f/letter; done`;
       const write = `${fill}; i=0; while :; do i=$((i+1)); ${round}; done`;
       const attach = ['lxc-attach', '-P', join(host.dataDir, 'instances'), '-n', 'default_web', '--'];
       const inside = [`--net=/run/netns/${host.namespace}`, ...attach, '/bin/busybox', 'sh', '-c', write];
       const writer = spawn('nsenter', inside);
       const lastOf = (rootfs: string): number[] =>
-        folders.map((folder) => Number(readFileSync(join(rootfs, folder, 'letter'), 'utf8')));
+        directories.map((directory) => Number(readFileSync(join(rootfs, directory, 'letter'), 'utf8')));
       const rootfs = dirname(dirname(letterOf('web')));
       await eventually(
-        () => existsSync(join(rootfs, folders.at(-1) ?? '', 'letter')),
+        () => existsSync(join(rootfs, directories.at(-1) ?? '', 'letter')),
         (isThere) => isThere,
       );
       await take('web.busy');

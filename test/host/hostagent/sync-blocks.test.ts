@@ -52,7 +52,7 @@ describe('host: hostagent: the blocks of a disk', function () {
   }
 
   function receive(feed: Parameters<typeof feedCommand>[2]): Promise<void> {
-    const command = describeReceivingBlocks({ folder: join(directory, 'to'), storedAs: 0 });
+    const command = describeReceivingBlocks({ directory: join(directory, 'to'), storedAs: 0 });
     return feedCommand(sessions, command, feed, AbortSignal.timeout(20_000));
   }
 

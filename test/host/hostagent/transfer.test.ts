@@ -146,7 +146,7 @@ describe('host: hostagent: transfers', function () {
     const write = (atMib: number, bytes: number): string =>
       `head -c ${bytes} /dev/urandom | dd of=root.img bs=1M seek=${atMib} conv=notrunc status=none`;
     const far = 4 * mib; // 4 TiB, which nobody reads in time
-    const tell = `stat -c '%s %y %a %u' root.img; head -c 9M root.img | cksum; tail -c 9M root.img | cksum`;
+    const report = `stat -c '%s %y %a %u' root.img; head -c 9M root.img | cksum; tail -c 9M root.img | cksum`;
     await using pair = await prepare(
       'dir',
       'btrfs',
@@ -154,7 +154,7 @@ describe('host: hostagent: transfers', function () {
     );
     const { from, to } = pair;
     await from.driver.apply(from.pool, { action: 'createSnapshot', volume: sent, snapshot: 's' }, signal);
-    const first = await runInVolume(from, sent, tell);
+    const first = await runInVolume(from, sent, report);
     await transferOnce(from, to, true);
     await runInVolume(
       from,
@@ -164,9 +164,9 @@ describe('host: hostagent: transfers', function () {
     );
     const bytes = await transferOnce(from, to, false);
     assert(bytes < mib / 4, `${bytes} bytes`);
-    assert.equal(await runInVolume(to, received, tell), await runInVolume(from, sent, tell));
+    assert.equal(await runInVolume(to, received, report), await runInVolume(from, sent, report));
     await to.driver.apply(to.pool, { action: 'restoreSnapshot', volume: received, snapshot: 's' }, signal);
-    assert.equal(await runInVolume(to, received, tell), first);
+    assert.equal(await runInVolume(to, received, report), first);
   });
 
   it('notices a block of a disk that was changed on the way', async () => {
@@ -220,7 +220,7 @@ describe('host: hostagent: transfers', function () {
     it(`says in the first pass of a ${isChanging ? 'running' : 'stopped'} instance whether a directory can get its size`, async () => {
       await using pair = await prepare('dir', 'dir', 'echo some >file');
       const { from, to } = pair;
-      const judge = (work: Promise<unknown>) =>
+      const evaluate = (work: Promise<unknown>) =>
         work.then(
           () => 'can',
           (error: unknown) => (isHostError(error, 'NotSupported') ? 'cannot' : error),
@@ -229,10 +229,10 @@ describe('host: hostagent: transfers', function () {
       const pass = { volume: received, source, offer: await readOffer(source, signal), tag: 'test' };
       // Both pools lie on the file system of this machine, which may have project quotas.
       assert.equal(
-        await judge(
+        await evaluate(
           to.driver.receive(to.pool, { ...pass, isChanging, isLimited: true }, signal, () => undefined),
         ),
-        await judge(
+        await evaluate(
           from.driver.apply(from.pool, { action: 'limitVolume', name: sent, sizeBytes: mib }, signal),
         ),
       );
@@ -280,12 +280,19 @@ describe('host: hostagent: transfers', function () {
     await using pair = await prepare('dir', 'dir', 'echo kept >f');
     const { from, to } = pair;
     await apply(to, { action: 'createVolume', volume: { name: received, from: { kind: 'nothing' } } });
-    const [folder, rootfs] = [await findRootfs(from, sent), await findRootfs(to, received)];
-    const filling = { pid: process.pid, folder, base: 0, pass: 'last', rootfs, isDisk: false } as const;
+    const [directory, rootfs] = [await findRootfs(from, sent), await findRootfs(to, received)];
+    const filling = {
+      pid: process.pid,
+      directory,
+      base: 0,
+      pass: 'last',
+      rootfs,
+      isDisk: false,
+    } as const;
     const fill = host.fill ?? assert.fail();
     await fill(filling, () => undefined, signal);
     assert.equal(await runInVolume(to, received, 'cat f'), 'kept\n');
-    runAsHostRoot(folder, 'setfattr -n trusted.note -v hi f');
+    runAsHostRoot(directory, 'setfattr -n trusted.note -v hi f');
     await assert.rejects(
       fill(filling, () => undefined, signal),
       /cannot copy \/f: .* trusted.note/,
@@ -297,7 +304,7 @@ describe('host: hostagent: transfers', function () {
     const { driver, pool } = pair.from;
     const ownOf = (entry: string): string => join(pool.source, 'instances', entry, 'rootfs', 'own');
     const copying = driver.apply(pool, { action: 'createSnapshot', volume: sent, snapshot: 's' }, signal);
-    const hasBegun = (folder: string): boolean => existsSync(join(ownOf(folder), '['));
+    const hasBegun = (directory: string): boolean => existsSync(join(ownOf(directory), '['));
     while (![`.new-${sent}@s`, `${sent}@s`].some(hasBegun)) await Promise.race([copying, setImmediate()]);
     renameSync(ownOf(sent), `${ownOf(sent)}.away`);
     symlinkSync('/usr/bin', ownOf(sent));

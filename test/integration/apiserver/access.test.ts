@@ -169,20 +169,20 @@ describe('apiserver access over HTTPS', () => {
   });
 
   it('serves connections that others have accepted, with bytes already read', async () => {
-    const door = createServer((socket: Socket) => {
+    const listener = createServer((socket: Socket) => {
       socket.once('data', (hello) => {
         socket.pause();
         socket.unshift(hello);
         server.server.handleConnection(socket, { address: '192.0.2.1', port: 5 });
       });
     });
-    await new Promise<void>((resolve) => door.listen(0, '127.0.0.1', resolve));
-    const { port } = door.address() as AddressInfo;
+    await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
+    const { port } = listener.address() as AddressInfo;
     const api = createTestClient(`https://127.0.0.1:${port}`, server.adminTls);
     const overHttp2 = await api.send('GET', `${configMaps}/a`);
     const overHttp1 = await getOverHttp1(`https://127.0.0.1:${port}${configMaps}/a`, server.adminTls);
     await api.close();
-    door.close();
+    listener.close();
     assert.deepEqual([overHttp2.code, overHttp1], [200, 200]);
   });
 

@@ -13,14 +13,14 @@ const numbers = (from: number, count: number): number[] =>
 
 describe('apiserver/audit: reading the files', function () {
   this.timeout(60_000);
-  let folder: string;
+  let directory: string;
   let options: LineFileOptions;
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'muster-audit-'));
-    options = { path: join(folder, 'audit.log'), maxBytes: 3 * mebibyte, maxBackups: 2 };
+    directory = mkdtempSync(join(tmpdir(), 'muster-audit-'));
+    options = { path: join(directory, 'audit.log'), maxBytes: 3 * mebibyte, maxBackups: 2 };
   });
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
+  afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
   async function write(from: number, count: number): Promise<void> {
     const file = createLineFile(options, { logger: silentLogger, dropped: () => assert.fail('dropped') });

@@ -74,7 +74,7 @@ const buildFarm = (name: string, fields: object = {}, more: object = {}) => ({
 
 describe('apiserver definitions', function () {
   this.timeout(60_000);
-  let folder = '';
+  let directory = '';
   let server: TestApiServer;
   let api: TestClient;
   let kubectl: Kubectl;
@@ -82,12 +82,12 @@ describe('apiserver definitions', function () {
   beforeEach(async () => {
     server = await startTestApiServer();
     api = createTestClient(server.url, server.adminTls);
-    folder = mkdtempSync(join(tmpdir(), 'muster-definitions-'));
-    kubectl = createKubectl(folder, server.url, server.adminTls);
+    directory = mkdtempSync(join(tmpdir(), 'muster-definitions-'));
+    kubectl = createKubectl(directory, server.url, server.adminTls);
     assert.equal((await api.send('POST', definitions, buildDefinition())).code, 201);
   });
   afterEach(async () => {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
     await api.close();
     await server.close();
   });

@@ -12,17 +12,17 @@ const subject = { apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', namespace
 
 describe('apiserver events', function () {
   this.timeout(30_000);
-  let folder = '';
+  let directory = '';
   let server: TestApiServer;
   let api: TestClient;
 
   before(async () => {
     server = await startTestApiServer();
     api = createTestClient(server.url, server.adminTls);
-    folder = mkdtempSync(join(tmpdir(), 'muster-events-'));
+    directory = mkdtempSync(join(tmpdir(), 'muster-events-'));
   });
   after(async () => {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
     await api.close();
     await server.close();
   });
@@ -89,7 +89,7 @@ describe('apiserver events', function () {
   });
 
   it('show the same table in both groups', async () => {
-    const kubectl = createKubectl(folder, server.url, server.adminTls);
+    const kubectl = createKubectl(directory, server.url, server.adminTls);
     const run = async (command: string): Promise<string> => (await kubectl.run(command.split(' '))).stdout;
     const rows = (text: string): string[] => text.split('\n').map((line) => line.replace(/^\S+ +/u, ''));
     const table = await run('get events.v1.events.k8s.io');

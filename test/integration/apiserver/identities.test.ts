@@ -20,16 +20,16 @@ interface Outcome {
 
 describe('apiserver identities and muster auth', function () {
   this.timeout(90_000);
-  let folder: string;
+  let directory: string;
   let server: TestApiServer;
   let admin: TestClient;
   let kubeconfig: string;
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'A3-identities-'));
+    directory = mkdtempSync(join(tmpdir(), 'A3-identities-'));
     server = await startTestApiServer();
     admin = createTestClient(server.url, server.adminTls);
-    kubeconfig = writeKubeconfig(folder, server.url, server.adminTls);
+    kubeconfig = writeKubeconfig(directory, server.url, server.adminTls);
     await admin.send('POST', `/apis/${rbac}/v1/namespaces/default/rolebindings`, {
       metadata: { name: 'team' },
       subjects: [{ kind: 'Group', name: 'team' }],
@@ -39,7 +39,7 @@ describe('apiserver identities and muster auth', function () {
   after(async () => {
     await admin.close();
     await server.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   function muster(...args: string[]): Promise<Outcome> {
@@ -53,9 +53,9 @@ describe('apiserver identities and muster auth', function () {
   }
 
   function kubectlWith(config: string, name: string) {
-    const file = join(folder, `${name}.kubeconfig`);
+    const file = join(directory, `${name}.kubeconfig`);
     writeFileSync(file, config, { mode: 0o600 });
-    return createClient('kubectl', folder, ['--kubeconfig', file, '--cache-dir', join(folder, name)]);
+    return createClient('kubectl', directory, ['--kubeconfig', file, '--cache-dir', join(directory, name)]);
   }
 
   it('prints a kubeconfig that kubectl logs in with, bound to what its groups may, until it is revoked', async () => {

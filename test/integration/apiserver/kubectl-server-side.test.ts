@@ -24,7 +24,7 @@ interface Entry {
 
 describe('apiserver with kubectl apply --server-side', function () {
   this.timeout(30_000);
-  let folder = '';
+  let directory = '';
   let server: TestApiServer;
   let kubectl: Kubectl;
   let api: TestClient;
@@ -33,11 +33,11 @@ describe('apiserver with kubectl apply --server-side', function () {
     server = await startTestApiServer();
     api = createTestClient(server.url, server.adminTls);
     await api.send('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', applyDefinition);
-    folder = mkdtempSync(join(tmpdir(), 'muster-apply-'));
-    kubectl = createKubectl(folder, server.url, server.adminTls);
+    directory = mkdtempSync(join(tmpdir(), 'muster-apply-'));
+    kubectl = createKubectl(directory, server.url, server.adminTls);
   });
   after(async () => {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
     await api.close();
     await server.close();
   });

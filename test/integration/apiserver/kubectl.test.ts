@@ -38,17 +38,17 @@ const widget = '{apiVersion: example.com/v1, kind: Widget, metadata: {name: one}
 
 describe('apiserver with kubectl', function () {
   this.timeout(30_000);
-  let folder = '';
+  let directory = '';
   let server: TestApiServer;
   let kubectl: Kubectl;
 
   before(async () => {
     server = await startTestApiServer();
-    folder = mkdtempSync(join(tmpdir(), 'muster-kubectl-'));
-    kubectl = createKubectl(folder, server.url, server.adminTls);
+    directory = mkdtempSync(join(tmpdir(), 'muster-kubectl-'));
+    kubectl = createKubectl(directory, server.url, server.adminTls);
   });
   after(async () => {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
     await server.close();
   });
 

@@ -31,16 +31,16 @@ interface Line {
 
 describe('apiserver operations: metrics, health, audit', function () {
   this.timeout(60_000);
-  let folder: string;
+  let directory: string;
   let server: TestApiServer;
   let admin: TestClient;
   const disk: { problem?: string } = {};
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'A3-operations-'));
+    directory = await mkdtemp(join(tmpdir(), 'A3-operations-'));
     server = await startTestApiServer({
       audit: {
-        path: join(folder, 'log/audit.log'),
+        path: join(directory, 'log/audit.log'),
         maxBytes: 64 * 1024,
         maxBackups: 2,
         policy: parseAuditPolicy(policy, 'test'),
@@ -52,12 +52,12 @@ describe('apiserver operations: metrics, health, audit', function () {
   after(async () => {
     await admin.close();
     await server.close();
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   });
 
   async function readLines(): Promise<readonly Line[]> {
-    const files = await readdir(join(folder, 'log'));
-    const texts = await Promise.all(files.map((file) => readFile(join(folder, 'log', file), 'utf8')));
+    const files = await readdir(join(directory, 'log'));
+    const texts = await Promise.all(files.map((file) => readFile(join(directory, 'log', file), 'utf8')));
     return texts
       .flatMap((text) => text.split('\n'))
       .filter((line) => line !== '')
@@ -146,7 +146,7 @@ describe('apiserver operations: metrics, health, audit', function () {
       await admin.send('GET', `/apis/muster.dev/v1alpha1/clustergroups/${'x'.repeat(200)}${round}`);
     }
     const files = await eventually('outcome', 20_000, async () => {
-      const found = await readdir(join(folder, 'log'));
+      const found = await readdir(join(directory, 'log'));
       assert.ok(found.includes('audit.log.1'));
       return found;
     });

@@ -15,21 +15,21 @@ const merge = { 'content-type': 'application/merge-patch+json' };
 describe('quotas and limit ranges', () => {
   let server: TestApiServer;
   let admin: TestClient;
-  let folder: string;
+  let directory: string;
   let kubectl: Kubectl;
   const tenants: Tenant[] = [];
 
   before(async () => {
     server = await startTestApiServer();
     admin = createTestClient(server.url, server.adminTls);
-    folder = mkdtempSync(join(tmpdir(), 'muster-quota-'));
-    kubectl = createKubectl(folder, server.url, server.adminTls);
+    directory = mkdtempSync(join(tmpdir(), 'muster-quota-'));
+    kubectl = createKubectl(directory, server.url, server.adminTls);
   });
   after(async () => {
     for (const tenant of tenants) await tenant.close();
     await admin.close();
     await server.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   async function openTenant(namespace: string, hard?: Record<string, string>): Promise<Tenant> {

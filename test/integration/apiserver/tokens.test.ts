@@ -17,20 +17,20 @@ describe('apiserver: bearer tokens', function () {
   let server: TestApiServer;
   let admin: TestClient;
   let stranger: TestClient;
-  let folder = '';
+  let directory = '';
   let kubectl: Kubectl;
 
   before(async () => {
     server = await startTestApiServer();
     admin = createTestClient(server.url, server.adminTls);
     stranger = createTestClient(server.url, { caPem: server.pki.caPem });
-    folder = await mkdtemp(path.join(tmpdir(), 'muster-tokens-'));
-    kubectl = createKubectl(folder, server.url, server.adminTls);
+    directory = await mkdtemp(path.join(tmpdir(), 'muster-tokens-'));
+    kubectl = createKubectl(directory, server.url, server.adminTls);
   });
   after(async () => {
     await Promise.all([admin.close(), stranger.close()]);
     await server.close();
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   });
 
   async function run(...args: readonly string[]): Promise<string> {

@@ -10,7 +10,7 @@ describe("apiserver: a write that changes nothing in the member's cache", () => 
   let store: InMemoryStore;
   let server: TestApiServer;
   let api: TestClient;
-  const wish = (running: boolean) => api.send('PATCH', `${instances}/web`, { spec: { running } }, merge);
+  const desired = (running: boolean) => api.send('PATCH', `${instances}/web`, { spec: { running } }, merge);
 
   beforeEach(async () => {
     store = new InMemoryStore();
@@ -27,7 +27,7 @@ describe("apiserver: a write that changes nothing in the member's cache", () => 
 
   it('is not acknowledged without a quorum', async () => {
     store.failWith(new ConsensusError('NoQuorum', 'no majority'));
-    assert.equal((await wish(false)).code, 503);
+    assert.equal((await desired(false)).code, 503);
   });
 
   it('undoes what another member has written before it', async () => {
@@ -35,9 +35,9 @@ describe("apiserver: a write that changes nothing in the member's cache", () => 
     // As on a member that hears of that with the read barrier and not before.
     store.readBarrier = async () => {
       store.readBarrier = barrier;
-      await wish(true);
+      await desired(true);
     };
-    const { body } = await wish(false);
+    const { body } = await desired(false);
     assert.equal(body.metadata.generation, 3);
     assert.equal(body.spec['running'], false);
   });

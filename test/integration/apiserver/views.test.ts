@@ -21,7 +21,7 @@ const merge = { 'content-type': 'application/merge-patch+json' };
 
 describe('apiserver: Instances as Pods, and Members as Nodes', function () {
   this.timeout(60_000);
-  let folder = '';
+  let directory = '';
   let server: TestApiServer;
   let api: TestClient;
   let tenant: Tenant;
@@ -29,7 +29,7 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
   before(async () => {
     server = await startTestApiServer();
     api = createTestClient(server.url, server.adminTls);
-    folder = mkdtempSync(join(tmpdir(), 'muster-views-'));
+    directory = mkdtempSync(join(tmpdir(), 'muster-views-'));
     tenant = await createTenant({ ...server, namespace: 'shop' });
     const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': '{}' };
     const make = async (name: string, spec: object, status: object): Promise<void> => {
@@ -56,13 +56,13 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
     assert.equal((await api.send('PATCH', `${muster}/members/n1/status`, { status }, merge)).code, 200);
   });
   after(async () => {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
     await tenant.close();
     await api.close();
     await server.close();
   });
 
-  const kubectl = (program = 'kubectl') => createKubectl(folder, server.url, server.adminTls, program);
+  const kubectl = (program = 'kubectl') => createKubectl(directory, server.url, server.adminTls, program);
   const run = (line: string) => succeed(kubectl(), line.split(' '));
 
   for (const program of ['kubectl-1.27', 'kubectl-1.32', 'kubectl']) {

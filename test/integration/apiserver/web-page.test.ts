@@ -17,24 +17,25 @@ const guestFile: StreamedSubresource = {
 describe('apiserver: the web page, and other pages', function () {
   this.timeout(60_000);
   let bench: WebBench;
-  let folder = '';
+  let directory = '';
   const get = (path: string, headers = {}) => bench.browser.send('GET', path, undefined, headers);
   const big = 'x'.repeat(200_000);
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'muster-web-'));
-    bench = await startWebBench({ webFolder: join(folder, 'web'), subresources: [guestFile] });
-    writeFileSync(join(folder, 'secret'), 'secret');
+    directory = mkdtempSync(join(tmpdir(), 'muster-web-'));
+    bench = await startWebBench({ webDirectory: join(directory, 'web'), subresources: [guestFile] });
+    writeFileSync(join(directory, 'secret'), 'secret');
   });
   beforeEach(() => {
-    mkdirSync(join(folder, 'web/assets/folder'), { recursive: true });
+    mkdirSync(join(directory, 'web/assets/folder'), { recursive: true });
     const files = { 'a-1.js': 'plain', 'a-1.js.gz': big, 'a-1.js.br': 'br', 'b-2.css': 'css' };
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, 'web/assets', name), text);
-    writeFileSync(join(folder, 'web/index.html'), '__NONCE__ __NONCE__');
+    for (const [name, text] of Object.entries(files))
+      writeFileSync(join(directory, 'web/assets', name), text);
+    writeFileSync(join(directory, 'web/index.html'), '__NONCE__ __NONCE__');
   });
   after(async () => {
     await bench.close();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
 
   it('serves the page at every path, with a new nonce each time', async () => {
@@ -74,9 +75,9 @@ describe('apiserver: the web page, and other pages', function () {
   });
 
   it('follows the folder without a restart, and says when it is missing', async () => {
-    writeFileSync(join(folder, 'web/index.html'), 'new');
+    writeFileSync(join(directory, 'web/index.html'), 'new');
     assert.equal((await get('/ui/')).text, 'new');
-    rmSync(join(folder, 'web'), { recursive: true });
+    rmSync(join(directory, 'web'), { recursive: true });
     assert.match((await get('/ui/')).text, /built without the web page/);
   });
 

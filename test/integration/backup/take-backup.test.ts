@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { instanceFinalizer } from '../../../src/api/names.ts';
 import { labelFormat } from '../../../src/backup/backup-index.ts';
-import { openDirectoryShelf } from '../../../src/backup/directory-shelf.ts';
+import { openDirectoryStore } from '../../../src/backup/directory-store.ts';
 import { takeBackup } from '../../../src/backup/take-backup.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
@@ -51,7 +51,7 @@ describe('backup: an instance that goes before its turn', () => {
       packStore: () => Promise.resolve(Readable.from([Buffer.from('store')])),
       tryStore: pass('tryStore'),
     };
-    const order = { shelf: openDirectoryShelf(directory), key: undefined, label, tell: pass('tell') };
+    const order = { backupStore: openDirectoryStore(directory), key: undefined, label, report: pass('tell') };
     const taken = await takeBackup(deps, order, new AbortController().signal);
     const reason = taken.index.missing.find(({ uid }) => uid === 'web')?.reason;
     return { state: taken.label.state, reason, isRead: asked.includes('holder') };

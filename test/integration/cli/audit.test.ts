@@ -28,7 +28,7 @@ describe('cli: muster audit', function () {
   let server: TestApiServer;
   let api: TestClient;
   let tenant: Tenant;
-  let folder: string;
+  let directory: string;
   let admin: Muster;
 
   async function read(path: string, who = api): Promise<readonly string[]> {
@@ -40,12 +40,12 @@ describe('cli: muster audit', function () {
   }
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'muster-audit-'));
-    const path = join(folder, 'audit.log');
+    directory = mkdtempSync(join(tmpdir(), 'muster-audit-'));
+    const path = join(directory, 'audit.log');
     writeFileSync(path, `${hostile.join('\n')}\n\u0000\u0000\n{"kind":"Event","torn`);
     server = await startTestApiServer({ audit: { path, maxBytes: 10_000_000, maxBackups: 2 } });
     api = createTestClient(server.url, server.adminTls);
-    admin = musterAs(folder, server.url, server.adminTls);
+    admin = musterAs(directory, server.url, server.adminTls);
     tenant = await createTenant({ ...server, namespace: 'blue' });
     const web = {
       apiVersion: 'muster.dev/v1alpha1',
@@ -67,7 +67,7 @@ describe('cli: muster audit', function () {
     await tenant.close();
     await api.close();
     await server.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   it('says who changed what, when and from where', async () => {
@@ -111,7 +111,7 @@ describe('cli: muster audit', function () {
   }
 
   it('shows a tenant its own namespace, and not an earlier one of that name', async () => {
-    const muster = musterAs(folder, server.url, tenant.tls);
+    const muster = musterAs(directory, server.url, tenant.tls);
     const { stdout } = await muster('audit -n blue -o json');
     const entries = stdout
       .trimEnd()

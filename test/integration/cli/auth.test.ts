@@ -19,7 +19,7 @@ describe('cli: roles, groups, and who may do what', function () {
   this.bail(true); // each goes on where the one before it ended
   let server: TestApiServer;
   let api: TestClient;
-  let folder: string;
+  let directory: string;
   let admin: Muster;
   let ann: Muster;
 
@@ -51,9 +51,9 @@ describe('cli: roles, groups, and who may do what', function () {
   before(async () => {
     server = await startTestApiServer();
     api = createTestClient(server.url, server.adminTls);
-    folder = mkdtempSync(join(tmpdir(), 'muster-auth-'));
-    admin = musterAs(folder, server.url, server.adminTls);
-    ann = musterAs(folder, server.url, await server.tlsFor('ann'));
+    directory = mkdtempSync(join(tmpdir(), 'muster-auth-'));
+    admin = musterAs(directory, server.url, server.adminTls);
+    ann = musterAs(directory, server.url, await server.tlsFor('ann'));
     for (const file of ['20-roles.yaml', '23-cluster-roles.yaml']) {
       const text = readFileSync(join(import.meta.dirname, '../../../manifests/default', file), 'utf8');
       for (const object of loadAll(text) as { kind: string }[])
@@ -67,7 +67,7 @@ describe('cli: roles, groups, and who may do what', function () {
   after(async () => {
     await api.close();
     await server.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   it('refuses at once a link that is none, or is named in the wrong way', async () => {
@@ -108,7 +108,7 @@ describe('cli: roles, groups, and who may do what', function () {
     ];
     assert.deepEqual(codes, [200, 403, 403, 403, 403, 403, 403]);
     await run(
-      musterAs(folder, server.url, await server.tlsFor('https://idp#bob')),
+      musterAs(directory, server.url, await server.tlsFor('https://idp#bob')),
       'stop web -n blue --force --no-wait',
     );
     assert.equal(

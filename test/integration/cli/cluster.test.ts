@@ -173,13 +173,13 @@ describe('cli: muster cluster', function () {
     const id = `default_${name}_1`;
     return { id, namespace: 'default', name, state: 'Running', reason: 'Unknown', manifest };
   };
-  const tellStrays = (...names: readonly string[]) => {
+  const reportStrays = (...names: readonly string[]) => {
     const status = { strays: names.map(buildStray) };
     return clusterApi.mergePatch(members, { name: 'n2' }, { status }, { subresource: 'status' }, signal);
   };
 
   it('lists instances that only a host knows', async () => {
-    await tellStrays('web');
+    await reportStrays('web');
     assert.match(await run('stray', 'list'), /^ID .*\ndefault_web_1 +default +web +n2 +Running +Unknown/);
     await refuse(['stray', 'adopt', 'nope'], /no host has a stray "nope"/);
     await refuse(['stray', 'discard', 'web'], /stdin is not a terminal; to confirm, pass --yes/);
@@ -194,7 +194,7 @@ describe('cli: muster cluster', function () {
   });
 
   it('takes up all others beside one whose name is taken', async () => {
-    await tellStrays('web', 'worker');
+    await reportStrays('web', 'worker');
     await refuse(
       ['stray', 'adopt', '--all'],
       /the cluster has another instance default\/web: delete it first/,

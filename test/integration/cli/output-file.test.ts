@@ -7,10 +7,10 @@ import { takeBackup } from '../../../src/cli/commands/backup.ts';
 import { resolveOutputFile } from '../../../src/cli/output-file.ts';
 
 describe('cli/output-file', () => {
-  let folder = '';
-  const at = (name: string): string => join(folder, name);
+  let directory = '';
+  const at = (name: string): string => join(directory, name);
   before(() => {
-    folder = realpathSync(mkdtempSync(join(tmpdir(), 'muster-output-')));
+    directory = realpathSync(mkdtempSync(join(tmpdir(), 'muster-output-')));
     writeFileSync(at('file'), 'old');
     symlinkSync('file', at('link'));
     symlinkSync('missing', at('dangling'));
@@ -18,7 +18,7 @@ describe('cli/output-file', () => {
     execFileSync('mkfifo', [at('pipe')]);
     symlinkSync('pipe', at('link-to-pipe'));
   });
-  after(() => rmSync(folder, { recursive: true }));
+  after(() => rmSync(directory, { recursive: true }));
 
   it('accepts a new or existing file, and follows a link to one', async () => {
     const resolved = await Promise.all(['new', 'file', 'link'].map((name) => resolveOutputFile(at(name))));

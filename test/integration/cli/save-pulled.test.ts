@@ -7,15 +7,15 @@ import { Readable } from 'node:stream';
 import { savePulled } from '../../../src/cli/instances/save-pulled.ts';
 
 describe('cli/instances/save-pulled', () => {
-  let folder: string;
-  const at = (name: string): string => join(folder, name);
+  let directory: string;
+  const at = (name: string): string => join(directory, name);
   const save = (name: string) => savePulled(Readable.from(['new']), at(name), 0o4700);
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'muster-pulled-'));
+    directory = await mkdtemp(join(tmpdir(), 'muster-pulled-'));
     await writeFile(at('mine'), 'old');
   });
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
   it('replaces a file, and makes no setuid program', async () => {
     await save('mine');
@@ -37,7 +37,7 @@ describe('cli/instances/save-pulled', () => {
       throw new Error('aborted');
     }
     await assert.rejects(savePulled(Readable.from(cutOff()), at('mine'), 0o644), /was not written/);
-    assert.deepEqual([await readFile(at('mine'), 'utf8'), await readdir(folder)], ['old', ['mine']]);
+    assert.deepEqual([await readFile(at('mine'), 'utf8'), await readdir(directory)], ['old', ['mine']]);
   });
 
   it('leaves a pipe what it is', async () => {

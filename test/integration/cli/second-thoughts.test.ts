@@ -15,14 +15,14 @@ describe('cli: commands that do more, or less, than they seem to', function () {
   const merge = { 'content-type': 'application/merge-patch+json' };
   let server: TestApiServer;
   let api: TestClient;
-  let folder: string;
+  let directory: string;
   let muster: Muster;
 
   before(async () => {
     server = await startTestApiServer();
     api = createTestClient(server.url, server.adminTls);
-    folder = mkdtempSync(join(tmpdir(), 'muster-thoughts-'));
-    muster = musterAs(folder, server.url, server.adminTls);
+    directory = mkdtempSync(join(tmpdir(), 'muster-thoughts-'));
+    muster = musterAs(directory, server.url, server.adminTls);
     await api.send('POST', '/api/v1/namespaces', { metadata: { name: 'blue' } });
     const metadata = { name: 'web', labels: { [gitRepositoryLabel]: 'shop', app: 'web' } };
     const web = { apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', metadata, spec: { image: 'i' } };
@@ -31,7 +31,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
   after(async () => {
     await api.close();
     await server.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   it('starts no replica by clearing the mode, unless forced', async () => {

@@ -13,14 +13,14 @@ describe('cli: slips of somebody who is new', function () {
   const inBlue = `/apis/${apiVersion}/namespaces/blue`;
   let server: TestApiServer;
   let api: TestClient;
-  let folder: string;
+  let directory: string;
   let muster: Muster;
 
   before(async () => {
     server = await startTestApiServer();
     api = createTestClient(server.url, server.adminTls);
-    folder = mkdtempSync(join(tmpdir(), 'muster-slips-'));
-    muster = musterAs(folder, server.url, server.adminTls);
+    directory = mkdtempSync(join(tmpdir(), 'muster-slips-'));
+    muster = musterAs(directory, server.url, server.adminTls);
     await api.send('POST', '/api/v1/namespaces', { metadata: { name: 'blue' } });
     const source = { url: 'https://example.org/small.tar' };
     const root = { type: 'disk', disk: { path: '/', pool: 'local' } };
@@ -39,7 +39,7 @@ describe('cli: slips of somebody who is new', function () {
   after(async () => {
     await api.close();
     await server.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   async function refuse(line: string, want: RegExp): Promise<void> {

@@ -28,14 +28,14 @@ const run = promisify(execFile);
 describe('cli: muster ui', function () {
   this.timeout(120_000);
   let bench: WebBench;
-  let folder = '';
+  let directory = '';
   let words: string[] = [];
   let child: ChildProcess;
   let lines: AsyncIterator<string>;
   let link: URL;
   let cookie = '';
   /** Before the member of the kubeconfig; it can fall silent, as a host that is switched off. */
-  let door: Server;
+  let listener: Server;
   const sockets: Socket[] = [];
   const state = { isOff: false };
   const [program, ...first] = musterProgram();
@@ -47,7 +47,7 @@ describe('cli: muster ui', function () {
     );
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'muster-ui-'));
+    directory = mkdtempSync(join(tmpdir(), 'muster-ui-'));
     bench = await startWebBench();
     const { url, adminTls } = bench.server;
     const address = new URL(await bench.server.startAnother()).host;
@@ -66,15 +66,15 @@ describe('cli: muster ui', function () {
       merge,
     );
     assert.equal(told.code, 200, told.text);
-    door = createServer((socket) => {
+    listener = createServer((socket) => {
       const behind = connect(Number(new URL(url).port), '127.0.0.1');
       sockets.push(...[socket, behind].map((one) => one.on('error', () => undefined)));
       if (!state.isOff) socket.pipe(behind).pipe(socket);
     }).listen(0, '127.0.0.1');
-    await once(door, 'listening');
+    await once(listener, 'listening');
     const kubeconfig = writeKubeconfig(
-      folder,
-      `https://127.0.0.1:${(door.address() as AddressInfo).port}`,
+      directory,
+      `https://127.0.0.1:${(listener.address() as AddressInfo).port}`,
       adminTls,
     );
     words = [...first, '--kubeconfig', kubeconfig, 'ui'];
@@ -85,10 +85,10 @@ describe('cli: muster ui', function () {
   });
   after(async () => {
     child.kill();
-    door.close();
+    listener.close();
     for (const socket of sockets) socket.destroy();
     await bench.close();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
 
   async function ask(method: string, path: string, headers: object = { cookie }, body?: object) {

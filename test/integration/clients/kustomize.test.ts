@@ -51,16 +51,16 @@ interface Built {
 
 describe('clients/kustomize.yaml', () => {
   it('lets references follow a prefix, and leaves the names of what is elsewhere', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'muster-kustomize-'));
+    const directory = mkdtempSync(join(tmpdir(), 'muster-kustomize-'));
     try {
-      copyFileSync(join(root, 'clients/kustomize.yaml'), join(folder, 'muster.yaml'));
-      writeFileSync(join(folder, 'all.yaml'), resources);
+      copyFileSync(join(root, 'clients/kustomize.yaml'), join(directory, 'muster.yaml'));
+      writeFileSync(join(directory, 'all.yaml'), resources);
       writeFileSync(
-        join(folder, 'kustomization.yaml'),
+        join(directory, 'kustomization.yaml'),
         'namePrefix: a-\nresources: [all.yaml]\nconfigurations: [muster.yaml]\n' +
           'configMapGenerator: [{name: settings, literals: [a=b]}]\n',
       );
-      const built = execFileSync(join(root, 'build/bin/kubectl'), ['kustomize', folder], {
+      const built = execFileSync(join(root, 'build/bin/kubectl'), ['kustomize', directory], {
         encoding: 'utf8',
       });
       const objects = loadAll(built) as Built[]; // kustomize writes objects only
@@ -78,7 +78,7 @@ describe('clients/kustomize.yaml', () => {
       assert.deepEqual(specOf('Snapshot'), { of: { kind: 'StorageVolume', name: 'a-web' } });
       assert.match(objects.find(({ kind }) => kind === 'ConfigMap')?.metadata.name ?? '', /^a-settings-\w+$/);
     } finally {
-      rmSync(folder, { recursive: true });
+      rmSync(directory, { recursive: true });
     }
   });
 });

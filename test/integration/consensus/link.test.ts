@@ -7,7 +7,7 @@ import { connect as connectTls, TLSSocket } from 'node:tls';
 
 import { systemClock } from '../../../src/base/clock.ts';
 import { scanClientHello } from '../../../src/consensus/link/client-hello.ts';
-import type { FrontDoorRoutes } from '../../../src/consensus/link/front-door.ts';
+import type { MemberListenerRoutes } from '../../../src/consensus/link/member-listener.ts';
 import { startLink, type Link } from '../../../src/consensus/link/link.ts';
 import { peerProtocol, raftProtocol } from '../../../src/consensus/link/pinned-tls.ts';
 import { createTestPki, type IssuedCertificate } from '../../support/certificates.ts';
@@ -17,7 +17,7 @@ describe('consensus/link', function () {
   let certificate: IssuedCertificate;
   let link: Link;
   let api: Http2SecureServer;
-  let routes: FrontDoorRoutes;
+  let routes: MemberListenerRoutes;
   const remotes: string[] = [];
   const hellos: Buffer[] = [];
 

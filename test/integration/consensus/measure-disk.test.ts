@@ -4,7 +4,7 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, statfsSync } from
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
-import { judgeDisk } from '../../../src/consensus/space/disk-level.ts';
+import { evaluateDisk } from '../../../src/consensus/space/disk-level.ts';
 import { measureDisk } from '../../../src/consensus/space/measure-disk.ts';
 
 const rootInContainer = 1_065_536;
@@ -40,6 +40,6 @@ describe('consensus/space: a disk that an instance fills', function () {
     const { bavail, bsize } = statfsSync(disk);
     assert(bavail * bsize < 16 * 1024 ** 2, `${bavail * bsize} bytes left for others`);
     const measure = await measureDisk(disk, path.join(disk, 'reserve'));
-    assert.equal(judgeDisk(measure, 'ok').level, 'ok');
+    assert.equal(evaluateDisk(measure, 'ok').level, 'ok');
   });
 });

@@ -40,9 +40,9 @@ describe('consensus/recovery/offline-store', function () {
       assert.deepEqual(after.configuration, [{ id: '77', address: 'member:77', role: 'voter' }]);
 
       const offline = { ...base, directory, id: '77' };
-      const begun = await withOfflineStore(offline, async ({ state, beginAnew }) => {
+      const begun = await withOfflineStore(offline, async ({ state, beginNewHistory }) => {
         assert.equal(state.revision, revision);
-        return await beginAnew([put('/a', 'new')]);
+        return await beginNewHistory([put('/a', 'new')]);
       });
       assert(begun > revision);
       await withOfflineStore(offline, ({ state }) => {
@@ -63,7 +63,7 @@ describe('consensus/recovery/offline-store', function () {
     try {
       const offline = { ...base, directory: path.join(root, 'dqlite'), id: '1' };
       const operations = Array.from({ length: 250 }, (_, index) => put(`/peers/${index}`, 'x'));
-      const begun = await withOfflineStore(offline, ({ beginAnew }) => beginAnew(operations));
+      const begun = await withOfflineStore(offline, ({ beginNewHistory }) => beginNewHistory(operations));
       await withOfflineStore(offline, ({ state }) => {
         assert.deepEqual([state.revision, state.compactedRevision], [begun, begun]);
         assert.equal(state.range('/peers/').entries.length, operations.length);
@@ -83,9 +83,9 @@ describe('consensus/recovery/offline-store', function () {
         revision: 10 + Math.floor(index / 2),
         value: Buffer.alloc(5_000, index),
       }));
-      await withOfflineStore(offline, async ({ load, beginAnew }) => {
+      await withOfflineStore(offline, async ({ load, beginNewHistory }) => {
         await load(entries);
-        await beginAnew([put('/epoch', '2')]);
+        await beginNewHistory([put('/epoch', '2')]);
       });
       await withOfflineStore(offline, ({ state }) => {
         const stored = state.range('/k/').entries;

@@ -212,7 +212,7 @@ describe('consensus/store, three members', function () {
       [entries.length, new Set(entries.map(({ value }) => Buffer.from(value).toString()))],
       [100, new Set(['4'])],
     );
-    // A watch that was cut off has to find its place on any member, also on one that was started anew.
+    // A watch that was cut off has to find its place on any member, also on one that was restarted.
     const { compactedRevision: floor, revision } = store;
     assert.ok(floor < revision);
     assert.equal(joiner.consensus.store.compactedRevision, floor);

@@ -19,7 +19,7 @@ describe('crds: settings', () => {
       (twin) => read.get(twin) === true,
     );
 
-  // A Session is no wish: members write it, and the API refuses all of it from anybody else.
+  // A Session is no request: members write it, and the API refuses all of it from anybody else.
   for (const { kind } of readDefinitions().filter((one) => one.kind.kind !== 'Session')) {
     it(`of ${kind.kind} are acted upon or refused by name`, () => {
       const settings = listSettings(kind.schema.properties?.['spec'] ?? {}, `${kind.kind}.spec`);

@@ -4,11 +4,11 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import type { ExchangeStep } from '../../../src/api/cluster/authority.ts';
+import type { RotationStep } from '../../../src/api/cluster/authority.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { carryOut } from '../../../src/membership/authority/carry-out.ts';
-import type { OpenExchange } from '../../../src/membership/authority/exchange-record.ts';
+import type { OpenRotation } from '../../../src/membership/authority/rotation-record.ts';
 import { describeDataDir, type DataDir } from '../../../src/membership/files/data-dir.ts';
 import { createKubeconfigEditor } from '../../../src/membership/files/kubeconfig-file.ts';
 import {
@@ -49,7 +49,7 @@ describe('daemon: a member that carries out a step of an exchange', () => {
     await rm(root, { recursive: true, force: true });
   });
 
-  function exchangeIn(step: ExchangeStep): OpenExchange {
+  function rotationIn(step: RotationStep): OpenRotation {
     return {
       ...{ step, startedAt: '2026-01-01T00:00:00Z', endsAt: '2026-02-01T00:00:00Z' },
       ...{
@@ -61,7 +61,7 @@ describe('daemon: a member that carries out a step of an exchange', () => {
   }
 
   /** As after each start: with what is on disk, and nothing else. */
-  async function carry(step: ExchangeStep, failsAt = 0): Promise<void> {
+  async function carry(step: RotationStep, failsAt = 0): Promise<void> {
     const identity = await readIdentity(dataDir);
     const calls = { count: 0 };
     const call = (): void => {
@@ -72,7 +72,7 @@ describe('daemon: a member that carries out a step of an exchange', () => {
     await carryOut(
       {
         context: { clock: systemClock, config, dataDir, identity, logger: silentLogger },
-        apiServer: { replaceCertificate: call, cutVoidLogins: call },
+        apiServer: { replaceCertificate: call, closeRevokedLogins: call },
         kubeconfig: {
           path: editor.path,
           async edit(change) {
@@ -82,11 +82,11 @@ describe('daemon: a member that carries out a step of an exchange', () => {
           },
         },
       },
-      exchangeIn(step),
+      rotationIn(step),
     );
   }
 
-  async function check(step: ExchangeStep): Promise<void> {
+  async function check(step: RotationStep): Promise<void> {
     const signsNew = step === 'Signing' || step === 'Ended';
     const signing = signsNew ? next : former;
     const isOver = step === 'Ended' || step === 'Canceled';
@@ -103,7 +103,7 @@ describe('daemon: a member that carries out a step of an exchange', () => {
     }
   }
 
-  const ways: readonly (readonly ExchangeStep[])[] = [
+  const ways: readonly (readonly RotationStep[])[] = [
     ['Trusted', 'Signing', 'Ended'],
     ['Ended'],
     ['Trusted', 'Signing', 'Returning', 'Canceled'],

@@ -42,7 +42,7 @@ describe('daemon: asking to join', () => {
     };
     const host = { address: '127.0.0.1:1', keyPem: createPrivateKeyPem(), version: '1' };
     const featureLevels = ownFeatureLevels;
-    const options = { token, ...host, featureLevels, clock: hastyClock, tell: () => undefined };
+    const options = { token, ...host, featureLevels, clock: hastyClock, report: () => undefined };
     try {
       return (await joinCluster(options, signal)).id;
     } finally {

@@ -143,8 +143,8 @@ describe('hostagent/image', () => {
 
   for (const packing of ['--xz', '--gzip']) {
     it(`lets nobody spoil an image for others by saying that its files end elsewhere, ${packing}`, async () => {
-      const pack = (folder: string, entry: string) =>
-        execFileSync('tar', ['-C', join(directory, folder), packing, '-cf', '-', entry]);
+      const pack = (dir: string, entry: string) =>
+        execFileSync('tar', ['-C', join(directory, dir), packing, '-cf', '-', entry]);
       const metadata = pack('content', 'metadata.yaml');
       const split = Buffer.concat([metadata, pack('content/rootfs', '.')]);
       const unified = pack('content', '.');
@@ -386,7 +386,7 @@ describe('hostagent/image', () => {
       await agent.store.add(fromFile(), digest, signal);
       const ended = Promise.withResolvers<boolean>();
       const request = { on: formatKey(name), doing: 'importing', wake: () => undefined };
-      agent.jobs.ensure(request, async (_tell, until) => {
+      agent.jobs.ensure(request, async (_report, until) => {
         await systemClock.sleep(100);
         ended.resolve(until.aborted);
       });

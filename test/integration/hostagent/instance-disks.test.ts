@@ -14,10 +14,10 @@ import { neverAborted as signal } from '../../support/build-objects.ts';
 
 describe('hostagent/instance/instance-disks', () => {
   it('takes no volume of a tenant for a disk of an instance in the namespace "volume"', async () => {
-    await using folder = await mkdtempDisposable(join(tmpdir(), 'muster-disks-'));
-    const driver = createSimStorageDriver('dir', openSimStore(join(folder.path, 'sim.json')), systemClock);
-    const pool = { name: 'local', uid: 'p1', source: join(folder.path, 'local') };
-    const records = createRecordStore<PoolRecord>(join(folder.path, 'records'));
+    await using directory = await mkdtempDisposable(join(tmpdir(), 'muster-disks-'));
+    const driver = createSimStorageDriver('dir', openSimStore(join(directory.path, 'sim.json')), systemClock);
+    const pool = { name: 'local', uid: 'p1', source: join(directory.path, 'local') };
+    const records = createRecordStore<PoolRecord>(join(directory.path, 'records'));
     await records.put(pool.name, { ...pool, driver: 'dir' });
     await driver.apply(pool, { action: 'createPool' }, signal);
     const hostName = instanceHostName('volume', 'blue');

@@ -54,17 +54,17 @@ function cacheOf<T>(object: T) {
 }
 
 describe('hostagent: snapshots that a tenant misuses', () => {
-  let folder = '';
+  let directory = '';
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'muster-misuse-'));
+    directory = mkdtempSync(join(tmpdir(), 'muster-misuse-'));
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
+  afterEach(() => rmSync(directory, { recursive: true }));
 
   /** Its pool holds nothing, so a restore fails. */
   async function openMember() {
-    const driver = createSimStorageDriver('dir', openSimStore(join(folder, 'sim.json')), clock);
-    const records = createRecordStore<PoolRecord>(join(folder, 'pools'));
-    await records.put('local', { uid: 'p1', source: join(folder, 'local'), driver: 'dir' });
+    const driver = createSimStorageDriver('dir', openSimStore(join(directory, 'sim.json')), clock);
+    const records = createRecordStore<PoolRecord>(join(directory, 'pools'));
+    await records.put('local', { uid: 'p1', source: join(directory, 'local'), driver: 'dir' });
     const jobs = createJobs({ mostAtOnce: 1, signal });
     const store = { find: () => Promise.resolve(undefined) };
     return {
@@ -77,7 +77,7 @@ describe('hostagent: snapshots that a tenant misuses', () => {
   it('makes no standby copy from a snapshot of something else that has the expected name', async () => {
     const deps = {
       ...(await openMember()),
-      records: createRecordStore<StandbyRecord>(join(folder, 'standby')),
+      records: createRecordStore<StandbyRecord>(join(directory, 'standby')),
       instanceRecords: { get: () => Promise.resolve(undefined) },
       openRemoteSource: () => assert.fail('it is fetched'),
     };
@@ -89,7 +89,7 @@ describe('hostagent: snapshots that a tenant misuses', () => {
     const deps = {
       ...(await openMember()),
       ...{ snapshots: cacheOf(snapshot), volumes: cacheOf(volume), placed: { get: ignore } },
-      records: createRecordStore<VolumeRecord>(join(folder, 'volumes')),
+      records: createRecordStore<VolumeRecord>(join(directory, 'volumes')),
       instances: { list: () => Promise.resolve([]), observe: () => Promise.resolve(undefined) },
     };
     const id = volumeIdOf(volume);

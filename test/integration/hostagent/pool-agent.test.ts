@@ -56,7 +56,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     const clusterApi = new MemoryClusterApi();
     const records = createRecordStore<PoolRecord>(at('records'));
     const cache: { pool: StoragePool | undefined } = { pool: undefined };
-    const wish = (wanted: string): object => ({ spec: { members: [{ name: 'm1', source: wanted }] } });
+    const desired = (wanted: string): object => ({ spec: { members: [{ name: 'm1', source: wanted }] } });
     await clusterApi.create(storagePools, {
       ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'StoragePool', metadata: { name } },
       spec: { ...spec, members: [{ name: 'm1', source }] },
@@ -104,7 +104,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
         await reconcile(name, signal).catch(() => undefined);
         return (await read())?.status?.members?.[0];
       },
-      change: (wanted: string) => clusterApi.mergePatch(storagePools, { name }, wish(wanted), {}),
+      change: (wanted: string) => clusterApi.mergePatch(storagePools, { name }, desired(wanted), {}),
       resize: (size: string) => clusterApi.mergePatch(storagePools, { name }, { spec: { size } }, {}),
       /** One pass over the pool as the leader shows it to its keeper. */
       async runAsKeeper(made: boolean, deletion?: { readonly deletionTimestamp: string }) {

@@ -26,17 +26,17 @@ const snapshot = {
 };
 
 describe('hostagent/instance/prepare-disk: a wish that changes while its job is under way', () => {
-  let folder = '';
+  let directory = '';
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'muster-prepare-'));
+    directory = mkdtempSync(join(tmpdir(), 'muster-prepare-'));
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
+  afterEach(() => rmSync(directory, { recursive: true }));
 
   async function openMember() {
-    const driver = createSimStorageDriver('dir', openSimStore(join(folder, 'sim.json')), systemClock);
-    const pools = createRecordStore<PoolRecord>(join(folder, 'pools'));
+    const driver = createSimStorageDriver('dir', openSimStore(join(directory, 'sim.json')), systemClock);
+    const pools = createRecordStore<PoolRecord>(join(directory, 'pools'));
     for (const name of ['one', 'two']) {
-      const pool = { name, uid: name, source: join(folder, name) };
+      const pool = { name, uid: name, source: join(directory, name) };
       await pools.put(name, { ...pool, driver: 'dir' });
       await driver.apply(pool, { action: 'createPool' }, signal);
     }
@@ -54,7 +54,7 @@ describe('hostagent/instance/prepare-disk: a wish that changes while its job is 
     });
     const deps = {
       ...{ disks, wake: ignore, events: { record: ignore }, driver: { observe: ignore } },
-      records: createInstanceRecords(folder, { warn: ignore }),
+      records: createInstanceRecords(directory, { warn: ignore }),
       informers: { images: { get: ignore }, snapshots: { get: () => snapshot } },
     } as unknown as PrepareDiskDeps; // all that these passes use
     return {
@@ -84,20 +84,20 @@ describe('hostagent/instance/prepare-disk: a wish that changes while its job is 
     };
   }
 
-  for (const wish of [{ restore: { snapshot: 'web.a' } }, { rebuild: 'now' }]) {
-    it(`lets nothing start on a disk that is about to be replaced: ${JSON.stringify(wish)}`, async () => {
+  for (const desired of [{ restore: { snapshot: 'web.a' } }, { rebuild: 'now' }]) {
+    it(`lets nothing start on a disk that is about to be replaced: ${JSON.stringify(desired)}`, async () => {
       const member = await openMember();
       await member.pass({});
       await member.jobs.ended();
       assert.equal(await member.pass({}), 'ready');
       const letGo = member.holdJobs();
-      assert.equal(await member.pass(wish), 'preparing');
+      assert.equal(await member.pass(desired), 'preparing');
       assert.equal(await member.pass({}), 'preparing');
       await letGo();
       assert.equal(await member.pass({}), 'ready');
     });
 
-    it(`limits a disk again whose replacement failed halfway and was taken back: ${JSON.stringify(wish)}`, async () => {
+    it(`limits a disk again whose replacement failed halfway and was taken back: ${JSON.stringify(desired)}`, async () => {
       const { driver, jobs, pass } = await openMember();
       const disk: { limit?: number | undefined } = {};
       const apply = driver.apply.bind(driver);
@@ -108,7 +108,7 @@ describe('hostagent/instance/prepare-disk: a wish that changes while its job is 
         disk.limit = undefined;
         return Promise.reject(new Error('the former disk cannot be removed'));
       };
-      for (const spec of [{}, {}, wish, {}]) {
+      for (const spec of [{}, {}, desired, {}]) {
         await pass(spec, 'one', 4096);
         await jobs.ended();
       }

@@ -60,11 +60,11 @@ function createHold() {
 }
 
 describe('hostagent: a start, and work that needs a disk at rest', () => {
-  let folder = '';
+  let directory = '';
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'muster-starts-'));
+    directory = mkdtempSync(join(tmpdir(), 'muster-starts-'));
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
+  afterEach(() => rmSync(directory, { recursive: true }));
 
   /** It has the container `web`, which is stopped and mounts the volume `data`. */
   async function openMember(snapshot: Snapshot) {
@@ -74,8 +74,8 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       observe: () => ({ exists: true, volumes: [{ name: volumeIdOf(volume), rootfs: path }], snapshots: [] }),
       apply: (_pool: unknown, { action }: StorageStep) => work.run().then(() => told.push(action)),
     } as unknown as StorageDriver; // all that is asked of it
-    const pools = createRecordStore<PoolRecord>(folder);
-    await pools.put('local', { uid: 'p1', source: folder, driver: 'dir' });
+    const pools = createRecordStore<PoolRecord>(directory);
+    await pools.put('local', { uid: 'p1', source: directory, driver: 'dir' });
     const jobs = createJobs({ mostAtOnce: 1, signal });
     const store = { find: () => Promise.resolve(undefined) };
     const record = { pool: 'local', isMade: true };

@@ -9,19 +9,19 @@ import { FakeClock } from '../../support/fake-clock.ts';
 
 const name = 'default_web';
 
-/** A folder stands for the container's cgroup. */
+/** A directory stands for the container's cgroup. */
 async function openContainer(state: string) {
-  const folder = await mkdtempDisposable(join(tmpdir(), 'muster-still-'));
-  const file = join(folder.path, 'freezer.state');
+  const directory = await mkdtempDisposable(join(tmpdir(), 'muster-still-'));
+  const file = join(directory.path, 'freezer.state');
   writeFileSync(file, state);
   const clock = new FakeClock();
   const still = new StillMoments(clock);
   return {
     clock,
     read: () => readFileSync(file, 'utf8'),
-    look: () => still.isFrozenByWish(name, [folder.path]),
-    keep: (work: () => Promise<void>) => still.keep(name, [folder.path], 1_000, work),
-    [Symbol.asyncDispose]: () => folder.remove(),
+    look: () => still.isFrozenOnRequest(name, [directory.path]),
+    keep: (work: () => Promise<void>) => still.keep(name, [directory.path], 1_000, work),
+    [Symbol.asyncDispose]: () => directory.remove(),
   };
 }
 

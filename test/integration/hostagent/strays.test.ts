@@ -61,7 +61,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       grow: () => Promise.resolve(),
       takeOver: () => Promise.resolve(),
       detach: () => Promise.resolve(),
-      makeRoom: () => Promise.resolve(),
+      ensureSpace: () => Promise.resolve(),
       limit: () => Promise.resolve(),
       hasSnapshot: () => Promise.resolve(false),
       packSnapshot: () => Promise.reject(new Error('no snapshots')),

@@ -21,7 +21,7 @@ import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.t
 
 describe('hostagent/volume/volume-copies', () => {
   it('lets no move overwrite the volume of a stray, until that is discarded', async () => {
-    await using folder = await mkdtempDisposable(join(tmpdir(), 'muster-copies-'));
+    await using directory = await mkdtempDisposable(join(tmpdir(), 'muster-copies-'));
     // It was healed away from b with web, and another instance brings it back.
     const volume = buildVolume('data', {
       epoch: 2,
@@ -32,10 +32,10 @@ describe('hostagent/volume/volume-copies', () => {
       status: { move: { to: 'b', reason: 'Requested', volumes: [toCarried(volume)] } },
     });
     const name = volumeIdOf(volume);
-    const driver = createSimStorageDriver('dir', openSimStore(join(folder.path, 'sim.json')), clock);
-    const pool = { name: 'local', uid: 'p1', source: join(folder.path, 'local') };
-    const pools = createRecordStore<PoolRecord>(join(folder.path, 'pools'));
-    const records = createRecordStore<VolumeRecord>(join(folder.path, 'volumes'));
+    const driver = createSimStorageDriver('dir', openSimStore(join(directory.path, 'sim.json')), clock);
+    const pool = { name: 'local', uid: 'p1', source: join(directory.path, 'local') };
+    const pools = createRecordStore<PoolRecord>(join(directory.path, 'pools'));
+    const records = createRecordStore<VolumeRecord>(join(directory.path, 'volumes'));
     await pools.put('local', { ...pool, driver: 'dir' });
     await records.put(name, { pool: 'local', isMade: true, epoch: 1 });
     await driver.apply(pool, { action: 'createPool' }, signal);
@@ -70,7 +70,7 @@ describe('hostagent/volume/volume-copies', () => {
         [Symbol.dispose]: ignore,
       }),
     });
-    const receive = () => copies.receive({ carrier, isLast: false, tell: ignore }, signal);
+    const receive = () => copies.receive({ carrier, isLast: false, report: ignore }, signal);
 
     await assert.rejects(receive(), /may be newer than the volume/);
     assert.notEqual(await disks.find('local', name, signal), undefined);

@@ -34,7 +34,7 @@ import { waitUntilFound } from '../../support/wait-until.ts';
 const { signal } = new AbortController();
 const yearMs = 365 * 24 * 3_600_000;
 
-/** A chain as a company's own authority gives it out. */
+/** A chain as a company's own CA gives it out. */
 async function issueChain(host: string, nowMs = Date.now()): Promise<CertificateFiles> {
   const authorityKey = createPrivateKeyPem();
   const authority = { keyPem: authorityKey, certPem: await createAuthority(host, authorityKey, nowMs) };

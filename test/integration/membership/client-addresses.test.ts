@@ -63,7 +63,7 @@ describe('daemon: addresses for clients', function () {
   it('serves clients at the address that init was given, with a certificate for it', async () => {
     const { message } = await conditionOf('True');
     assert.ok(message.includes(clientAddress), message);
-    // The kubeconfig's authority vouches, and the name in the address is checked.
+    // The kubeconfig's CA vouches, and the name in the address is checked.
     assert.equal(await listAt(clientAddress), 1);
     const member = await cluster.api('n1').get(members, { name: 'n1' }, signal);
     assert.deepEqual(member?.spec.clientAddresses, [clientAddress]);

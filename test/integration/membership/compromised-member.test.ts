@@ -41,13 +41,13 @@ const serviceAccounts = {
 const limits = { connectMs: 10_000, replyMs: 10_000 };
 
 /** Whether it lets in whoever has the copy. */
-type Door = () => Promise<boolean>;
+type ListenAddress = () => Promise<boolean>;
 
 describe('daemon: a member removed as compromised', function () {
   this.timeout(120_000);
   this.bail(true); // each goes on where the one before it ended
   let cluster: DaemonCluster;
-  let doors: ReadonlyMap<string, Door>;
+  let listeners: ReadonlyMap<string, ListenAddress>;
   let harmless: readonly string[];
   let watching: { readonly isCut: boolean };
   const adminOf = (name: string): string => describeDataDir(cluster.dataDir(name)).adminKubeconfig;
@@ -70,9 +70,9 @@ describe('daemon: a member removed as compromised', function () {
     // Sockets are no part of what somebody takes along.
     const filter = (file: string): boolean => !file.endsWith('.sock');
     await cp(cluster.dataDir('n3'), cluster.dataDir('thief'), { recursive: true, filter });
-    doors = await findDoors(tokens);
+    listeners = await findListeners(tokens);
     // Who asks for the database takes the place of the member that has it.
-    harmless = [...doors.keys()].filter((name) => name !== 'asking for the database');
+    harmless = [...listeners.keys()].filter((name) => name !== 'asking for the database');
     watching = await watchAs(readKubeconfig(thief().adminKubeconfig));
   });
 
@@ -92,7 +92,9 @@ describe('daemon: a member removed as compromised', function () {
   }
 
   /** Everything that the files of n3 may open, on a member that stays. */
-  async function findDoors(tokens: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, Door>> {
+  async function findListeners(
+    tokens: ReadonlyMap<string, string>,
+  ): Promise<ReadonlyMap<string, ListenAddress>> {
     const { address } = await cluster.config('n1');
     const read = (file: string): Promise<string> => readFile(file, 'utf8');
     const { clusterCert, clusterKey, memberCert, memberKey, controllerCert, adminKubeconfig } = thief();
@@ -108,7 +110,7 @@ describe('daemon: a member removed as compromised', function () {
     const forgedAdmin = { certPem: await signClientCertificate(authority, asMaster, now), keyPem: own };
 
     /** The copy's owner does not care who answers. */
-    const api = (login: Pick<ApiEndpoint, 'certPem' | 'keyPem' | 'token'>): Door => {
+    const api = (login: Pick<ApiEndpoint, 'certPem' | 'keyPem' | 'token'>): ListenAddress => {
       return async () => {
         const endpoint = {
           server: `https://${address}`,
@@ -157,7 +159,7 @@ describe('daemon: a member removed as compromised', function () {
       ...{ namespace: 'default', name: 'default', uid: account?.metadata.uid ?? '' },
       ...{ audiences: [], expirationSeconds: 3_600 },
     });
-    return new Map<string, Door>([
+    return new Map<string, ListenAddress>([
       ['its admin.kubeconfig', api({ certPem: admin.certPem ?? '', keyPem: admin.keyPem ?? '' })],
       ['its certificate', api(member)],
       ['the certificate of its controllers', api({ certPem: await read(controllerCert), keyPem })],
@@ -223,16 +225,16 @@ describe('daemon: a member removed as compromised', function () {
   }
 
   /** Who is cut off in the middle has to ask again. */
-  async function tryDoor(name: string): Promise<boolean> {
+  async function tryListener(name: string): Promise<boolean> {
     try {
-      return (await doors.get(name)?.()) ?? false;
+      return (await listeners.get(name)?.()) ?? false;
     } catch {
       return true;
     }
   }
 
   async function listOpen(names: readonly string[]): Promise<readonly string[]> {
-    const isOpen = await Promise.all(names.map((name) => tryDoor(name)));
+    const isOpen = await Promise.all(names.map((name) => tryListener(name)));
     return names.filter((_, index) => isOpen[index]);
   }
 
@@ -249,8 +251,8 @@ describe('daemon: a member removed as compromised', function () {
     while (open.length > 0 && performance.now() - startedMs < limitMs) open = await listOpen(harmless);
     assert.deepEqual(open, []);
     console.log(`closed after ${Math.round(performance.now() - startedMs)} ms`);
-    assert.equal(await tryDoor('asking for the database'), false);
-    // A member cuts it when its own files have the new keys, a moment after the doors are closed.
+    assert.equal(await tryListener('asking for the database'), false);
+    // A member cuts it when its own files have the new keys, a moment after the listeners are closed.
     await waitUntilFound('a watch that it had opened before is cut', () =>
       Promise.resolve(watching.isCut || undefined),
     );

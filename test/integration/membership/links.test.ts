@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { isApiError } from '../../../src/api/api-error.ts';
-import { rotateAuthorityPath, type ExchangeAnswer } from '../../../src/api/cluster/authority.ts';
+import { rotateAuthorityPath, type RotationAnswer } from '../../../src/api/cluster/authority.ts';
 import { configMaps, secrets } from '../../../src/api/builtin.ts';
 import { clusterLinks, members } from '../../../src/api/generated/resources.ts';
 import { linkRecordPlace, readLinkRecord } from '../../../src/api/link/link-secrets.ts';
@@ -402,7 +402,7 @@ describe('daemon: links between two clusters of one member', function () {
         const body = { action: 'begin', endsInSeconds: 0 };
         await requestOnce(admin(side), { method: 'POST', path: rotateAuthorityPath, body }, 20_000, signal);
         await eventually('end of the exchange', 60_000, async () => {
-          const { exchange } = await requestOnce<ExchangeAnswer>(
+          const { exchange } = await requestOnce<RotationAnswer>(
             admin(side),
             { method: 'GET', path: rotateAuthorityPath },
             5_000,

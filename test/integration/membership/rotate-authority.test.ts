@@ -6,9 +6,9 @@ import path from 'node:path';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import {
-  exchangeCondition,
+  rotationCondition,
   rotateAuthorityPath,
-  type ExchangeAnswer,
+  type RotationAnswer,
 } from '../../../src/api/cluster/authority.ts';
 import { secrets } from '../../../src/api/builtin.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
@@ -114,7 +114,7 @@ describe("daemon: exchanging the cluster's authority", function () {
   }
 
   /** Asks one member after the other, each time over another connection, until it is told to stop. */
-  function keepAsking(endpointOn: (name: string) => ApiEndpoint) {
+  function pollApi(endpointOn: (name: string) => ApiEndpoint) {
     const state = { isOver: false, asked: 0, problems: [] as string[] };
     const running = (async () => {
       while (!state.isOver) {
@@ -179,7 +179,7 @@ describe("daemon: exchanging the cluster's authority", function () {
   }
 
   async function viewOf() {
-    const { exchange } = await send<ExchangeAnswer>(
+    const { exchange } = await send<RotationAnswer>(
       readKubeconfig(adminOf('n1')),
       'GET',
       rotateAuthorityPath,
@@ -193,7 +193,7 @@ describe("daemon: exchanging the cluster's authority", function () {
     try {
       return findCondition(
         (await clusterApi.get(clusters, { name: 'cluster' }, signal))?.status,
-        exchangeCondition,
+        rotationCondition,
       );
     } finally {
       await clusterApi.close();
@@ -220,8 +220,8 @@ describe("daemon: exchanging the cluster's authority", function () {
     const servers = new Map(names.map((name) => [name, readKubeconfig(adminOf(name)).server]));
     const ofPerson = readKubeconfig(person());
     const clients = [
-      keepAsking((name) => ({ ...ofPerson, server: servers.get(name) ?? '' })),
-      keepAsking((name) => readKubeconfig(adminOf(name))),
+      pollApi((name) => ({ ...ofPerson, server: servers.get(name) ?? '' })),
+      pollApi((name) => readKubeconfig(adminOf(name))),
     ];
     await rotateAuthority({ kubeconfig: adminOf('n2') });
     for (const client of clients) await client.stop();
@@ -288,7 +288,7 @@ describe("daemon: exchanging the cluster's authority", function () {
 
   it('ends the former one for everybody who has not been given another', async () => {
     const watching = await watchAs(person());
-    const client = keepAsking((name) => readKubeconfig(adminOf(name)));
+    const client = pollApi((name) => readKubeconfig(adminOf(name)));
     await rotateAuthority({ kubeconfig: adminOf('n1'), now: true });
     await client.stop();
     await waitUntilFound('the watch of before is cut', () => Promise.resolve(watching.isCut || undefined));

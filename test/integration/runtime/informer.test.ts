@@ -22,7 +22,7 @@ function buildSettings(name: string): ConfigMap {
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'default', name } };
 }
 
-/** The same store, certificate authority and port again, as after a restart of the member. */
+/** The same store, certificate CA and port again, as after a restart of the member. */
 async function serveAgain({ store, pki, url }: TestApiServer): Promise<ApiServer> {
   const { certPem, keyPem } = await pki.issueMember('member-1');
   const server = createApiServer({

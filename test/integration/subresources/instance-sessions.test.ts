@@ -203,7 +203,7 @@ describe('daemon: sessions in instances', function () {
       assert.equal(stderr, '');
       return stdout.replaceAll(/ +/g, ' ');
     };
-    // Simulated instances take half a processor each.
+    // Simulated instances take half a CPU each.
     assert.match(
       await ask('top', 'pods'),
       /^NAME CPU\(cores\) MEMORY\(bytes\) ?\non-n1 (?:49\d|50\d)m 64Mi ?\non-n2 (?:49\d|50\d)m 64Mi ?\n$/,

@@ -6,7 +6,7 @@ import { createInstanceSubresources } from '../../../src/subresources/instance-s
 import { replayedBytes } from '../../../src/subresources/kept-shell.ts';
 import { MemberConnections } from '../../../src/subresources/member-connections.ts';
 import { createUsageReader } from '../../../src/subresources/read-usage.ts';
-import { mostKeptPerUser } from '../../../src/subresources/shell-keeper.ts';
+import { mostKeptPerUser } from '../../../src/subresources/shell-registry.ts';
 import {
   musterPath,
   openShellSocket,

@@ -31,21 +31,21 @@ export async function request(
   const headers = term === undefined ? {} : { 'muster-leader-term': String(term) };
   switch (input.kind) {
     case 'read':
-      return judge(await client.send('GET', place), input);
+      return evaluate(await client.send('GET', place), input);
     case 'create': {
       const body = build(key, input.id, labels);
-      return judge(await client.send('POST', collection, { body, headers }), input);
+      return evaluate(await client.send('POST', collection, { body, headers }), input);
     }
     case 'update': {
       const body = build(key, input.id, labels);
-      return judge(await client.send('PUT', place, { body, headers }), input);
+      return evaluate(await client.send('PUT', place, { body, headers }), input);
     }
     case 'replace': {
       const body = build(key, input.id, labels, input.expected);
-      return judge(await client.send('PUT', place, { body, headers }), input);
+      return evaluate(await client.send('PUT', place, { body, headers }), input);
     }
     case 'delete':
-      return judge(await client.send('DELETE', place), input);
+      return evaluate(await client.send('DELETE', place), input);
   }
 }
 
@@ -64,7 +64,7 @@ function build(
   };
 }
 
-function judge(reply: Reply, input: ObjectInput): Outcome {
+function evaluate(reply: Reply, input: ObjectInput): Outcome {
   if (reply.kind === 'not sent') return { kind: 'refused', problem: reply.problem };
   if (reply.kind === 'lost') return { kind: 'unknown', problem: reply.problem };
   const { code, body } = reply;
@@ -74,12 +74,12 @@ function judge(reply: Reply, input: ObjectInput): Outcome {
   // 504 says that the outcome is unknown; a 500 leaves it open.
   if (code >= 500) return { kind: 'unknown', problem };
   if (code === 404 && input.kind !== 'create') return { kind: 'known', output: { kind: 'absent' } };
-  if (code === 409) return judgeConflict(input, body, problem);
+  if (code === 409) return evaluateConflict(input, body, problem);
   if (code > 201) return { kind: 'strange', problem };
-  return judgeSuccess(input, body, problem);
+  return evaluateSuccess(input, body, problem);
 }
 
-function judgeConflict(input: ObjectInput, { reason }: ReplyBody, problem: string): Outcome {
+function evaluateConflict(input: ObjectInput, { reason }: ReplyBody, problem: string): Outcome {
   if (input.kind === 'create' && reason === 'AlreadyExists')
     return { kind: 'known', output: { kind: 'exists' } };
   if (input.kind === 'replace') return { kind: 'known', output: { kind: 'conflict' } };
@@ -87,7 +87,7 @@ function judgeConflict(input: ObjectInput, { reason }: ReplyBody, problem: strin
   return input.kind === 'read' ? { kind: 'strange', problem } : { kind: 'refused', problem };
 }
 
-function judgeSuccess(input: ObjectInput, body: ReplyBody, problem: string): Outcome {
+function evaluateSuccess(input: ObjectInput, body: ReplyBody, problem: string): Outcome {
   if (input.kind === 'delete') {
     return { kind: 'known', output: { kind: 'written', revision: undefined } };
   }

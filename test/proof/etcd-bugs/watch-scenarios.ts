@@ -162,7 +162,7 @@ export function watchFromTheFuture(): Promise<void> {
   for (let revision = 31; revision <= 45; revision += 1) {
     state.apply([committed(revision, put('/a', String(revision)))]);
   }
-  // It may be told to begin anew, or wait until it is its turn; it may not get what it has.
+  // It may be told to begin again, or wait until it is its turn; it may not get what it has.
   assert(
     ended.length === 1 || revisions.at(-1) === 45,
     `ended: ${ended.join(' ')}, revisions: ${revisions.join(' ')}`,

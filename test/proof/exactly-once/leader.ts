@@ -1,7 +1,7 @@
 import { bootSettings, healingSettings } from '../../../src/api/defaults.ts';
 import { clusters, instances, members } from '../../../src/api/generated/resources.ts';
 import { Healer } from '../../../src/controllers/healing/healer.ts';
-import { judgeHealable } from '../../../src/reconcilers/healing/healable.ts';
+import { evaluateHealable } from '../../../src/reconcilers/healing/healable.ts';
 import { move, type MoveDeps } from '../../../src/reconcilers/instance/move.ts';
 import { unavailability } from '../../../src/reconcilers/member/availability.ts';
 import { commit } from '../../../src/runtime/commit.ts';
@@ -24,8 +24,8 @@ export function startLeader(stage: Stage, silentMsOf: (member: string) => number
     bootOf: () => bootSettings({}),
     listMembers: () => process.cached(members),
     instancesOn: (member) => process.cached(instances).filter(({ status }) => status?.member === member),
-    judgeHealable: (instance) =>
-      judgeHealable(instance, {
+    evaluateHealable: (instance) =>
+      evaluateHealable(instance, {
         isHealingOn: settings().thresholdMs > 0,
         devices: new Map(),
         evacuation: 'auto',

@@ -131,16 +131,16 @@ async function befall({ clock, random, store }: Stage, host: SimHost): Promise<v
 
 async function changeMind({ random, store }: Stage): Promise<void> {
   const { metadata, status } = random.pick((await store.list(instances, {})).items);
-  const wish = random.pick(['move', 'move', 'move', 'instance', 'cluster'] as const);
+  const desired = random.pick(['move', 'move', 'move', 'instance', 'cluster'] as const);
   const isOn = random.next() < 0.7;
-  if (wish === 'cluster') {
+  if (desired === 'cluster') {
     await store.mergePatch(
       clusters,
       { name: clusterName },
       { spec: { healingThresholdSeconds: isOn ? thresholdSeconds : 0 } },
       {},
     );
-  } else if (wish === 'instance') {
+  } else if (desired === 'instance') {
     await store.mergePatch(instances, metadata, { spec: { healing: isOn ? 'recreate' : 'never' } }, {});
   } else if (status?.move?.phase !== 'Starting') {
     const to = random.pick(names.filter((name) => name !== status?.member));

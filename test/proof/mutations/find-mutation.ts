@@ -13,7 +13,7 @@ export interface Broken {
 const workMs = 3_000;
 const healthLimitMs = 60_000;
 
-/** Runs the cluster with one mutation and answers what the checks found. The members stay broken until they start anew. */
+/** Runs the cluster with one mutation and answers what the checks found. The members stay broken until they restart. */
 export async function findMutation(
   cluster: FaultCluster,
   broken: Broken,

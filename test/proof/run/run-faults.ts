@@ -7,7 +7,7 @@ import { request } from '../client/object-requests.ts';
 import type { Fault } from '../faults/fault.ts';
 import { Recorder } from '../history/recorder.ts';
 import type { Random } from '../random.ts';
-import { judge } from '../verdict/judge.ts';
+import { evaluate } from '../verdict/evaluate.ts';
 import { Watcher } from '../watch/watcher.ts';
 import type { Violation } from '../watch/stream.ts';
 import { runClient } from '../workloads/client.ts';
@@ -100,7 +100,7 @@ export async function runFaults(options: RunOptions): Promise<RunResult> {
   const acknowledged = recorder.operations.filter(({ outcome }) => outcome.kind === 'known').length;
   return {
     faults,
-    violations: judge(recorder, streams),
+    violations: evaluate(recorder, streams),
     operationCount: recorder.operations.length,
     acknowledgedPerSecond: acknowledged / seconds0,
     listCount: recorder.lists.length,

@@ -78,7 +78,7 @@ function collect(
       const other = seen.get(place);
       if (other === undefined) seen.set(place, change);
       else if (other.object.id !== object.id || other.isDeletion !== change.isDeletion) {
-        const what = `revision ${object.revision} of ${object.key} is ${tell(other)} and ${tell(change)}`;
+        const what = `revision ${object.revision} of ${object.key} is ${report(other)} and ${report(change)}`;
         violations.push({ check: 'agreed', what });
       }
     }
@@ -86,7 +86,7 @@ function collect(
   return { seen, violations };
 }
 
-function tell({ object, isDeletion, stream }: SeenChange): string {
+function report({ object, isDeletion, stream }: SeenChange): string {
   return `${isDeletion ? 'the deletion of ' : ''}"${object.id}" for ${nameStream(stream)}`;
 }
 

@@ -85,15 +85,15 @@ export async function startTestApiServer(overrides: Partial<ApiServerDeps> = {})
 }
 
 const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
-const definitionsFolder = join(import.meta.dirname, '../../../crds');
+const definitionsDirectory = join(import.meta.dirname, '../../../crds');
 
 async function installDefinitions(url: string, tls: TestTls): Promise<void> {
   const api = createTestClient(url, tls);
   for (const namespace of ['default', 'muster-system']) {
     await api.send('POST', '/api/v1/namespaces', { metadata: { name: namespace } });
   }
-  for (const file of readdirSync(definitionsFolder)) {
-    const definition = load(readFileSync(join(definitionsFolder, file), 'utf8'));
+  for (const file of readdirSync(definitionsDirectory)) {
+    const definition = load(readFileSync(join(definitionsDirectory, file), 'utf8'));
     const answer = await api.send('POST', definitionsPath, definition);
     if (answer.code !== 201) throw new Error(`${file} is refused: ${encodeJson(answer.body)}`);
   }

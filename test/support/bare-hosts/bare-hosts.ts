@@ -3,7 +3,7 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
-import { claimCheckoutNumber, describeTestFolder } from '../../../scripts/lab/checkout.ts';
+import { claimCheckoutNumber, describeTestDirectory } from '../../../scripts/lab/checkout.ts';
 import { ensureHub, removeNetworks } from '../../../scripts/lab/host-network.ts';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { describeHub, describeMember, describeNetwork, type LabSpec } from '../../../scripts/lab/spec.ts';
@@ -17,7 +17,7 @@ export interface HostOptions {
   readonly packages?: readonly string[];
   /** Sizes of empty disks, as `truncate` takes them. */
   readonly disks?: readonly string[];
-  /** A second card, `eth1`, without an address, on a wire whose router has `uplinkGateway`. */
+  /** A second NIC, `eth1`, without an address, on a wire whose router has `uplinkGateway`. */
   readonly hasUplink?: boolean;
 }
 
@@ -29,7 +29,7 @@ export class BareHosts {
   private readonly spec: LabSpec;
 
   constructor(name: string, subnet: number) {
-    this.spec = { name, subnet, checkout: claimCheckoutNumber(), directory: describeTestFolder(name) };
+    this.spec = { name, subnet, checkout: claimCheckoutNumber(), directory: describeTestDirectory(name) };
   }
 
   /** The machine's own address on their wire. */
@@ -43,7 +43,7 @@ export class BareHosts {
   }
 
   /** `/mnt` on every host. */
-  get sharedFolder(): string {
+  get sharedDirectory(): string {
     return path.join(this.spec.directory, 'shared');
   }
 
@@ -55,7 +55,7 @@ export class BareHosts {
   /** Removes what an earlier run has left, and boots that many new hosts. */
   async create(count: number, options: HostOptions = {}): Promise<readonly BareHost[]> {
     await this.remove();
-    await mkdir(this.sharedFolder, { recursive: true });
+    await mkdir(this.sharedDirectory, { recursive: true });
     await ensureHub(this.spec);
     // Without an address of its own, it would take that of a host that boots.
     const uplink = [
@@ -73,7 +73,7 @@ export class BareHosts {
     const host = this.host(number);
     const { name, address, directory } = host;
     const settings = {
-      ...{ name, number, address, withheld, hub: this.hubNamespace, shared: this.sharedFolder },
+      ...{ name, number, address, withheld, hub: this.hubNamespace, shared: this.sharedDirectory },
       namespace: describeMember(this.spec, number).namespace,
       layers: (await ensureLayersFor(options)).join(':'),
       has_uplink: options.hasUplink === true ? 'yes' : '',

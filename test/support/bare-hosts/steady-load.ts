@@ -22,7 +22,7 @@ const pauseMs = 100;
 const retryMs = 1_000;
 
 /** Asks the servers in turn until the signal, as a client does that knows them all: after a failure it waits, and asks the next. */
-export async function keepAsking(
+export async function pollApi(
   servers: readonly string[],
   load: Load,
   signal: AbortSignal,

@@ -54,7 +54,7 @@ export class Visit {
     this.#expected.push(complaint);
   }
 
-  /** Loads the page anew, as from a link. */
+  /** Loads the page again, as from a link. */
   async open(path: string): Promise<void> {
     await this.page.goto(new URL(`/ui/${path}`, this.page.url()).href);
     await this.settle();

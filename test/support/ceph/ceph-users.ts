@@ -15,7 +15,7 @@ export function describeCapsInOsdPool(name: string): Caps {
   return { mon: 'profile rbd', osd: `profile rbd pool=${name}` };
 }
 
-export function describeCapsInFolder(fileSystem: string, path: string): Caps {
+export function describeCapsInDirectory(fileSystem: string, path: string): Caps {
   return {
     mon: `allow r fsname=${fileSystem}`,
     mds: `allow rwps fsname=${fileSystem} path=${path}`,

@@ -8,7 +8,7 @@ import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { claimDirectory } from '../claim-directory.ts';
 import { eventually } from '../eventually.ts';
 import { findFreePort } from '../find-free-port.ts';
-import { capsToMakeOsdPools, describeCapsInFolder, testUsers, type Caps } from './ceph-users.ts';
+import { capsToMakeOsdPools, describeCapsInDirectory, testUsers, type Caps } from './ceph-users.ts';
 
 /** A real Ceph, as small as it can be. It is on no test host, so it loses nothing with one. */
 export interface TestCeph {
@@ -135,7 +135,7 @@ async function startFileSystem(ceph: Starting): Promise<void> {
   ceph.start('mds', 'a');
   await Promise.all(pools.map((pool) => ceph.run('ceph', 'osd', 'pool', 'create', pool)));
   await ceph.run('ceph', 'fs', 'new', testFileSystem, ...pools);
-  await ceph.addUser(testUsers.cephfs, describeCapsInFolder(testFileSystem, '/'));
+  await ceph.addUser(testUsers.cephfs, describeCapsInDirectory(testFileSystem, '/'));
   await eventually('metadata server', startMs, async () => {
     assert.match(await ceph.run('ceph', 'mds', 'stat'), /up:active/);
   });

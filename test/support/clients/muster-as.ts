@@ -8,8 +8,8 @@ import { writeKubeconfig } from './run-kubectl.ts';
 /** Runs one line of `muster`, whose words have no blanks. */
 export type Muster = (line: string) => Promise<CommandResult>;
 
-export function musterAs(folder: string, url: string, tls: TestTls): Muster {
-  const kubeconfig = writeKubeconfig(mkdtempSync(join(folder, 'login-')), url, tls);
+export function musterAs(directory: string, url: string, tls: TestTls): Muster {
+  const kubeconfig = writeKubeconfig(mkdtempSync(join(directory, 'login-')), url, tls);
   const [program, ...first] = musterProgram();
   return (line) => tryCommand(program, [...first, '--kubeconfig', kubeconfig, ...line.split(' ')]);
 }

@@ -21,11 +21,11 @@ const binaries = join(import.meta.dirname, '../../../build/bin');
 const timeoutMs = 20_000;
 
 /** The real kubectl, with a kubeconfig and a cache of its own in `folder`; `program` may name an older one. */
-export function createKubectl(folder: string, url: string, tls: TestTls, program = 'kubectl'): Kubectl {
-  const kubeconfig = writeKubeconfig(folder, url, tls);
-  return createClient(program, folder, [
+export function createKubectl(directory: string, url: string, tls: TestTls, program = 'kubectl'): Kubectl {
+  const kubeconfig = writeKubeconfig(directory, url, tls);
+  return createClient(program, directory, [
     ...['--kubeconfig', kubeconfig],
-    ...['--cache-dir', join(folder, `cache-${program}`)],
+    ...['--cache-dir', join(directory, `cache-${program}`)],
   ]);
 }
 
@@ -37,17 +37,17 @@ export async function succeed(client: Kubectl, args: readonly string[], input?: 
 }
 
 /** Answers the name of the file. */
-export function writeKubeconfig(folder: string, url: string, tls: TestTls): string {
-  const kubeconfig = join(folder, 'kubeconfig');
+export function writeKubeconfig(directory: string, url: string, tls: TestTls): string {
+  const kubeconfig = join(directory, 'kubeconfig');
   writeFileSync(kubeconfig, JSON.stringify(buildKubeconfig(url, tls)), { mode: 0o600 });
   return kubeconfig;
 }
 
 /** Any program of build/bin, such as helm, at home in `folder`. */
-export function createClient(program: string, folder: string, fixed: readonly string[]): Kubectl {
+export function createClient(program: string, directory: string, fixed: readonly string[]): Kubectl {
   const binary = join(binaries, program);
   if (!existsSync(binary)) throw new Error(`${binary} is missing: "sh scripts/setup tests" fetches it`);
-  const home = { PATH: process.env['PATH'], HOME: folder };
+  const home = { PATH: process.env['PATH'], HOME: directory };
   return {
     start: (args) => spawn(binary, [...fixed, ...args], { env: home }),
     run: (args, input = '', env = {}) =>

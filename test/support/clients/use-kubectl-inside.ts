@@ -18,12 +18,12 @@ export async function useKubectlInside(cluster: TestCluster, version: string): P
   assert.deepEqual(await kubectl('exec', 'far', '--', 'sh', '-c', script), {
     ...{ stdout: 'far\n', stderr: 'so\ncommand terminated with exit code 9\n', code: 9 },
   });
-  const folder = path.join(cluster.directory, `cp${version}`);
-  await mkdir(folder);
-  await writeFile(path.join(folder, 'letter'), 'dear'.repeat(500_000));
-  assert.equal((await kubectl('cp', path.join(folder, 'letter'), 'far:/tmp/letter')).code, 0);
-  assert.equal((await kubectl('cp', 'far:/tmp/letter', path.join(folder, 'back'))).code, 0);
-  assert.equal((await readFile(path.join(folder, 'back'), 'utf8')).length, 2_000_000);
+  const directory = path.join(cluster.directory, `cp${version}`);
+  await mkdir(directory);
+  await writeFile(path.join(directory, 'letter'), 'dear'.repeat(500_000));
+  assert.equal((await kubectl('cp', path.join(directory, 'letter'), 'far:/tmp/letter')).code, 0);
+  assert.equal((await kubectl('cp', 'far:/tmp/letter', path.join(directory, 'back'))).code, 0);
+  assert.equal((await readFile(path.join(directory, 'back'), 'utf8')).length, 2_000_000);
   assert.equal((await kubectl('logs', 'far', '--tail=3')).code, 0);
   await followLog(cluster, version);
   const typed = `stty cols 91 rows 33; ${kubectlPath}${version} exec -it far -- sh -c 'sleep 0.3; stty size'`;

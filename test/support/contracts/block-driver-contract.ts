@@ -31,12 +31,12 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
 
     /** As a container does. */
     async function use(): Promise<Disposable> {
-      const folder = mkdtempSync(join(tmpdir(), 'muster-user-'));
-      execFileSync('mount', ['--bind', (await find()).rootfs, folder]);
+      const directory = mkdtempSync(join(tmpdir(), 'muster-user-'));
+      execFileSync('mount', ['--bind', (await find()).rootfs, directory]);
       return {
         [Symbol.dispose]() {
-          execFileSync('umount', [folder]);
-          rmdirSync(folder);
+          execFileSync('umount', [directory]);
+          rmdirSync(directory);
         },
       };
     }
@@ -99,7 +99,7 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
       await apply({ action: 'growDisk', name, sizeBytes: 100 * mib });
       await run('fallocate -l 100M root.img');
       assert.match(await fill(200), /No space/);
-      await open().driver.makeRoom?.(
+      await open().driver.ensureSpace?.(
         open().pool,
         name,
         { diskBytes: 100 * mib, spareBytes: 200 * mib },
@@ -112,7 +112,7 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
       const measure = 'stat -f -c %b .';
       const blocks = await run(`rm large; truncate -s 600M root.img; ${measure}`);
       await assert.rejects(
-        async () => open().driver.makeRoom?.(open().pool, name, { diskBytes: 100 * mib }, signal),
+        async () => open().driver.ensureSpace?.(open().pool, name, { diskBytes: 100 * mib }, signal),
         /it has 600.*set at least that size/,
       );
       assert.equal(await run(measure), blocks);

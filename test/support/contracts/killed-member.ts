@@ -30,7 +30,7 @@ export type Task = StorageStep | ((driver: StorageDriver, pool: PoolRef) => Prom
 
 const signal = new AbortController().signal;
 
-/** A driver that is opened anew whenever its musterd has been killed. */
+/** A driver that is opened again whenever its musterd has been killed. */
 export class KilledMember {
   readonly #world: KilledWorld;
   readonly #dead: CutCommands[] = [];

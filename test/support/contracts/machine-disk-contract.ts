@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { StorageStep } from '../../../src/hostagent/storage/driver.ts';
-import { roomForDisk } from '../../../src/hostagent/storage/room-for-disk.ts';
+import { spaceForDisk } from '../../../src/hostagent/storage/space-for-disk.ts';
 import { runInVolume, type TransferEnd } from './transfer-contract.ts';
 
 const signal = new AbortController().signal;
@@ -26,12 +26,12 @@ export function describeMachineDisk(title: string, open: () => TransferEnd): voi
       );
 
     it('is made from a qcow2, unless that is larger than its size', async () => {
-      const folder = mkdtempSync(join(tmpdir(), 'muster-image-'));
-      using _ = { [Symbol.dispose]: () => rmSync(folder, { recursive: true }) };
-      const image = { path: join(folder, 'image.qcow2'), compression: 'disk' } as const;
+      const directory = mkdtempSync(join(tmpdir(), 'muster-image-'));
+      using _ = { [Symbol.dispose]: () => rmSync(directory, { recursive: true }) };
+      const image = { path: join(directory, 'image.qcow2'), compression: 'disk' } as const;
       execFileSync('qemu-img', ['create', '-f', 'qcow2', image.path, '8M']);
       execFileSync('qemu-io', ['-c', 'write -P 1 1M 64k', image.path]);
-      const sizeBytes = roomForDisk({ diskBytes: 8 * mib });
+      const sizeBytes = spaceForDisk({ diskBytes: 8 * mib });
       const createWithin = (mostBytes: number) =>
         apply({
           action: 'createVolume',

@@ -151,8 +151,8 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       await assertHolds('default_past_1', 'before');
       await assertHolds('default_twin_1', 'after');
       if (isReal()) {
-        const folders = [web, 'default_past_1', 'default_twin_1'].map((volume) => find(volume, '..'));
-        const owners = (await Promise.all(folders)).map((folder) => statSync(folder).uid);
+        const directories = [web, 'default_past_1', 'default_twin_1'].map((volume) => find(volume, '..'));
+        const owners = (await Promise.all(directories)).map((directory) => statSync(directory).uid);
         assert.equal(new Set(owners).size, 3, `owners: ${owners.join(' ')}`);
       }
       await apply(deleteVolume('default_past_1'), deleteVolume('default_twin_1'));

@@ -46,13 +46,13 @@ export async function runInVolume(
   assert(rootfs !== undefined, `there is no volume ${volume}`);
   if (isSimulated === true) return '';
   if (isDetached === true) await driver.apply(pool, { action: 'attachVolume', name: volume }, signal);
-  const folder = dirname(rootfs);
-  const owner = statSync(folder).uid;
+  const directory = dirname(rootfs);
+  const owner = statSync(directory).uid;
   const tree = {
-    folder,
+    directory,
     owner,
     storedAs: statSync(rootfs).uid,
-    ids: { base: owner || 1_000_000, count: countIds(owner, statSync(folder).gid) },
+    ids: { base: owner || 1_000_000, count: countIds(owner, statSync(directory).gid) },
   };
   const { program, args } = asRootOf(tree, ['sh', '-ec', `cd "$0"; ${script}`, rootfs]);
   return execFileSync(program, args, { encoding: 'utf8' });
@@ -62,7 +62,7 @@ export function sourceOf({ driver, pool }: TransferEnd): VolumeSource {
   return (call, until, input) => driver.send(pool, { volume: sent, call, input }, until);
 }
 
-/** A tarball of what the script makes in an empty folder. */
+/** A tarball of what the script makes in an empty directory. */
 function packLitter(script: string): Buffer {
   return execFileSync('sh', ['-ec', `cd "$(mktemp -d)"; trap 'rm -r "$PWD"' EXIT; ${script}; tar -c .`]);
 }

@@ -127,10 +127,10 @@ export function buildSurroundings() {
     authority: {
       exchange: () => undefined,
       memberNames: () => [],
-      advanceExchange: () => Promise.resolve(),
+      advanceRotation: () => Promise.resolve(),
       subscribe: () => () => undefined,
     },
-    voidJoinTokens: () => Promise.resolve(),
+    revokeJoinTokens: () => Promise.resolve(),
     offerJoinToken: (name: string) => Promise.resolve(`muster-system/join-token-${name}`),
   };
 }

@@ -20,12 +20,13 @@ export class InformerCache<T extends KubernetesObject> implements Informer<T> {
     const key = keyOf(after);
     const before = this.objects.get(key);
     this.objects.set(key, after);
-    for (const tell of this.subscribers) tell(before === undefined ? { key, after } : { key, before, after });
+    for (const report of this.subscribers)
+      report(before === undefined ? { key, after } : { key, before, after });
   }
 
   remove(key: string): void {
     const before = this.objects.get(key);
     this.objects.delete(key);
-    if (before !== undefined) for (const tell of this.subscribers) tell({ key, before });
+    if (before !== undefined) for (const report of this.subscribers) report({ key, before });
   }
 }

@@ -73,7 +73,7 @@ export async function startSimulator(
   });
   const database = createDatabase(
     new Map(names.map((name) => [name, toNode(name)])),
-    // Made anew for each question, as the real one is.
+    // Made again for each question, as the real one is.
     () => new Map(names.map((name) => [name, clock.now() - (silentSinceMs.get(name) ?? clock.now())])),
   );
   const controllers = createControllers({

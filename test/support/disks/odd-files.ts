@@ -1,7 +1,7 @@
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 
-/** What a careless copy loses. It is in the folder `odd` of this one. */
-export async function writeOddFiles(folder: string): Promise<void> {
+/** What a careless copy loses. It is in the directory `odd` of this one. */
+export async function writeOddFiles(directory: string): Promise<void> {
   const script = `
     mkdir -p "$0/odd" && cd "$0/odd"
     long=$(printf 'long%.0s' $(seq 50))
@@ -18,11 +18,11 @@ export async function writeOddFiles(folder: string): Promise<void> {
     for at in 1 2 3 4 5 6 7; do echo "$at" | dd of="$long/sieve" bs=64k seek=$at conv=notrunc status=none; done
     seq 200000 >large
     find . -exec touch -h -d @1500000000 {} +`;
-  await runCommand('sh', ['-ec', script, folder]);
+  await runCommand('sh', ['-ec', script, directory]);
 }
 
 /** All that can be said of those files, but for how much room they take: only whether that is little. */
-export async function describeOddFiles(folder: string): Promise<string> {
+export async function describeOddFiles(directory: string): Promise<string> {
   const script = `
     cd "$0/odd"
     find . ! -type d -printf '%p %y %m %U:%G %n %s %T@ %l\\n' -o -printf '%p %m %U:%G %T@\\n' | sort
@@ -31,5 +31,5 @@ export async function describeOddFiles(folder: string): Promise<string> {
     [ "$(stat -c %b holes)" -gt 100 ] || echo sparse`;
   const attributes = '^(user|system|security.capability)';
   const env = { PATH: process.env['PATH'], LC_ALL: 'C' };
-  return runCommand('sh', ['-ec', `{ ${script}; } | cat -v`, folder, attributes], { env });
+  return runCommand('sh', ['-ec', `{ ${script}; } | cat -v`, directory, attributes], { env });
 }

@@ -7,14 +7,14 @@ import { openSpool } from '../../../src/cli/import/scratch-file.ts';
 
 const { signal } = new AbortController();
 
-/** Unpacks what an import would send, as a member does: into `now`, and a folder for each snapshot. Answers what is left out. */
-export async function repack(file: string, folder: string): Promise<readonly string[]> {
+/** Unpacks what an import would send, as a member does: into `now`, and a directory for each snapshot. Answers what is left out. */
+export async function repack(file: string, directory: string): Promise<readonly string[]> {
   const backup = await openBackup({ file, signal }, 'volume');
   await using spool = await openSpool();
   const left: string[] = [];
   const leaveOut = (what: string, example: string): void => void left.push(`${what}: ${example}`);
-  for (const [name, disk] of (await backup?.read({ spool, leaveOut, tell: () => undefined })) ?? []) {
-    const target = path.join(folder, name || 'now');
+  for (const [name, disk] of (await backup?.read({ spool, leaveOut, report: () => undefined })) ?? []) {
+    const target = path.join(directory, name || 'now');
     await mkdir(target, { recursive: true });
     const words = ['tar', '-xzp', '--numeric-owner', '--xattrs', '--xattrs-include=*', '-C', target];
     await text(readTool({ words, packageName: 'tar', input: disk.open() }, signal));

@@ -12,7 +12,7 @@ export async function addFastPool({ cluster }: Stage): Promise<void> {
   await runMuster(cluster, ['storage', 'create', 'fast', 'btrfs', 'size=50GiB']);
 }
 
-/** The reader's folder has what pages name of the repository. */
+/** The reader's directory has what pages name of the repository. */
 export async function linkCheckout({ directory }: Stage): Promise<void> {
   for (const name of ['build', 'clients', 'manifests', 'scripts'])
     await symlink(path.join(root, name), path.join(directory, name));

@@ -93,5 +93,5 @@ async function startOldCluster(stage: Stage, kind: OldKind, bridgeAddress: strin
   if (daemons.length > 1) await joinAll(daemons);
   stage.variables[`${kind.toUpperCase()}_DIR`] = daemons[0]?.directory ?? '';
   await furnish(daemons, bridgeAddress);
-  stage.programFolders.push(path.dirname(daemons[0]?.clientProgram ?? ''));
+  stage.programDirectories.push(path.dirname(daemons[0]?.clientProgram ?? ''));
 }

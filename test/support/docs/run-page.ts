@@ -31,7 +31,7 @@ const endlessSeconds = 5;
 const windUpSeconds = 45;
 const timedOut = 124;
 
-// Each command has a shell of its own, which hands its variables and its folder on to the next.
+// Each command has a shell of its own, which hands its variables and its directory on to the next.
 const prelude = `set -aeo pipefail; . "$0"; trap '{ export -p; printf "cd %q\\n" "$PWD"; } >"$0"' EXIT`;
 
 /** Types the commands in order, and ends at the first that fails. Each is reported with the time that it took. */

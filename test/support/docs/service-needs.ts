@@ -23,7 +23,7 @@ export async function serveCeph({ cluster: { lab }, lasting, variables }: Stage)
   for (const member of members) await waitUntilServing(member);
 }
 
-/** An empty repository at REPOSITORY, which serves what is committed in the folder REPOSITORY_DIR. */
+/** An empty repository at REPOSITORY, which serves what is committed in the directory REPOSITORY_DIR. */
 export async function serveGit({ cluster, started, variables }: Stage): Promise<void> {
   const server = started.use(await startGitServer({ host: `${describeNetwork(cluster.lab.spec)}.1` }));
   const { directory, url } = await server.create('shop');

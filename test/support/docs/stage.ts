@@ -13,7 +13,7 @@ export interface Stage {
   /** Where the reader's files lie. */
   readonly directory: string;
   /** What the reader's PATH begins with. */
-  readonly programFolders: string[];
+  readonly programDirectories: string[];
   /** For what a page cannot spell out, such as the address of a server. */
   readonly variables: Record<string, string>;
   readonly places: Map<string, Place>;

@@ -37,7 +37,7 @@ async function tryOnCluster(page: Page, lab: Pick<TestClusterOptions, 'name' | '
   try {
     const stage: Stage = { cluster, started, lasting, ...(await furnishPrompt(cluster)) };
     for (const provide of providers) await provide(stage);
-    const PATH = [...stage.programFolders, path.dirname(kubectlPath), process.env['PATH']].join(':');
+    const PATH = [...stage.programDirectories, path.dirname(kubectlPath), process.env['PATH']].join(':');
     const env = { ...cluster.kubectlEnv, ...idlePrograms, ...stage.variables, PATH };
     await runPage(page, { directory: stage.directory, env, places: stage.places }, report);
   } catch (error) {
@@ -85,5 +85,5 @@ async function furnishPrompt({ directory, lab }: TestCluster) {
   const places = new Map((await lab.listMembers()).map((member) => [member.name, describeHost(member)]));
   places.set('here', { ...describeHost(lab.member(1)), launcher: [] });
   const variables = { BUSYBOX_IMAGE: path.join(root, 'build', 'images', 'busybox.tar.xz') };
-  return { directory: reader, programFolders: [bin], variables, places };
+  return { directory: reader, programDirectories: [bin], variables, places };
 }

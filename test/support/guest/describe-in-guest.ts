@@ -5,7 +5,7 @@ import { runInGuest } from '../../../scripts/lab/run-in-guest.ts';
 const limitMs = 50 * 60_000;
 
 /** The cases of `test/guest/NAME.ts`, as one case here. */
-export function describeInGuest(name: string, pattern?: string, processors?: number): void {
+export function describeInGuest(name: string, pattern?: string, cpus?: number): void {
   describe(`long: ${name}, on a host that QEMU emulates`, function () {
     this.timeout(limitMs + 60_000);
 
@@ -13,7 +13,7 @@ export function describeInGuest(name: string, pattern?: string, processors?: num
       const file = join(import.meta.dirname, '../../guest', `${name}.ts`);
       const onOutput = (text: string): void => void process.stdout.write(text);
       assert(
-        await runInGuest({ file, pattern, processors, onOutput }, AbortSignal.timeout(limitMs)),
+        await runInGuest({ file, pattern, cpus, onOutput }, AbortSignal.timeout(limitMs)),
         'see what the guest has printed',
       );
     });

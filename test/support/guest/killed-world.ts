@@ -7,8 +7,8 @@ interface Backend {
   readonly driver: 'lvm' | 'zfs';
   /** The commands to cut at. Mounting, formatting and unpacking are cut off without emulation, by test/long/killed-storage-steps.test.ts. */
   readonly changes: RegExp;
-  /** Gets the command that lists the folders of the pools. */
-  readonly takeStock: (listFolders: string) => string;
+  /** Gets the command that lists the directories of the pools. */
+  readonly takeStock: (listDirectories: string) => string;
 }
 
 /** Answers how to open a pool of that name, in a file. */

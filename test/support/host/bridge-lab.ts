@@ -18,8 +18,8 @@ export type BridgeLab = ReturnType<typeof openBridgeLab>;
  * A second wire, `lan0`, has no addresses.
  */
 export function openBridgeLab(commands: CommandRunner, count: number) {
-  const folder = mkdtempSync(join(tmpdir(), 'bridges-'));
-  chmodSync(folder, 0o711);
+  const directory = mkdtempSync(join(tmpdir(), 'bridges-'));
+  chmodSync(directory, 0o711);
   const spaceOf = (name: string): string => `mt-br${process.pid}-${name}`;
   const enter = (name: string): string => `--net=/run/netns/${spaceOf(name)}`;
   const run = (name: string, script: string): string =>
@@ -45,9 +45,9 @@ export function openBridgeLab(commands: CommandRunner, count: number) {
       name,
       `ip addr add 192.0.2.${number}/24 dev eth0; ip addr add 2001:db8::${number}/64 dev eth0; ip link set eth0 up`,
     );
-    const portsDirectory = join(folder, `${name}-ports`);
+    const portsDirectory = join(directory, `${name}-ports`);
     const driver = createBridgeDriver({
-      ...{ clock, portsDirectory, directory: join(folder, name) },
+      ...{ clock, portsDirectory, directory: join(directory, name) },
       commands: {
         run: (command, given) =>
           commands.run(
@@ -63,7 +63,7 @@ export function openBridgeLab(commands: CommandRunner, count: number) {
     return {
       name,
       plan,
-      listFiles: () => readdirSync(join(folder, name)),
+      listFiles: () => readdirSync(join(directory, name)),
       async keep(network: Network): Promise<void> {
         for (const step of await plan(network))
           await driver.apply(buildNetworkSpec(network, name), step, signal);
@@ -73,7 +73,7 @@ export function openBridgeLab(commands: CommandRunner, count: number) {
         for (const step of planNetworkRemoval(await driver.observe(spec, signal), spec.uid))
           await driver.apply(spec, step, signal);
       },
-      /** A namespace by the name of the card, whose `eth0` is up and has no IPv4 address yet. */
+      /** A namespace by the name of the NIC, whose `eth0` is up and has no IPv4 address yet. */
       async plug(network: Network, host: NetworkHost): Promise<void> {
         const spec = buildNetworkSpec(network, name);
         await driver.apply(spec, { action: 'putHost', host, network: spec }, signal);
@@ -97,7 +97,7 @@ export function openBridgeLab(commands: CommandRunner, count: number) {
     [Symbol.dispose](): void {
       for (const name of spaces)
         spawnSync('sh', ['-c', 'ip netns pids "$0" | xargs -r kill -9; ip netns delete "$0"', spaceOf(name)]);
-      rmSync(folder, { recursive: true, force: true });
+      rmSync(directory, { recursive: true, force: true });
     },
   };
 }

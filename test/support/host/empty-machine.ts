@@ -6,14 +6,14 @@ import type { NicSpec } from '../../../src/hostagent/device/driver.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
 import type { InstanceSpec } from '../../../src/hostagent/instance/driver.ts';
-import { planInstance, type InstanceWish } from '../../../src/hostagent/instance/plan.ts';
+import { planInstance, type DesiredInstance } from '../../../src/hostagent/instance/plan.ts';
 import { Monitor } from '../../../src/hostagent/instance/qemu/monitor.ts';
 import { neverAborted as signal } from '../build-objects.ts';
 import { createTestHost } from './test-host.ts';
 
 export const machineName = 'default_vm';
 export const machineLimits = { cpuCount: 1, memoryBytes: 128 * 2 ** 20, diskBytes: 2 * 2 ** 20 };
-export const machineCard: NicSpec & { readonly bridge: string } = {
+export const vmNic: NicSpec & { readonly bridge: string } = {
   type: 'nic',
   id: 'tap0',
   name: 'eth0',
@@ -42,17 +42,17 @@ export async function openEmptyMachine(hostName: string) {
     limits: machineLimits,
     machine: { hasSecureBoot: false, beginsEmpty: true },
   };
-  host.run('ip', 'link', 'add', machineCard.bridge, 'type', 'bridge');
-  await writeFile(join(places.ports, machineCard.id), '');
+  host.run('ip', 'link', 'add', vmNic.bridge, 'type', 'bridge');
+  await writeFile(join(places.ports, vmNic.id), '');
   await mkdir(rootfs, { recursive: true });
   const observe = () => driver.observe(name, signal);
   return {
     ...{ driver, host, monitor, observe, places, rootfs },
     readStatus: async () => (await monitor.read('query-status', signal))['status'],
     /** One round of the agent. */
-    async wish(changes: Partial<InstanceSpec> = {}, more: Partial<InstanceWish> = {}): Promise<void> {
+    async desired(changes: Partial<InstanceSpec> = {}, more: Partial<DesiredInstance> = {}): Promise<void> {
       const spec = { ...usual, ...changes };
-      const wish = {
+      const desired = {
         spec,
         isRunning: true,
         isFrozen: false,
@@ -60,7 +60,7 @@ export async function openEmptyMachine(hostName: string) {
         startNotBeforeMs: 0,
         ...more,
       };
-      for (const step of planInstance(wish, await observe(), clock.now()).steps) {
+      for (const step of planInstance(desired, await observe(), clock.now()).steps) {
         if (step.action === 'start') await driver.apply({ ...step, attachments: {} }, signal);
         else await driver.apply(step.action === 'plug' ? { ...step, attachments: [] } : step, signal);
       }

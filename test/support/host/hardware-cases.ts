@@ -48,7 +48,7 @@ async function plugNodes(device: InstanceDevice): Promise<void> {
   }
 }
 
-/** As the agent would. The kernel gives a new TPM 750 ms for an answer, which an emulated processor may miss. */
+/** As the agent would. The kernel gives a new TPM 750 ms for an answer, which an emulated CPU may miss. */
 function insist(step: InstanceStep): Promise<void> {
   return eventually(step.action, 120_000, () => instances.apply(step, signal));
 }

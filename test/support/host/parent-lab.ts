@@ -21,7 +21,7 @@ export function buildNetwork(name: string, spec: Network['spec']): Network {
   return { apiVersion, kind: 'Network', metadata: { name, uid: `uid-${name}` }, spec };
 }
 
-export function buildCard(
+export function buildNic(
   owner: string,
   network: Network,
   nic: Partial<InstanceDeviceNic> = {},
@@ -29,7 +29,7 @@ export function buildCard(
 ): ResolvedNic {
   const metadata = { name: owner, namespace: 'default', uid: owner };
   const instance: Instance = { apiVersion, kind: 'Instance', metadata, spec };
-  const card = resolveNic(
+  const nicInfo = resolveNic(
     instance,
     nic.name ?? 'eth0',
     { network: network.metadata.name, ...nic },
@@ -37,7 +37,7 @@ export function buildCard(
     undefined,
     'm1',
   );
-  return 'reason' in card ? assert.fail(card.message) : card;
+  return 'reason' in nicInfo ? assert.fail(nicInfo.message) : nicInfo;
 }
 
 /** What the agents do with the real drivers, step by step. `run` is a shell in the host's network. */
@@ -48,8 +48,8 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
   const nics = createNicDriver(host.networks, 'm1', () => Promise.resolve());
   const driverOf = ({ spec }: Network) => host.networks[spec.type] ?? assert.fail();
   const pidOf = async (name: string) => (await instances.observe(`default_${name}`, signal))?.pid ?? 0;
-  async function attach(card: ResolvedNic) {
-    const answer = await nics.attach(card, signal);
+  async function attach(nic: ResolvedNic) {
+    const answer = await nics.attach(nic, signal);
     return isTrouble(answer) ? assert.fail(answer.message) : answer;
   }
   const plugAttached = (
@@ -63,10 +63,10 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
     pidOf,
     attach,
     /** One pass of the network's agent. */
-    async keep(network: Network, ...cards: readonly ResolvedNic[]): Promise<void> {
+    async keep(network: Network, ...nicInfos: readonly ResolvedNic[]): Promise<void> {
       const [driver, spec] = [driverOf(network), buildNetworkSpec(network, 'm1')];
       const observed = await driver.observe(spec, signal);
-      const hosts = cards.map((card) => card.host);
+      const hosts = nicInfos.map((nic) => nic.host);
       for (const step of [
         ...planNetwork(spec, driver.render(spec), observed),
         ...planHosts(spec, hosts, observed),
@@ -75,15 +75,15 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
     },
     remove: (network: Network) =>
       driverOf(network).apply(buildNetworkSpec(network, 'm1'), { action: 'deleteNetwork' }, signal),
-    async start(owner: string, ...cards: readonly ResolvedNic[]): Promise<void> {
+    async start(owner: string, ...nicInfos: readonly ResolvedNic[]): Promise<void> {
       const name = `default_${owner}`;
       const from = { kind: 'image', digest: `sha256:${'0'.repeat(64)}`, image } as const;
       await storage.dir.apply(pool, { action: 'createVolume', volume: { name, from } }, signal);
       const { rootfs = '' } =
         (await storage.dir.observe(pool, signal)).volumes.find((one) => one.name === name) ?? {};
-      // Its cards get their addresses by hand, which a DHCP client that starts a moment later would take away.
+      // Its NICs get their addresses by hand, which a DHCP client that starts a moment later would take away.
       execFileSync('sed', ['-i', '/udhcpc/d', join(rootfs, 'etc/inittab')]);
-      const devices = cards.map(({ spec }) => spec);
+      const devices = nicInfos.map(({ spec }) => spec);
       const spec = {
         name,
         uid: owner,
@@ -96,12 +96,12 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
       };
       await instances.apply({ action: 'define', spec }, signal);
       const attached = await Promise.all(
-        cards.map(async (card) => [card.spec.id, await attach(card)] as const),
+        nicInfos.map(async (nic) => [nic.spec.id, await attach(nic)] as const),
       );
       await instances.apply({ action: 'start', name, attachments: Object.fromEntries(attached) }, signal);
     },
     plugAttached,
-    plug: async (owner: string, card: ResolvedNic) => plugAttached(owner, card, await attach(card)),
+    plug: async (owner: string, nic: ResolvedNic) => plugAttached(owner, nic, await attach(nic)),
     unplug: (owner: string, { spec }: ResolvedNic) =>
       instances.apply({ action: 'unplug', name: `default_${owner}`, device: spec }, signal),
     kill: (owner: string) => instances.apply({ action: 'kill', name: `default_${owner}` }, signal),
@@ -110,7 +110,7 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
       execFileSync('nsenter', ['-t', `${await pidOf(owner)}`, '-n', 'sh', '-ec', script], {
         encoding: 'utf8',
       }),
-    /** All that cards and their networks could leave behind. */
+    /** All that NICs and their networks could leave behind. */
     takeStock: (): readonly string[] => [
       ...run(
         `ip -o link | awk '{ sub(/@.*/, "", $2); print $2, $5 }' | sort

@@ -6,7 +6,7 @@ import { npmScript } from '../../../scripts/root.ts';
 
 const tree = path.join(import.meta.dirname, '..', '..', '..', 'build', 'arm64');
 
-/** A folder with `node`, its libraries and `busybox` for aarch64; fetched once, and installed nowhere. */
+/** A directory with `node`, its libraries and `busybox` for aarch64; fetched once, and installed nowhere. */
 export async function provideArmTree(): Promise<string> {
   if (existsSync(tree)) return tree;
   const draft = `${tree}.new`;

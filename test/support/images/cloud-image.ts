@@ -5,10 +5,10 @@ import path from 'node:path';
 import { installDebian } from '../../../scripts/lab/debian-tree.ts';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 
-const folder = path.join(import.meta.dirname, '..', '..', '..', 'build', 'images');
+const directory = path.join(import.meta.dirname, '..', '..', '..', 'build', 'images');
 const rootId = '0b7c1a52-6e0d-4c53-9d0e-3f5a8c1e7a01';
 const espId = '0b7c1a52-6e0d-4c53-9d0e-3f5a8c1e7a15';
-// For an emulated processor on a busy host.
+// For an emulated CPU on a busy host.
 const patience = 'no_timer_check cryptomgr.notests systemd.default_timeout_start_sec=900';
 
 const script = `
@@ -61,14 +61,14 @@ qemu-img convert -c -o compression_type=zstd -f raw -O qcow2 disk image
  */
 export async function provideCloudImage(packages: readonly string[] = []): Promise<string> {
   const file = path.join(
-    folder,
+    directory,
     `cloud-${createHash('sha256')
       .update(script + packages.join())
       .digest('hex')
       .slice(0, 12)}.qcow2`,
   );
   if (existsSync(file)) return file;
-  await mkdir(folder, { recursive: true });
+  await mkdir(directory, { recursive: true });
   const work = await mkdtemp(`${file}.building-`);
   try {
     await installDebian('bookworm', path.join(work, 'root'), ['ca-certificates']);

@@ -14,7 +14,7 @@ async function run(): Promise<void> {
           asking.name === 'refused'
             ? Promise.reject(new Error('the operator declined'))
             : Promise.resolve(`token of ${asking.name} at ${asking.address}`),
-        tell: (line) => {
+        report: (line) => {
           console.log(line);
         },
       },

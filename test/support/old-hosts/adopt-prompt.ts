@@ -36,14 +36,12 @@ export function useAdopt(cluster: () => TestCluster, old: () => OldDaemon) {
   };
 }
 
-const cardScript = `cat /sys/class/net/eth0/address; ip -4 -o address show eth0 | grep -o 'inet [0-9.]*'`;
+const nicScript = `cat /sys/class/net/eth0/address; ip -4 -o address show eth0 | grep -o 'inet [0-9.]*'`;
 
 /** Its MAC and IPv4 address, as soon as it has both. */
-export function readCard(
-  run: (script: string) => Promise<string>,
-): Promise<{ mac: string; address: string }> {
+export function readNic(run: (script: string) => Promise<string>): Promise<{ mac: string; address: string }> {
   return eventually('an address', 60_000, async () => {
-    const [, mac, address] = /^(\S+)\s+inet (\S+)$/.exec(await run(cardScript)) ?? [];
+    const [, mac, address] = /^(\S+)\s+inet (\S+)$/.exec(await run(nicScript)) ?? [];
     assert(mac !== undefined && address !== undefined);
     return { mac, address };
   });

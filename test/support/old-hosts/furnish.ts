@@ -34,11 +34,11 @@ export async function furnish(daemons: readonly OldDaemon[], bridgeAddress = '10
   await importBusybox(first);
 }
 
-/** A new btrfs at a folder below the lab's directory, with which it goes. A daemon sees it if it starts afterwards. */
-export async function mountBtrfs(folder: string, size = '2G'): Promise<void> {
-  const file = `${folder}.img`;
-  await mkdir(folder, { recursive: true });
+/** A new btrfs at a directory below the lab's directory, with which it goes. A daemon sees it if it starts afterwards. */
+export async function mountBtrfs(directory: string, size = '2G'): Promise<void> {
+  const file = `${directory}.img`;
+  await mkdir(directory, { recursive: true });
   await runCommand('truncate', ['--size', size, file]);
   await runCommand('mkfs.btrfs', ['--quiet', file]);
-  await runCommand('mount', ['-o', 'loop,user_subvol_rm_allowed', file, folder]);
+  await runCommand('mount', ['-o', 'loop,user_subvol_rm_allowed', file, directory]);
 }

@@ -14,7 +14,7 @@ import { findOldPrograms, type OldKind, type OldPrograms } from './old-programs.
 /**
  * LXD or Incus on a test host. It shares the host's network with musterd, and has mounts and processes of its own:
  *
- * - `socket` and `directory` are the same paths for the test and for the daemon, as is all of the temporary folder.
+ * - `socket` and `directory` are the same paths for the test and for the daemon, as is all of the temporary directory.
  * - What the daemon mounts (a pool in a loop file, the disk of a running container) shows only below `/proc/PID/root`, as with
  *   LXD's snap. The kernel tells the socket's peer by its pid outside, so that this path works from the test.
  * - A pid in the API's answers, such as `environment.server_pid`, counts inside, and means another process outside.
@@ -27,7 +27,7 @@ export interface OldDaemon extends AsyncDisposable {
   readonly socket: string;
   /** `host:port` for `core.https_address`, beside musterd's port. Nothing listens there until it is set. */
   readonly address: string;
-  /** A script named `lxc` or `incus`, alone in its folder, that asks this daemon. */
+  /** A script named `lxc` or `incus`, alone in its directory, that asks this daemon. */
   readonly clientProgram: string;
   /** Runs `lxc` or `incus`; a failure is an error with what it printed. */
   client(...args: readonly string[]): Promise<string>;

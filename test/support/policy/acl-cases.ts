@@ -159,7 +159,7 @@ export const aclScenes: readonly AclScene[] = [
       buildAcl('shop/named', { priority: 10, ingress: { rules: [{ action: 'Drop', from: [team('ops')] }] } }),
       buildAcl('shop/rest', { instanceSelector: {}, ingress: {} }),
     ],
-    cardAcls: { db: ['named'] },
+    nicAcls: { db: ['named'] },
     cases: cases(
       ['outside', 'web', 'tcp/22', 'passes'],
       ['outside', 'web', 'tcp6/22', 'rejected'],
@@ -205,7 +205,7 @@ export const aclScenes: readonly AclScene[] = [
   },
   {
     name: 'what is missing',
-    cardAcls: { rival: ['nope'] },
+    nicAcls: { rival: ['nope'] },
     acls: [
       buildAcl('shop/nope', { ingress: { defaultAction: 'Allow' } }),
       buildAcl('shop/db', {

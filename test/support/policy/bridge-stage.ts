@@ -97,7 +97,7 @@ export class BridgeStage {
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  /** As after a restart of musterd, before it has gone through its cards. */
+  /** As after a restart of musterd, before it has gone through its NICs. */
   restartDrivers(): void {
     for (const member of this.#members) {
       const [program = '', ...enter] = this.#enter(member);
@@ -119,7 +119,7 @@ export class BridgeStage {
   }
 
   async apply(objects: PolicyObjects, forwards: readonly NetworkForward[] = []): Promise<void> {
-    for (const player of players) await this.#putHost(player, objects.cardAcls?.[player]);
+    for (const player of players) await this.#putHost(player, objects.nicAcls?.[player]);
     await this.putPolicies(objects, forwards);
   }
 
@@ -129,19 +129,19 @@ export class BridgeStage {
       spec: { ...this.#network.spec, acls: [...(objects.networkAcls ?? [])] },
     };
     const ports =
-      this.#members.length === 1 ? [] : players.map((one) => buildPort(one, objects.cardAcls?.[one]));
+      this.#members.length === 1 ? [] : players.map((one) => buildPort(one, objects.nicAcls?.[one]));
     const world = { ...castSources(objects), forwards, ports };
     for (const [member, driver] of this.#drivers)
       await driver.putPolicies?.(
         this.#spec(member),
-        (cards) => planPolicies(network, cards, { ...world, memberName: member }),
+        (nics) => planPolicies(network, nics, { ...world, memberName: member }),
         signal,
       );
   }
 
-  /** As when its card is about to be plugged into another network. */
+  /** As when its NIC is about to be plugged into another network. */
   async release(player: Player): Promise<void> {
-    await this.#drivers.get(this.#memberOf(player))?.releaseCard?.(player, 'other', signal);
+    await this.#drivers.get(this.#memberOf(player))?.releaseNic?.(player, 'other', signal);
   }
 
   async deleteNetwork(): Promise<void> {

@@ -4,12 +4,12 @@ import type { NetworkForward } from '../../../src/api/generated/network-forward.
 import { musterApiVersion } from '../../../src/api/meta.ts';
 import { parseKey } from '../../../src/api/resource.ts';
 import type { PolicySources } from '../../../src/api/policy/compile-policy.ts';
-import type { PolicyCard } from '../../../src/api/policy/compiled-policy.ts';
+import type { PolicyNic } from '../../../src/api/policy/compiled-policy.ts';
 
 /** The network that the table of ACL cases is about. */
 export const castNetwork = { ipv4: '10.77.0.1/24', ipv6: 'fd77::1/64' } as const;
 
-/** Its instances, each with one card. `member` counts from 1: web and db share a bridge, the others are elsewhere. */
+/** Its instances, each with one NIC. `member` counts from 1: web and db share a bridge, the others are elsewhere. */
 export const cast = {
   web: play('shop', { app: 'web' }, 1, 11),
   db: play('shop', { app: 'db' }, 1, 12),
@@ -41,23 +41,23 @@ export interface PolicyObjects {
   readonly addressSets?: readonly NetworkAddressSet[];
   /** The Network's `spec.acls`. */
   readonly networkAcls?: readonly string[];
-  /** The `acls` of the instances' cards. */
-  readonly cardAcls?: Readonly<Partial<Record<Player, readonly string[]>>>;
+  /** The `acls` of the instances' NICs. */
+  readonly nicAcls?: Readonly<Partial<Record<Player, readonly string[]>>>;
 }
 
-/** The id of each card is the name of its instance. */
-export function castCards(cardAcls: PolicyObjects['cardAcls'] = {}): readonly PolicyCard[] {
+/** The id of each NIC is the name of its instance. */
+export function castNics(nicAcls: PolicyObjects['nicAcls'] = {}): readonly PolicyNic[] {
   return players.map((name) => {
     const { namespace, labels, ipv4, ipv6, linkLocal } = cast[name];
     const addresses = { addresses: [ipv4, ipv6], otherAddresses: [linkLocal] };
-    return { id: name, instance: name, namespace, labels, acls: cardAcls[name] ?? [], ...addresses };
+    return { id: name, instance: name, namespace, labels, acls: nicAcls[name] ?? [], ...addresses };
   });
 }
 
 export function castSources(objects: PolicyObjects): PolicySources {
-  const { acls, addressSets = [], networkAcls = [], cardAcls } = objects;
+  const { acls, addressSets = [], networkAcls = [], nicAcls } = objects;
   return {
-    ...{ acls, networkAcls, cards: castCards(cardAcls) },
+    ...{ acls, networkAcls, nics: castNics(nicAcls) },
     getAddressSet: (namespace, name) =>
       addressSets.find(({ metadata }) => metadata.namespace === namespace && metadata.name === name),
     getNamespaceLabels: (namespace) => castNamespaces[namespace],

@@ -1,4 +1,4 @@
-/** When the processors of a machine ran, by the wall clock, from its qemu.log. The last run may have no end. */
+/** When the CPUs of a machine ran, by the wall clock, from its qemu.log. The last run may have no end. */
 export function parseMachineRuns(
   log: string,
 ): readonly { readonly fromMs: number; readonly untilMs: number | undefined }[] {

@@ -24,7 +24,7 @@ export function readUptimeMs(): number {
 
 /**
  * Asks the kernel, and no member, when the containers of a lab run: from the start of the first process to the last look that
- * found it. A virtual machine runs while its QEMU says so in its log. `directory` holds the data directories of the members.
+ * found it. A VM runs while its QEMU says so in its log. `directory` holds the data directories of the members.
  */
 export function watchRuns(directory: string): RunWatcher {
   const runs: Run[] = [];
@@ -76,10 +76,10 @@ interface MachineHome extends Pick<Run, 'member' | 'name'> {
 }
 
 function listMachines(directory: string): readonly MachineHome[] {
-  const list = (folder: string): readonly string[] => attempt(() => readdirSync(folder)) ?? [];
+  const list = (dir: string): readonly string[] => attempt(() => readdirSync(dir)) ?? [];
   return list(directory).flatMap((member) => {
-    const folder = path.join(directory, member, 'machines');
-    return list(folder).map((name) => ({ member, name, home: path.join(folder, name) }));
+    const dir = path.join(directory, member, 'machines');
+    return list(dir).map((name) => ({ member, name, home: path.join(dir, name) }));
   });
 }
 
@@ -115,10 +115,12 @@ function identify(pid: string, directory: string): Run | 'notYet' | 'other' {
   // Until it runs the instance's init it is a copy of liblxc's monitor, and the start may still fail.
   if (fromMs === undefined || read(`/proc/${pid}/comm`) === read(`/proc/${parent}/comm`)) return 'notYet';
   const [, base, name = ''] = /(muster\/\w+)\/([^/]+)\/payload/.exec(read(`/proc/${pid}/cgroup`)) ?? [];
-  const folderOf = (member: string): string => path.join(directory, member, 'instances');
-  const member = attempt(() => readdirSync(directory))?.find((one) => cgroupBaseOf(folderOf(one)) === base);
+  const directoryOf = (member: string): string => path.join(directory, member, 'instances');
+  const member = attempt(() => readdirSync(directory))?.find(
+    (one) => cgroupBaseOf(directoryOf(one)) === base,
+  );
   if (member === undefined) return 'other';
-  const uid = readUid(path.join(folderOf(member), name));
+  const uid = readUid(path.join(directoryOf(member), name));
   return uid === undefined ? 'notYet' : { uid, name, member, fromMs, untilMs: fromMs };
 }
 

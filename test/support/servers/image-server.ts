@@ -139,6 +139,6 @@ function readOrNothing(path: string): Buffer | undefined {
   try {
     return readFileSync(path);
   } catch {
-    return undefined; // a folder, or nothing
+    return undefined; // a directory, or nothing
   }
 }

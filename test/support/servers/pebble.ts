@@ -6,14 +6,14 @@ import { connect } from 'node:tls';
 import { onHostOf } from '../../../scripts/lab/member-process.ts';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import type { LabMember } from '../../../scripts/lab/spec.ts';
-import { acmeHooksFolder } from '../../../src/api/cluster/acme.ts';
+import { acmeHooksDirectory } from '../../../src/api/cluster/acme.ts';
 import { createAuthority, signMemberCertificate } from '../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../../../src/membership/pki/keys.ts';
 import { sendContent } from '../../../src/runtime/send-content.ts';
 import { text } from 'node:stream/consumers';
 import { eventually } from '../eventually.ts';
 
-/** Let's Encrypt's authority for tests, with a name server of its own. */
+/** Let's Encrypt's CA for tests, with a name server of its own. */
 export interface Pebble extends AsyncDisposable {
   /** For `spec.acme`. */
   readonly settings: {
@@ -93,8 +93,8 @@ export async function startPebble({ host, directory, validitySeconds }: PebbleOp
         'what=set-txt; [ "$1" = present ] || what=clear-txt',
         `exec ${post('$what').join(' ')} "{\\"host\\": \\"$2\\", \\"value\\": \\"$3\\"}"\n`,
       ];
-      await mkdir(path.join(dataDirectory, acmeHooksFolder), { recursive: true, mode: 0o700 });
-      await writeFile(path.join(dataDirectory, acmeHooksFolder, name), lines.join('\n'), { mode: 0o700 });
+      await mkdir(path.join(dataDirectory, acmeHooksDirectory), { recursive: true, mode: 0o700 });
+      await writeFile(path.join(dataDirectory, acmeHooksDirectory, name), lines.join('\n'), { mode: 0o700 });
       return file('calls');
     },
     [Symbol.asyncDispose]: () => running.disposeAsync(),

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { formatTarHeader, tarEnd, tarPadding } from '../../../src/base/tar.ts';
 
-/** One entry of a layer. A name that ends with a slash is a folder. */
+/** One entry of a layer. A name that ends with a slash is a directory. */
 export interface LayerEntry {
   readonly name: string;
   readonly content?: Buffer | string;
@@ -167,12 +167,12 @@ function formatEntry({
 }: LayerEntry): readonly Uint8Array[] {
   const bytes = Buffer.from(content);
   const header = Buffer.from(formatTarHeader({ name, sizeBytes: bytes.length }, Date.UTC(2026, 0)));
-  const isFolder = name.endsWith('/');
+  const isDirectory = name.endsWith('/');
   const octal = (value: number, at: number): number => header.write(value.toString(8).padStart(7, '0'), at);
-  octal(mode ?? (isFolder ? 0o755 : 0o644), 100);
+  octal(mode ?? (isDirectory ? 0o755 : 0o644), 100);
   for (const at of [108, 116]) octal(owner, at);
   for (const at of [329, 337]) octal(isDevice ? 1 : 0, at);
-  header.write(String([true, hardlink, symlink, isDevice, false, isFolder].findLastIndex(Boolean)), 156);
+  header.write(String([true, hardlink, symlink, isDevice, false, isDirectory].findLastIndex(Boolean)), 156);
   header.write(symlink ?? hardlink ?? '', 157);
   header.fill(' ', 148, 156);
   header.write(

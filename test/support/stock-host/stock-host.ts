@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { describeTestFolder } from '../../../scripts/lab/checkout.ts';
+import { describeTestDirectory } from '../../../scripts/lab/checkout.ts';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { runCommand, tryCommand } from '../../../scripts/lab/run-command.ts';
 import { kubectlPath } from '../cluster.ts';
@@ -31,7 +31,7 @@ const kernelFlags = [
 
 /** A Debian 13 server in QEMU, with two CPUs. Its only neighbor is a network namespace that leads nowhere. */
 export class StockHost {
-  readonly directory = describeTestFolder('stock');
+  readonly directory = describeTestDirectory('stock');
   readonly #namespace = path.basename(this.directory);
   #qemu: ChildProcess | undefined;
 

@@ -28,12 +28,12 @@ export function useImports(cluster: () => TestCluster) {
     sh: (script: string) => runCommand('sh', ['-ec', `cd "$0"; ${script}`, at()], { timeoutMs: 120_000 }),
     /** Where the files of an instance are on the member. */
     findRoot: async (name: string, pool = 'fast'): Promise<string> => {
-      const folder = path.join(cluster().lab.member(1).dataDirectory, 'pools', pool, 'instances');
-      const found = (await readdir(folder)).filter((entry) =>
+      const directory = path.join(cluster().lab.member(1).dataDirectory, 'pools', pool, 'instances');
+      const found = (await readdir(directory)).filter((entry) =>
         new RegExp(`^default_${name}_[^.@]*$`).test(entry),
       );
-      assert.equal(found.length, 1, String(await readdir(folder)));
-      return path.join(folder, ...found, 'rootfs');
+      assert.equal(found.length, 1, String(await readdir(directory)));
+      return path.join(directory, ...found, 'rootfs');
     },
     /** `work` gets the environment for `muster`. No object, temporary file or loop device of it may stay. */
     leavesNothing: async (work: (env: NodeJS.ProcessEnv) => Promise<void>): Promise<void> => {

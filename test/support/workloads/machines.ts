@@ -8,7 +8,7 @@ import { runMuster } from '../clients/run-muster.ts';
 import type { TestCluster } from '../cluster.ts';
 import { eventually } from '../eventually.ts';
 
-/** An emulated processor on a busy machine. */
+/** An emulated CPU on a busy machine. */
 export const bootMs = 300_000;
 
 /** As "guest", from the file guest.qcow2 in the cluster's directory. */

@@ -42,7 +42,7 @@ export async function launchDiarist(
 
 /** What the hosts have of an instance or a volume, as `member/folder/entry`. */
 export async function findTraces(cluster: TestCluster, name: string): Promise<readonly string[]> {
-  const folders = [
+  const directories = [
     'instances',
     'machines',
     'records/instances',
@@ -54,10 +54,10 @@ export async function findTraces(cluster: TestCluster, name: string): Promise<re
   ];
   const found: string[] = [];
   for (const member of await cluster.lab.listMembers()) {
-    for (const folder of folders) {
-      const entries = await listDirectory(path.join(member.dataDirectory, folder));
+    for (const directory of directories) {
+      const entries = await listDirectory(path.join(member.dataDirectory, directory));
       const own = entries.filter((entry) => new RegExp(`default_${name}(_|$)`).test(entry));
-      found.push(...own.map((entry) => `${member.name}/${folder}/${entry}`));
+      found.push(...own.map((entry) => `${member.name}/${directory}/${entry}`));
     }
   }
   return found;

@@ -21,7 +21,7 @@ export interface Guest {
   runOurs(...command: readonly string[]): Promise<CommandResult>;
 }
 
-export interface GuestWish {
+export interface DesiredGuest {
   readonly name: string;
   readonly namespace?: string;
   readonly member: string;
@@ -47,7 +47,7 @@ export async function applyNetwork(
   });
 }
 
-export function buildGuest({ name, namespace = 'default', member, nic }: GuestWish): Instance {
+export function buildGuest({ name, namespace = 'default', member, nic }: DesiredGuest): Instance {
   const devices = {
     root: { type: 'disk', disk: { path: '/', pool: 'local' } },
     eth0: { type: 'nic', nic },
@@ -57,18 +57,18 @@ export function buildGuest({ name, namespace = 'default', member, nic }: GuestWi
 }
 
 /** Answers when each runs on its member and has an address. */
-export async function launchGuests<const Wishes extends readonly GuestWish[]>(
+export async function launchGuests<const DesiredNetworks extends readonly DesiredGuest[]>(
   cluster: TestCluster,
-  wishes: Wishes,
+  requests: DesiredNetworks,
 ) {
-  await cluster.apply(buildList(wishes.map(buildGuest)));
-  const guests = await Promise.all(wishes.map((wish) => findGuest(cluster, wish)));
-  return guests as { [Index in keyof Wishes]: Guest }; // one for each
+  await cluster.apply(buildList(requests.map(buildGuest)));
+  const guests = await Promise.all(requests.map((desired) => findGuest(cluster, desired)));
+  return guests as { [Index in keyof DesiredNetworks]: Guest }; // one for each
 }
 
 export function findGuest(
   cluster: TestCluster,
-  { name, namespace = 'default', member, ownAddress }: Omit<GuestWish, 'nic'>,
+  { name, namespace = 'default', member, ownAddress }: Omit<DesiredGuest, 'nic'>,
 ): Promise<Guest> {
   return eventually(`${name} on ${member}`, 90_000, async () => {
     const instance = await cluster.get(instances, name, { namespace });
@@ -109,7 +109,7 @@ export function untilReaches(from: Guest, to: string, timeoutMs = 20_000): Promi
 export async function addNamespace(cluster: TestCluster, namespace: string): Promise<void> {
   await cluster.kubectl(['create', 'namespace', namespace]);
   const [from = '', to = ''] = ['default', namespace].map(
-    (folder) => `${cluster.lab.member(1).dataDirectory}/import/${folder}`,
+    (directory) => `${cluster.lab.member(1).dataDirectory}/import/${directory}`,
   );
   await tryCommand('cp', ['-rT', from, to]);
   await cluster.apply({ ...buildImage('busybox'), metadata: { name: 'busybox', namespace } });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { judgeQuorum } from '../../../src/api/placement/evacuation.ts';
+import { evaluateQuorum } from '../../../src/api/placement/evacuation.ts';
 import { buildCondition, buildMember } from '../../support/build-objects.ts';
 
 /** `V` voter, `-` spare; `!` offline, `e` evacuated, `c` control plane. */
@@ -14,11 +14,11 @@ function build(word: string, index: number) {
 }
 
 describe('api/evacuation: whether the first member can be spared', () => {
-  const judge = (words: string) => judgeQuorum('n0', words.split(' ').map(build)).problem;
+  const evaluate = (words: string) => evaluateQuorum('n0', words.split(' ').map(build)).problem;
   for (const words of ['V V V', 'V -', 'V V -e', 'V V V! -', 'V! V V', '- V V V!', 'V V V V V!']) {
-    it(`yes: ${words}`, () => assert.equal(judge(words), undefined));
+    it(`yes: ${words}`, () => assert.equal(evaluate(words), undefined));
   }
   for (const words of ['V', 'V -e', '- Ve', 'V V V!', 'Vc Vc V!c -', 'V V V V! V!']) {
-    it(`no: ${words}`, () => assert.match(judge(words) ?? '', /no quorum without n0/));
+    it(`no: ${words}`, () => assert.match(evaluate(words) ?? '', /no quorum without n0/));
   }
 });

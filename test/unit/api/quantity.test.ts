@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { formatBytes, parseBytes, QuantityError, sayBytes } from '../../../src/api/formats/quantity.ts';
+import { formatBytes, parseBytes, QuantityError, humanizeBytes } from '../../../src/api/formats/quantity.ts';
 
 describe('api/quantity', () => {
   const good = [
@@ -52,7 +52,7 @@ describe('api/quantity', () => {
   }
 
   it('rounds for people, and always names the unit', () => {
-    assert.deepEqual([0, 451, 1_024, 881_340, 2 ** 30 + 1].map(sayBytes), [
+    assert.deepEqual([0, 451, 1_024, 881_340, 2 ** 30 + 1].map(humanizeBytes), [
       '0B',
       '451B',
       '1.0KiB',

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import {
   finalAnnotation,
-  judgeModes,
-  judgePromotion,
+  evaluateModes,
+  evaluatePromotion,
   standbySinceAnnotation,
   type OtherNamespace,
 } from '../../../src/api/link/replica.ts';
@@ -23,7 +23,7 @@ describe('api/replica', () => {
   ] as const;
   for (const [local, remote, isRestore, want] of runs) {
     it(`judges a ${isRestore ? 'restore' : 'run'} of ${local ?? 'no mode'} with ${remote ?? 'no mode'}`, () => {
-      assert.match(judgeModes({ local, remote, isRestore }, 'b') ?? '', want);
+      assert.match(evaluateModes({ local, remote, isRestore }, 'b') ?? '', want);
     });
   }
 
@@ -67,7 +67,7 @@ describe('api/replica', () => {
   for (const [name, other, want] of promotions) {
     it(`at a promotion ${name}`, () => {
       assert.match(
-        judgePromotion({
+        evaluatePromotion({
           mode: 'standby',
           since: 't2',
           isTarget: false,

@@ -1,14 +1,19 @@
 import assert from 'node:assert/strict';
 
-import type { Saying } from '../../../src/api/conditions.ts';
+import type { ConditionText } from '../../../src/api/conditions.ts';
 import { recheckStalledMs, reportCondition, type Reporting } from '../../../src/api/report-condition.ts';
 
-const fine: Saying = { status: 'True', reason: 'Ready', message: '' };
-const busy: Saying = { status: 'False', reason: 'Creating', message: 'waiting for n2' };
-const lost: Saying = { status: 'False', reason: 'NotFound', message: 'no such image', isStalled: true };
+const fine: ConditionText = { status: 'True', reason: 'Ready', message: '' };
+const busy: ConditionText = { status: 'False', reason: 'Creating', message: 'waiting for n2' };
+const lost: ConditionText = {
+  status: 'False',
+  reason: 'NotFound',
+  message: 'no such image',
+  isStalled: true,
+};
 
 /** What is said, for which generation, after how many seconds. */
-type Said = readonly [saying: Saying, generation: number, seconds: number];
+type Said = readonly [saying: ConditionText, generation: number, seconds: number];
 
 function report(said: readonly Said[]): Reporting {
   const status: Reporting = {};

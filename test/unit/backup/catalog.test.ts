@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { labelFormat, type BackupLabel } from '../../../src/backup/backup-index.ts';
-import { chooseBackup, listExpired, splitBackupFolder } from '../../../src/backup/catalog.ts';
+import { chooseBackup, listExpired, splitBackupDirectory } from '../../../src/backup/catalog.ts';
 import { listWanted } from '../../../src/backup/list-wanted.ts';
 import { buildImage, buildInstance, buildVolume } from '../../support/build-objects.ts';
 
@@ -16,14 +16,14 @@ function buildLabels(letters: string): readonly BackupLabel[] {
 
 describe('backup: the folder of one', () => {
   const id = 'nightly-20260102-030000-0a1b2c';
-  for (const [folder, place] of [
+  for (const [directory, place] of [
     [`/mnt/backups/${id}/`, '/mnt/backups'],
     [id, process.cwd()],
     [`https://s3.example.org/bucket/${id}`, 'https://s3.example.org/bucket'],
     ['/mnt/backups', undefined],
   ] as const)
-    it(`${folder} lies in ${place}`, () =>
-      assert.deepEqual(splitBackupFolder(folder), place && { place, id }));
+    it(`${directory} lies in ${place}`, () =>
+      assert.deepEqual(splitBackupDirectory(directory), place && { place, id }));
 });
 
 describe('backup: retention', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { BackupSchedule, BackupScheduleStatus } from '../../../src/api/generated/backup-schedule.ts';
 import { labelFormat } from '../../../src/backup/backup-index.ts';
 import { planSchedule, reportRestored, reportRun } from '../../../src/backup/plan-schedule.ts';
-import { judgeBackups } from '../../../src/cli/doctor/judge-upkeep.ts';
+import { evaluateBackups } from '../../../src/cli/doctor/evaluate-upkeep.ts';
 
 const at = (day: number, time = '12:00'): string => `2026-01-0${day}T${time}:00Z`;
 const nowMs = Date.parse(at(5));
@@ -65,11 +65,11 @@ describe('backup: a schedule', () => {
       [status.running, status.lastComplete, status.overdueAt],
       [undefined, lastComplete, at(6, '03:00')],
     );
-    const judge = (ms: number) =>
-      judgeBackups([build({}, status)], ms).map(({ state, message }) => `${state}: ${message}`);
-    assert.deepEqual(judge(nowMs), [
+    const evaluate = (ms: number) =>
+      evaluateBackups([build({}, status)], ms).map(({ state, message }) => `${state}: ${message}`);
+    assert.deepEqual(evaluate(nowMs), [
       `warning: the newest complete backup is from ${at(4, '03:00')}; old: disk full`,
     ]);
-    assert.match(judge(Date.parse(at(6))).join(), /^bad: overdue/);
+    assert.match(evaluate(Date.parse(at(6))).join(), /^bad: overdue/);
   });
 });

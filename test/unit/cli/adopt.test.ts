@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { chooseGroups, sayGroup } from '../../../src/cli/adopt/choose-groups.ts';
+import { chooseGroups, describeGroup } from '../../../src/cli/adopt/choose-groups.ts';
 import { configAsItWas, keepAndChange } from '../../../src/cli/adopt/kept-config.ts';
 import { locateOriginal, readIdBase } from '../../../src/cli/adopt/locate-original.ts';
 import { createNames, parseMapFlags } from '../../../src/cli/adopt/names.ts';
@@ -59,7 +59,7 @@ const using = (...volumes: string[]): LxdDevices =>
 const volume = (name: string, location = 'n1') => ({ name, pool: 'p', location });
 
 describe('cli: planning an adoption', () => {
-  const card = { eth0: { type: 'nic', network: 'lxdbr0' } };
+  const nic = { eth0: { type: 'nic', network: 'lxdbr0' } };
   const handedOver = { ...bridge, config: keepAndChange(bridge, { 'ipv4.address': 'none' }) };
   for (const [when, networks, borrows, name, spec] of [
     ['on the same host', [bridge], true, 'lxdbr0', /host-bridge/],
@@ -67,7 +67,7 @@ describe('cli: planning an adoption', () => {
     ['from another host', [bridge], false, 'lxdbr0', /10\.5\.0\.1/],
   ] as const) {
     it(`puts a card on ${name} ${when}`, () => {
-      const [web] = plan({ networks, instances: [instance('web', card)] }, borrows).instances;
+      const [web] = plan({ networks, instances: [instance('web', nic)] }, borrows).instances;
       assert.equal(web?.object.spec.devices?.['eth0']?.nic?.network, name);
       assert.match(JSON.stringify(web.needs.find(({ old }) => old.kind === 'network')?.object), spec);
     });
@@ -96,7 +96,11 @@ describe('cli: planning an adoption', () => {
         instance('far', {}, 'n2'),
       ],
     });
-    assert.deepEqual(chooseGroups(planned, [], server).map(sayGroup), ['a, c, b', 'alone', 'volume spare']);
+    assert.deepEqual(chooseGroups(planned, [], server).map(describeGroup), [
+      'a, c, b',
+      'alone',
+      'volume spare',
+    ]);
     assert.throws(() => chooseGroups(planned, ['a', 'b'], server), /name them all/);
     assert.throws(() => chooseGroups(planned, ['far'], server), /is on n2/);
   });
@@ -106,7 +110,7 @@ describe('cli: planning an adoption', () => {
       volumes: [volume('x', ''), volume('y', '')],
       instances: [instance('a', using('x')), instance('b', using('y'), 'n2')],
     });
-    assert.deepEqual(chooseGroups(planned, [], server).map(sayGroup), ['a']);
+    assert.deepEqual(chooseGroups(planned, [], server).map(describeGroup), ['a']);
   });
 
   it('grants one instance what it and its profiles have of the host, and no more', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { InstanceDevice } from '../../../src/api/generated/instance.ts';
-import { buildLaunchSpec, type LaunchWishes } from '../../../src/cli/instances/launch-spec.ts';
+import { buildLaunchSpec, type LaunchOptions } from '../../../src/cli/instances/launch-spec.ts';
 import { configChangeFor, readConfigKey } from '../../../src/cli/instances/instance-config.ts';
-import { judgeProgress } from '../../../src/api/instance/instance-progress.ts';
+import { classifyProgress } from '../../../src/api/instance/instance-progress.ts';
 import { buildCondition, buildInstance } from '../../support/build-objects.ts';
 
 const ofProfiles: Readonly<Record<string, InstanceDevice>> = {
@@ -10,7 +10,7 @@ const ofProfiles: Readonly<Record<string, InstanceDevice>> = {
 };
 
 describe('cli: muster launch', () => {
-  const cases: readonly (readonly [Partial<LaunchWishes>, object | RegExp])[] = [
+  const cases: readonly (readonly [Partial<LaunchOptions>, object | RegExp])[] = [
     [{}, {}],
     [
       { config: ['limits.cpu=2', 'limits.memory=1GiB', 'user.a=b=c', 'environment.X=1'] },
@@ -102,9 +102,9 @@ describe('cli: muster launch', () => {
     [{ device: ['root,io.cache=1'] }, /^--device root: the key "io.cache" is not supported by this release/],
     [{ device: ['root'] }, /write a name and its settings/],
   ];
-  for (const [wishes, want] of cases) {
-    it(JSON.stringify(wishes), () => {
-      const all = { config: [], device: [], profile: [], profiles: true, ...wishes };
+  for (const [requests, want] of cases) {
+    it(JSON.stringify(requests), () => {
+      const all = { config: [], device: [], profile: [], profiles: true, ...requests };
       const build = () => buildLaunchSpec('busybox', all, (name) => ofProfiles[name]);
       if (want instanceof RegExp) {
         assert.throws(build, (error: unknown) => error instanceof Error && want.test(error.message));
@@ -142,7 +142,10 @@ describe('cli: muster config', () => {
       keys.map((key) => readConfigKey(spec, key)),
       ['1Gi', '', 'b', '', ''],
     );
-    assert.throws(() => readConfigKey(spec, 'nonsense'), /an instance has no setting "nonsense"; valid keys: /);
+    assert.throws(
+      () => readConfigKey(spec, 'nonsense'),
+      /an instance has no setting "nonsense"; valid keys: /,
+    );
   });
 });
 
@@ -160,7 +163,7 @@ describe('cli: waiting for an instance', () => {
   for (const [what, observedGeneration, conditions, want] of cases) {
     it(what, () => {
       const instance = buildInstance('web', { status: { observedGeneration, conditions: [...conditions] } });
-      const progress = judgeProgress({ ...instance, metadata: { ...instance.metadata, generation: 2 } });
+      const progress = classifyProgress({ ...instance, metadata: { ...instance.metadata, generation: 2 } });
       assert.equal(progress.kind === 'done' ? 'done' : progress.message, want);
     });
   }

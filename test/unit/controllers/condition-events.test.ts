@@ -27,13 +27,13 @@ function createWorld() {
       const condition = buildCondition(type, said);
       const pool = buildPool('local', { uid: '1', status: { conditions: [condition] } });
       stored.set('local', pool);
-      events.tell(pool, [{ condition, isTrouble, isBookkeeping }]);
+      events.report(pool, [{ condition, isTrouble, isBookkeeping }]);
     },
     delete: () => stored.delete('local'),
     markDeleted: (type: string, said: Partial<Condition>): void => {
       const condition = buildCondition(type, said);
       const deletionTimestamp = '2026-01-01T00:00:00Z';
-      events.tell(buildPool('local', { uid: '1', deletionTimestamp }), [
+      events.report(buildPool('local', { uid: '1', deletionTimestamp }), [
         { condition, isTrouble: false, isBookkeeping: true },
       ]);
     },

@@ -90,13 +90,13 @@ describe('docs: the commands of a page', () => {
   }
 
   async function run(lines: readonly string[]): Promise<void> {
-    const folder = await mkdtemp(path.join(tmpdir(), 'muster-page-'));
+    const directory = await mkdtemp(path.join(tmpdir(), 'muster-page-'));
     const places = new Map([
       ['here', { launcher: [], variables: { AT: 'home' } }],
       ['n2', { launcher: ['env', 'HOST=n2'], variables: { AT: "n2's" } }],
     ]);
-    const terminal = { directory: path.join(folder, 'reader'), env: process.env, places };
-    await runPage(parse(lines), terminal).finally(() => rm(folder, { recursive: true }));
+    const terminal = { directory: path.join(directory, 'reader'), env: process.env, places };
+    await runPage(parse(lines), terminal).finally(() => rm(directory, { recursive: true }));
   }
 
   it('keeps files, variables and the folder from one command to the next', () =>

@@ -13,10 +13,10 @@ function open(mostAtOnce = 2) {
   const ends = new Map<string, (error?: Error) => void>();
   const workOn =
     (on: string): Work =>
-    (tell, signal) =>
+    (report, signal) =>
       new Promise((resolve, reject) => {
         begun.push(on);
-        tell('half');
+        report('half');
         ends.set(on, (error) => {
           if (error === undefined) resolve();
           else reject(error);

@@ -28,9 +28,12 @@ describe('manifests/git', () => {
       ['All', 'Instance', 'nevr', true],
       ['Nothing', 'ConfigMap', undefined, true],
     ] as const;
-    for (const [prune, kind, wish, want] of cases) {
-      it(`${want ? 'spares' : 'prunes'} a ${kind} that says ${wish ?? 'nothing'} under ${prune}`, () => {
-        assert.equal(isSpared({ prune }, build(kind, { annotations: { 'muster.dev/prune': wish } })), want);
+    for (const [prune, kind, desired, want] of cases) {
+      it(`${want ? 'spares' : 'prunes'} a ${kind} that says ${desired ?? 'nothing'} under ${prune}`, () => {
+        assert.equal(
+          isSpared({ prune }, build(kind, { annotations: { 'muster.dev/prune': desired } })),
+          want,
+        );
       });
     }
   });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { isRenewalDue, judgeExpiry } from '../../../src/reconcilers/certificate-expiry.ts';
+import { isRenewalDue, evaluateExpiry } from '../../../src/reconcilers/certificate-expiry.ts';
 
 const dayMs = 24 * 3_600_000;
 const endMs = Date.parse('2030-06-01T00:00:00Z');
@@ -15,7 +15,7 @@ describe('reconcilers: expiry of a certificate', () => {
   ];
   for (const { leftDays, status, reason } of cases) {
     it(`says ${reason} ${leftDays} days before the end`, () => {
-      const saying = judgeExpiry('it', endMs, endMs - leftDays * dayMs);
+      const saying = evaluateExpiry('it', endMs, endMs - leftDays * dayMs);
       assert.deepEqual([saying.status, saying.reason], [status, reason]);
       assert.match(saying.message, /2030-06-01/);
     });

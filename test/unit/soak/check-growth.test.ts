@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { judgeGrowth } from '../../soak/check-growth.ts';
+import { evaluateGrowth } from '../../soak/check-growth.ts';
 
 describe('soak: what counts as growth', () => {
   for (const [name, mebibytes, want] of [
@@ -8,7 +8,7 @@ describe('soak: what counts as growth', () => {
     ['a floor that rises', [100, 120, 140, 160, 180, 200], true],
   ] as const)
     it(`is ${want} of ${name}`, () => {
-      const verdicts = judgeGrowth(mebibytes.map((one) => ({ mebibytes: one, files: 40 })));
+      const verdicts = evaluateGrowth(mebibytes.map((one) => ({ mebibytes: one, files: 40 })));
       assert.deepEqual(
         verdicts.map(({ isGrowing }) => isGrowing),
         [want, false],

@@ -47,8 +47,8 @@ export async function buildExport(
       tarPadding(blob.size),
     );
   const save = async ({ metadata }: Snapshot, entry: string): Promise<ExportedDisk> => {
-    const tellSize = (bytes: number): void => showProgress(`${metadata.name}: ${formatSize(bytes)}`);
-    const { blob, headers } = await download(`${resourcePath(snapshots, metadata)}/content`, tellSize);
+    const reportSize = (bytes: number): void => showProgress(`${metadata.name}: ${formatSize(bytes)}`);
+    const { blob, headers } = await download(`${resourcePath(snapshots, metadata)}/content`, reportSize);
     add(entry, blob);
     return {
       digest: await digestOf(blob, showProgress),

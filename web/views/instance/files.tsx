@@ -29,8 +29,8 @@ interface Entry {
   readonly group: number;
 }
 
-/** What is there, if it is a folder. A file of any size can stand behind a link, and is not read. */
-async function listFolder(address: string): Promise<readonly Entry[] | 'file'> {
+/** What is there, if it is a directory. A file of any size can stand behind a link, and is not read. */
+async function listDirectory(address: string): Promise<readonly Entry[] | 'file'> {
   const response = await send(address);
   if (response.headers.get('muster-file-type') === 'directory') {
     const { entries } = (await response.json()) as { entries: Entry[] }; // see docs/reference/web-api.md
@@ -77,7 +77,7 @@ export function Files({ instance }: { readonly instance: Instance }) {
       if (isCurrent) answer.value = { ...found, path: here };
     };
     if (mayRead === true)
-      listFolder(addressOf(here)).then(
+      listDirectory(addressOf(here)).then(
         (value) => show({ value }),
         (error: unknown) => show({ error }),
       );
@@ -151,7 +151,7 @@ export function Files({ instance }: { readonly instance: Instance }) {
 }
 
 function askToDelete({ name, type }: Entry, path: string, address: string, onDone: () => void): void {
-  const isFolder = type === 'directory';
+  const isDirectory = type === 'directory';
   ask({
     title: `Delete ${path}?`,
     text: isFolder ? 'This permanently deletes the directory and its contents.' : 'This cannot be undone.',
@@ -163,7 +163,7 @@ function askToDelete({ name, type }: Entry, path: string, address: string, onDon
 }
 
 function askToUpload(
-  folder: string,
+  directory: string,
   findTarget: (name: string) => Promise<string>,
   onDone: () => void,
 ): void {

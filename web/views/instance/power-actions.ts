@@ -3,14 +3,14 @@ import { CircleStop, OctagonX, Pause, Play, RotateCw } from 'lucide';
 import { wantsRunning } from '../../../src/api/defaults.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
-import { findUnresolved, judgeStopBegun } from '../../../src/api/instance/instance-progress.ts';
+import { findUnresolved, evaluateStopBegun } from '../../../src/api/instance/instance-progress.ts';
 import { buildRunPatch } from '../../../src/api/instance/run-patch.ts';
 import { mergePatch, waitFor } from '../../api/write.ts';
 import { commandFor } from '../../objects/actions.tsx';
 import { changeAll, forEach, nameAll } from '../../objects/change.ts';
 import type { Action } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
-import { tell } from '../../widgets/toasts.tsx';
+import { report } from '../../widgets/toasts.tsx';
 
 const usual = { right: { verb: 'patch' }, isForMany: true };
 
@@ -35,7 +35,7 @@ async function restart(instance: Instance): Promise<void> {
   addEventListener('beforeunload', hold);
   try {
     await mergePatch(instances, instance, buildRunPatch(instance, false));
-    await waitFor(instances, instance, (now) => judgeStopBegun(now).kind === 'done' || undefined);
+    await waitFor(instances, instance, (now) => evaluateStopBegun(now).kind === 'done' || undefined);
   } finally {
     await wantAgain(instance).finally(() => removeEventListener('beforeunload', hold));
   }
@@ -89,7 +89,7 @@ export const powerActions: readonly Action<Instance>[] = [
         ...commandFor(all, 'muster', 'restart'),
         async run() {
           await forEach(all, restart);
-          tell({ text: `Restarting ${nameAll(all)}.` });
+          report({ text: `Restarting ${nameAll(all)}.` });
         },
       }),
   },

@@ -26,7 +26,7 @@ import type { Action, ObjectTab, View } from '../../objects/view.ts';
 import { ask, typeToGoOn } from '../../widgets/ask.tsx';
 import { Button } from '../../widgets/button.tsx';
 import { Ago, Badge, Card, ObjectLink, SmallTable } from '../../widgets/parts.tsx';
-import { tell } from '../../widgets/toasts.tsx';
+import { report } from '../../widgets/toasts.tsx';
 import { askForCopy, askForImage } from '../instance/copy-actions.ts';
 import { takeSnapshot } from './take-snapshot.ts';
 
@@ -79,7 +79,7 @@ function whyNotTaken({ status }: Snapshot): string | undefined {
   return isTrue(status, 'Ready') ? undefined : 'The snapshot is not ready yet.';
 }
 
-/** A wish to restore a volume would wait for the next stop, which may be months away. */
+/** A request to restore a volume would wait for the next stop, which may be months away. */
 function whyInUse({ metadata: { namespace }, spec: { of } }: Snapshot): string | undefined {
   if (of.kind === 'Instance') return undefined;
   const { isLoaded, items } = listObjects(instances, namespace);
@@ -107,10 +107,10 @@ function askToRestore(snapshot: Snapshot): void {
     isDanger: true,
     async run() {
       const source = await readObject(resource, refer(resource, name, snapshot.metadata.namespace));
-      // The time makes it another wish than the last one for the same snapshot.
+      // The time makes it another request than the last one for the same snapshot.
       const restore = { snapshot: snapshot.metadata.name, request: new Date().toISOString() };
       await mergePatch(resource, source, { spec: { restore } });
-      tell({ text: `Restoring ${name}.` });
+      report({ text: `Restoring ${name}.` });
     },
   });
 }

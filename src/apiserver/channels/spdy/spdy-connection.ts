@@ -88,7 +88,8 @@ export class SpdyConnection {
     const left = length - content.length;
     this.#data = left === 0 ? undefined : { kind: 'data', streamId, isLast, length: left };
     const stream = this.#streams.get(streamId);
-    if (stream !== undefined && content.length > 0 && !stream.deliver(content)) await this.#untilRoom(stream);
+    if (stream !== undefined && content.length > 0 && !stream.deliver(content))
+      await this.#untilWritable(stream);
     if (isLast && left === 0) stream?.deliverEnd();
     return left === 0;
   }
@@ -100,11 +101,11 @@ export class SpdyConnection {
     return cut;
   }
 
-  async #untilRoom(stream: SpdyStream): Promise<void> {
+  async #untilWritable(stream: SpdyStream): Promise<void> {
     const stop = askMeanwhile(this.#clock, () => {
       this.#connection.write(buildControl(controlTypes.ping, ownPing));
     });
-    await stream.untilRoom().finally(stop);
+    await stream.untilWritable().finally(stop);
   }
 
   async #obey({ type, isLast }: ControlHead, content: Buffer): Promise<void> {

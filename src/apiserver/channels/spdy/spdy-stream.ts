@@ -36,7 +36,7 @@ export class SpdyStream extends Duplex {
     return this.destroyed || this.push(content);
   }
 
-  untilRoom(): Promise<void> {
+  untilWritable(): Promise<void> {
     return new Promise<void>((resolve) => {
       this.#continue = resolve;
       // It may have been destroyed by whoever reads it.

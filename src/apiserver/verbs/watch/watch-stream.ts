@@ -130,8 +130,10 @@ export class WatchStream {
       this.#catchUpCount = Math.max(0, this.#catchUpCount - items.length);
       const lines = items.map((item) => item());
       const [only] = lines;
-      const hasRoom = response.write(only !== undefined && lines.length === 1 ? only : Buffer.concat(lines));
-      if (!hasRoom) await this.#drained();
+      const hasCapacity = response.write(
+        only !== undefined && lines.length === 1 ? only : Buffer.concat(lines),
+      );
+      if (!hasCapacity) await this.#drained();
     }
     this.#isWriting = false;
     if (!this.#isEnding || this.#hasEnded) return;

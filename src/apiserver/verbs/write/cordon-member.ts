@@ -31,15 +31,15 @@ export async function cordonMember(
   return withFreshState(deps.store, exchange.signal, async () => {
     const { entry, stored: node } = findStored(deps, nodes, place);
     const patched = patcher(node, patch);
-    const isWished = valueAt(patched, ['spec', 'unschedulable']) === true;
-    if (!isDeepStrictEqual(withCordon(node, isWished), withCordon(patched, isWished))) {
+    const isRequested = valueAt(patched, ['spec', 'unschedulable']) === true;
+    if (!isDeepStrictEqual(withCordon(node, isRequested), withCordon(patched, isRequested))) {
       const problem = `a Node is only a view of the Member ${place.name}, and can only be cordoned and uncordoned; edit the Member instead`;
       throw forbiddenWrite(nodes, place.name, problem);
     }
     const member = members.kind.codec.decode(entry) as unknown as Member; // as it was validated when it was stored
-    const input = (isCordoned(member) === isWished
+    const input = (isCordoned(member) === isRequested
       ? member
-      : setCordon(member, isWished)) as unknown as JsonObject;
+      : setCordon(member, isRequested)) as unknown as JsonObject;
     const tracking = trackUpdate(members, { input, options, isPatch: true });
     const written = await replaceObject(deps, members, {
       ...{ place, entry, input, duplicateFields, options, tracking },
@@ -53,10 +53,10 @@ function withCordon(node: JsonObject, unschedulable: boolean): JsonObject {
 }
 
 /** A member that was for some instances only is so again afterwards, and not for all. */
-export function setCordon({ spec, metadata, ...rest }: Member, isWished: boolean): Member {
+export function setCordon({ spec, metadata, ...rest }: Member, isRequested: boolean): Member {
   const { [cordonAnnotation]: before, ...annotations } = metadata.annotations ?? {};
   const { scheduling } = memberSettings(spec);
-  if (isWished) {
+  if (isRequested) {
     const noted = scheduling === 'group' ? { ...annotations, [cordonAnnotation]: scheduling } : annotations;
     return {
       ...rest,

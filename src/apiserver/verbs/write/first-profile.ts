@@ -9,7 +9,7 @@ import type { ResourceKind } from '../../registry/resource-kind.ts';
 import { isJsonObject } from '../../../base/json-object.ts';
 
 /**
- * What is stored together with a new namespace: the profile `default`, with the disk and the network card that the one
+ * What is stored together with a new namespace: the profile `default`, with the disk and the NIC that the one
  * of the namespace `default` has then. Nobody can come in between, so whoever applies a profile of that name always
  * changes this one.
  */

@@ -21,8 +21,8 @@ export function restoreObject(
   { input, created }: { readonly input: JsonObject; readonly created: JsonObject },
 ): JsonObject {
   const { annotations = {}, ...metadata } = metadataOf(created);
-  const { [restoreAnnotation]: wish, ...kept } = annotations;
-  if (wish !== 'true') return created;
+  const { [restoreAnnotation]: desired, ...kept } = annotations;
+  if (desired !== 'true') return created;
   const { group, plural } = kind.served;
   checkRight(authorizer, user, { verb: 'restore', group, resource: plural, name: place.name });
   const { uid } = metadataOf(input);

@@ -2,7 +2,7 @@ import type { Subject } from '../../../api/access/permissions.ts';
 import { clusterRoleBindings, roleBindings, roles, type RoleBinding } from '../../../api/builtin.ts';
 import { identities, instances } from '../../../api/generated/resources.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
-import { buildInstanceRules, findRole, sayScope, type Scope } from '../../auth/ready-roles.ts';
+import { buildInstanceRules, findRole, describeScope, type Scope } from '../../auth/ready-roles.ts';
 import { formatSubject, parseSubject } from '../../auth/subjects.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { getInstance } from '../../instances/instance-access.ts';
@@ -48,7 +48,7 @@ export async function grantRole(
     applying,
     signal,
   );
-  console.error(`${who} is now ${word} of ${sayScope(scope)}.`);
+  console.error(`${who} is now ${word} of ${describeScope(scope)}.`);
   if (subject.kind !== 'User') return;
   const logins = await listIfAllowed(connection, identities, '');
   if (logins?.some((login) => login.metadata.name === subject.name) === false)
@@ -86,7 +86,7 @@ export async function revoke(
   );
   if (giving.length === 0)
     throw new UsageError(
-      `no binding makes ${who} ${word} of ${sayScope(scope)}; "muster auth what-can ${who}" lists its bindings`,
+      `no binding makes ${who} ${word} of ${describeScope(scope)}; "muster auth what-can ${who}" lists its bindings`,
     );
   for (const binding of giving) {
     const { metadata } = binding;
@@ -100,7 +100,7 @@ export async function revoke(
         signal,
       );
   }
-  console.error(`${who} is no longer ${word} of ${sayScope(scope)}.`);
+  console.error(`${who} is no longer ${word} of ${describeScope(scope)}.`);
 }
 
 /** Never the namespace of the kubeconfig alone: a right that lands elsewhere than meant is noticed late. */

@@ -2,7 +2,7 @@ import { clusterRoleBindings, roleBindings } from '../../../api/builtin.ts';
 import { clusters, identities } from '../../../api/generated/resources.ts';
 import { clusterName } from '../../../api/names.ts';
 import { formatTable } from '../../../base/format-table.ts';
-import { nameRole, sayScope } from '../../auth/ready-roles.ts';
+import { nameRole, describeScope } from '../../auth/ready-roles.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { UsageError } from '../../usage-error.ts';
 import { requireIdentity } from './auth.ts';
@@ -26,7 +26,7 @@ export async function listGroups({ clusterApi, signal }: ClusterConnection): Pro
       .flatMap(({ items }) => items)
       .flatMap(({ metadata, roleRef, subjects = [] }) => {
         const { word, ...scope } = nameRole(roleRef, metadata.namespace);
-        const text = `${word} of ${sayScope(scope)}`;
+        const text = `${word} of ${describeScope(scope)}`;
         return subjects
           .filter(({ kind }) => kind === 'Group')
           .map(({ name }) => ({ group: name, column: 2, text }));

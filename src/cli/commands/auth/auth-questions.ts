@@ -4,7 +4,7 @@ import { resourcePath } from '../../../api/resource.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import { requestOnce } from '../../../runtime/request.ts';
 import { formatSubject, parseSubject } from '../../auth/subjects.ts';
-import { nameRole, sayScope } from '../../auth/ready-roles.ts';
+import { nameRole, describeScope } from '../../auth/ready-roles.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { formatWhole } from '../../output.ts';
 
@@ -89,7 +89,7 @@ async function ask(
 
 function describeRole({ role, namespace }: Permission): readonly string[] {
   const { word, ...scope } = nameRole(role, namespace);
-  return [word, sayScope(scope)];
+  return [word, describeScope(scope)];
 }
 
 function describeRule({

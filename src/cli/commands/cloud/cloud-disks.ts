@@ -1,13 +1,13 @@
 import { describeWipe } from '../../../api/cluster/host-resources.ts';
 import { findCondition } from '../../../api/conditions.ts';
-import { sayBytes } from '../../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import type { CephDisk } from '../../../api/generated/ceph-disk.ts';
 import { cephDisks } from '../../../api/generated/resources.ts';
 import { forceRemovalAnnotation } from '../../../api/names.ts';
 import { findLackOfPlaces } from '../../../api/storage/ceph.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import { confirm } from '../../ask.ts';
-import { carryOutWish, type PlanFlags } from '../../cloud/carry-out.ts';
+import { applySetup, type PlanFlags } from '../../cloud/carry-out.ts';
 import { follow, listUnready, type Awaited } from '../../cloud/follow.ts';
 import {
   askMember,
@@ -52,8 +52,8 @@ export async function addDisk(
   const survey = await withCluster(flags.kubeconfig, takeSurvey);
   if (survey.ceph === undefined)
     throw new UsageError('this cluster has no Ceph yet; "muster cloud init" sets it up');
-  const wish = { ceph: { disks: [{ member, path, wipe: flags.wipe === true }] } };
-  if (!(await carryOutWish(wish, { ...survey, freeProfile: undefined }, flags)) || flags.wait === false)
+  const desired = { ceph: { disks: [{ member, path, wipe: flags.wipe === true }] } };
+  if (!(await applySetup(desired, { ...survey, freeProfile: undefined }, flags)) || flags.wait === false)
     return;
   const known = new Set(survey.cephDisks.map(({ metadata }) => metadata.uid));
   await follow(flags.kubeconfig, (objects) =>
@@ -117,7 +117,7 @@ export async function wipeDisk(
     throw new UsageError(
       `member ${member} is not online or has no disk ${path}; "muster cloud disk list" lists the disks`,
     );
-  const question = `Destroy the ${disk.content ?? 'rest'} on ${path} of ${member} (${sayBytes(disk.sizeBytes)})?`;
+  const question = `Destroy the ${disk.content ?? 'rest'} on ${path} of ${member} (${humanizeBytes(disk.sizeBytes)})?`;
   if (flags.yes !== true && !(await confirm(question, '--yes'))) throw new UsageError('nothing was wiped');
   await withCluster(flags.kubeconfig, (connection) => askMember(connection, member, describeWipe(disk)));
   console.error(`${path} of ${member} wiped`);

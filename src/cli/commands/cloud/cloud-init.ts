@@ -4,15 +4,15 @@ import { text } from 'node:stream/consumers';
 import type { CephDisk } from '../../../api/generated/ceph-disk.ts';
 import { findUserProblem } from '../../../base/find-user-problem.ts';
 import { readSecret } from '../../../base/read-secret.ts';
-import { carryOutWish, type PlanFlags } from '../../cloud/carry-out.ts';
+import { applySetup, type PlanFlags } from '../../cloud/carry-out.ts';
 import { follow, listParts, listUnready } from '../../cloud/follow.ts';
 import { findSelf, gatherMembers, type HostFlags } from '../../cloud/gather.ts';
 import { giveUpLost } from '../../cloud/give-up-lost.ts';
 import { interview } from '../../cloud/interview.ts';
 import { parseCloudPreseed, type CloudPreseed } from '../../cloud/preseed.ts';
 import { findNamed, takeSurvey, type Survey } from '../../cloud/survey.ts';
-import { wishOfPreseed } from '../../cloud/wish-of-preseed.ts';
-import type { CloudWish } from '../../cloud/wish.ts';
+import { setupFromPreseed } from '../../cloud/setup-from-preseed.ts';
+import type { CloudSetup } from '../../cloud/setup.ts';
 import { withCluster } from '../../cluster-connection.ts';
 import { discoverToken } from '../../discovery/discover-token.ts';
 import { carryOut } from '../../init/carry-out.ts';
@@ -64,8 +64,8 @@ async function growCloud(flags: CloudFlags, isInit: boolean): Promise<void> {
   const given = { ...flags, ...(kubeconfig === undefined ? {} : { kubeconfig }) };
   if (flags.anew === true) await giveUpLost(given);
   const survey = await withCluster(kubeconfig, takeSurvey, surveyMs);
-  const wish = preseed === undefined ? await ask(survey, isInit) : wishOfPreseed(preseed, survey);
-  if (!(await carryOutWish(wish, survey, given)) || flags.wait === false) return;
+  const desired = preseed === undefined ? await ask(survey, isInit) : setupFromPreseed(preseed, survey);
+  if (!(await applySetup(desired, survey, given)) || flags.wait === false) return;
   const present = new Set(survey.hosts.map(({ name }) => name));
   // A disk that has failed earlier is no failure of this run.
   const isAwaited = ({ metadata, spec }: CephDisk): boolean =>
@@ -79,7 +79,7 @@ async function growCloud(flags: CloudFlags, isInit: boolean): Promise<void> {
   console.error('\nThe cloud is ready. Try: muster launch images:debian/13 first');
 }
 
-async function ask(survey: Survey, isInit: boolean): Promise<CloudWish> {
+async function ask(survey: Survey, isInit: boolean): Promise<CloudSetup> {
   using asker = openTerminalAsker();
   return await interview(asker, survey, isInit);
 }
@@ -90,13 +90,13 @@ export async function joinCloud(flags: JoinFlags): Promise<void> {
   if (userProblem !== undefined) throw new UsageError(userProblem);
   const { dataDir } = flags;
   const preseed = await readPreseed(flags.preseed);
-  const tell = (line: string): void => {
+  const report = (line: string): void => {
     console.error(line);
   };
-  const deps = { daemon: findDaemon(), dataDir, tell, isPartOfMore: true } as const;
+  const deps = { daemon: findDaemon(), dataDir, report, isPartOfMore: true } as const;
   const held = readHeldMember(dataDir);
   if (held !== undefined) {
-    tell(`This host is already the member ${held.name}, and cannot join another cluster.`);
+    report(`This host is already the member ${held.name}, and cannot join another cluster.`);
     return carryOut(
       { kind: 'bootstrap', name: held.name, address: held.address, clientAddresses: [], objects: [] },
       deps,
@@ -112,7 +112,7 @@ export async function joinCloud(flags: JoinFlags): Promise<void> {
     ...{
       name,
       address,
-      tell,
+      report,
       askPassphrase: readSecret,
       passphrase: preseed?.passphrase,
       initiatorCommand: 'muster cloud init',
@@ -121,7 +121,7 @@ export async function joinCloud(flags: JoinFlags): Promise<void> {
     ...(initiatorAddress === undefined ? {} : { initiatorAddress }),
   });
   await carryOut({ kind: 'join', by: { token }, address, memberConfig: [] }, deps);
-  tell('The setup continues on the host that runs "muster cloud init" or "muster cloud add".');
+  report('The setup continues on the host that runs "muster cloud init" or "muster cloud add".');
 }
 
 async function readPreseed(file: string | undefined): Promise<CloudPreseed | undefined> {

@@ -4,7 +4,7 @@ import { cephDisks, networks, storagePools } from '../../../api/generated/resour
 import { confirm } from '../../ask.ts';
 import { follow } from '../../cloud/follow.ts';
 import { findNamed, readObjects } from '../../cloud/survey.ts';
-import { cloudNames } from '../../cloud/wish.ts';
+import { cloudNames } from '../../cloud/setup.ts';
 import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
 import { getMember } from '../../members/member-access.ts';
 import { longestMs, type GlobalFlags } from '../../program/flags.ts';

@@ -3,10 +3,10 @@ import type { Member } from '../../../api/generated/member.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import { listParts } from '../../cloud/follow.ts';
 import { findNamed, readObjects, type CloudObjects } from '../../cloud/survey.ts';
-import { cloudNames } from '../../cloud/wish.ts';
+import { cloudNames } from '../../cloud/setup.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { bad, exitCodeOf, formatFindings, good, type Finding } from '../../doctor/finding.ts';
-import { judgeCeph } from '../../doctor/judge-ceph.ts';
+import { evaluateCeph } from '../../doctor/evaluate-ceph.ts';
 
 /** The exit code is that of `muster doctor`. */
 export async function printCloud(connection: ClusterConnection): Promise<void> {
@@ -18,7 +18,7 @@ export async function printCloud(connection: ClusterConnection): Promise<void> {
       .map(({ metadata: { name } }) =>
         bad(`member ${name}`, 'is offline', `start it, or "muster cloud remove ${name}"`),
       ),
-    ...judgeCeph(ceph, cephDisks, members.length),
+    ...evaluateCeph(ceph, cephDisks, members.length),
     ...listParts({ members, pools, networks, ceph: undefined, cephDisks: [] }).map(
       ({ kind, metadata: { name }, status }) => {
         const message = findCondition(status, 'Ready')?.message ?? '';

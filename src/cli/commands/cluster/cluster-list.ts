@@ -4,7 +4,7 @@ import type { ClusterConnection } from '../../cluster-connection.ts';
 import { formatObject, formatObjects, type Column } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
 import { getMember } from '../../members/member-access.ts';
-import { exchangeCondition } from '../../../api/cluster/authority.ts';
+import { rotationCondition } from '../../../api/cluster/authority.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { needsRebootCondition } from '../../../api/cluster/upgrade.ts';
 import type { Cluster } from '../../../api/generated/cluster.ts';
@@ -55,5 +55,5 @@ const clusterColumns: readonly Column<Cluster>[] = [
   { title: 'LEADER', cell: ({ status }) => status?.leader },
   { title: 'MEMBERS', cell: ({ status }) => status?.memberCount?.toString() },
   { title: 'VOTERS', cell: ({ status }) => status?.voterCount?.toString() },
-  { title: 'AUTHORITY', cell: ({ status }) => findCondition(status, exchangeCondition)?.reason },
+  { title: 'AUTHORITY', cell: ({ status }) => findCondition(status, rotationCondition)?.reason },
 ];

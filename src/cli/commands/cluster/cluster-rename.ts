@@ -75,7 +75,7 @@ function isBack(member: Member | undefined): boolean {
   return isTrue(member?.status, 'Renamed') && isTrue(member?.status, 'Online');
 }
 
-/** A wish that was refused is taken away. */
+/** A request that was refused is taken away. */
 function findRefusal(member: Member | undefined): string | undefined {
   if (member?.metadata.annotations?.[renameAnnotation] !== undefined) return undefined;
   const { status, message } = findCondition(member?.status, 'Renamed') ?? {};

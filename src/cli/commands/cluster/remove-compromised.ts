@@ -1,16 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ExchangeView } from '../../../api/cluster/authority.ts';
+import type { RotationView } from '../../../api/cluster/authority.ts';
 import { isApiError } from '../../../api/api-error.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { members } from '../../../api/generated/resources.ts';
 import { compromisedAnnotation } from '../../../api/names.ts';
 import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
 import type { GlobalFlags } from '../../program/flags.ts';
-import { askExchange, explainLogin, isStranger, waitUntilSettled } from './rotate-authority.ts';
+import { requestRotation, explainLogin, isUntrusted, waitUntilSettled } from './rotate-authority.ts';
 
 const patienceMs = 60_000;
 // The kubeconfig of a member's host is renewed by that member, which may be a moment behind the one that is asked.
-const strangerMs = 10_000;
+const untrustedMs = 10_000;
 const lookEveryMs = 300;
 
 export const compromisedConsequence =
@@ -35,19 +35,19 @@ export async function removeCompromised(
   flags: GlobalFlags,
 ): Promise<void> {
   const { clusterApi, signal } = connection;
-  const before = await askExchange(connection);
+  const before = await requestRotation(connection);
   const patch = { metadata: { annotations: { [compromisedAnnotation]: 'true' } } };
   await clusterApi.mergePatch(members, { name }, patch, {}, signal);
   await clusterApi.delete(members, { name }, {}, signal);
-  const view = await waitForExchange(name, before?.id, flags);
+  const view = await waitForRotation(name, before?.id, flags);
   console.error(`Member ${name} removed; rotating the cluster's keys`);
-  const endMs = performance.now() + strangerMs;
+  const endMs = performance.now() + untrustedMs;
   // Its login may be a moment behind the member that is asked: only a lasting refusal is one.
   while (!(await isSettled(view, flags, endMs))) await sleep(lookEveryMs);
   console.error(afterwards);
 }
 
-async function isSettled(view: ExchangeView, flags: GlobalFlags, endMs: number): Promise<boolean> {
+async function isSettled(view: RotationView, flags: GlobalFlags, endMs: number): Promise<boolean> {
   try {
     await waitUntilSettled(view, flags, true);
     return true;
@@ -58,11 +58,11 @@ async function isSettled(view: ExchangeView, flags: GlobalFlags, endMs: number):
 }
 
 /** Each look is made with what the kubeconfig says then: its login is one of those that end. */
-async function waitForExchange(
+async function waitForRotation(
   name: string,
   formerId: string | undefined,
   flags: GlobalFlags,
-): Promise<ExchangeView> {
+): Promise<RotationView> {
   const endMs = performance.now() + patienceMs;
   const told = new Set<string>();
   let strangeSinceMs: number | undefined;
@@ -75,9 +75,9 @@ async function waitForExchange(
       strangeSinceMs = undefined;
     } catch (error) {
       if (!isApiError(error)) throw error;
-      if (isStranger(error.message) || isApiError(error, 'Unauthorized')) {
+      if (isUntrusted(error.message) || isApiError(error, 'Unauthorized')) {
         strangeSinceMs ??= performance.now();
-        if (performance.now() - strangeSinceMs > strangerMs) throw explainLogin(error);
+        if (performance.now() - strangeSinceMs > untrustedMs) throw explainLogin(error);
       }
     }
     if (performance.now() > endMs) {
@@ -92,8 +92,8 @@ async function waitForExchange(
 async function look(
   connection: ClusterConnection,
   name: string,
-): Promise<{ readonly view: ExchangeView | undefined; readonly message: string | undefined }> {
-  const view = await askExchange(connection);
+): Promise<{ readonly view: RotationView | undefined; readonly message: string | undefined }> {
+  const view = await requestRotation(connection);
   const member = await connection.clusterApi.get(members, { name }, connection.signal);
   return { view, message: findCondition(member?.status, 'Removed')?.message };
 }

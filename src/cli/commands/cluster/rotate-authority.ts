@@ -4,12 +4,12 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { isApiError } from '../../../api/api-error.ts';
 import {
-  exchangeCondition,
+  rotationCondition,
   hasReached,
   rotateAuthorityPath,
-  type ExchangeAnswer,
-  type ExchangeRequest,
-  type ExchangeView,
+  type RotationAnswer,
+  type RotationRequest,
+  type RotationView,
 } from '../../../api/cluster/authority.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { addDuration, DurationError } from '../../../api/formats/duration.ts';
@@ -40,14 +40,14 @@ const lookEveryMs = 500;
 const requestMs = 10_000;
 const dayMs = 24 * 3_600_000;
 
-/** Has the authority exchanged, and waits until every member that is online has got as far as it can now. */
+/** Has the CA exchanged, and waits until every member that is online has got as far as it can now. */
 export async function rotateAuthority(flags: RotateFlags): Promise<void> {
   const request = readRequest(flags);
   const view = await withCluster(flags.kubeconfig, (connection) => begin(connection, request, flags));
   await waitUntilSettled(view, flags, request.action === 'begin' && request.endsInSeconds === 0);
 }
 
-function readRequest({ endIn, now = false, cancel = false }: RotateFlags): ExchangeRequest {
+function readRequest({ endIn, now = false, cancel = false }: RotateFlags): RotationRequest {
   const given = [endIn !== undefined && '--end-in', now && '--now', cancel && '--cancel'].filter(Boolean);
   if (given.length > 1) throw new UsageError(`${given.join(' and ')} cannot be used together`);
   if (cancel) return { action: 'cancel' };
@@ -69,15 +69,15 @@ function readSeconds(text: string): number {
 
 async function begin(
   connection: ClusterConnection,
-  request: ExchangeRequest,
+  request: RotationRequest,
   flags: RotateFlags,
-): Promise<ExchangeView> {
-  const before = await askExchange(connection);
+): Promise<RotationView> {
+  const before = await requestRotation(connection);
   if (request.action === 'begin' && flags.again !== true) refuseSoonAgain(before);
   if (request.action === 'begin' && request.endsInSeconds === 0 && flags.yes !== true) {
     await confirmOwnEnd(connection, before, flags);
   }
-  const exchange = await askExchange(connection, request);
+  const exchange = await requestRotation(connection, request);
   if (exchange === undefined) throw new Error('the cluster reports no CA rotation');
   if (before?.id === exchange.id)
     console.error(`Continuing the CA rotation that began at ${exchange.startedAt}.`);
@@ -86,7 +86,7 @@ async function begin(
 }
 
 /** Who takes up a command that was left must not begin another exchange by that. */
-function refuseSoonAgain(before: ExchangeView | undefined): void {
+function refuseSoonAgain(before: RotationView | undefined): void {
   const finished = before?.step === 'Ended' ? before.finishedAt : undefined;
   if (finished === undefined || systemClock.now() - Date.parse(finished) >= dayMs) return;
   throw new UsageError(`the CA was already rotated at ${finished}; pass --again to rotate it again`);
@@ -95,7 +95,7 @@ function refuseSoonAgain(before: ExchangeView | undefined): void {
 /** Who hurries means the logins of others; that this command is the last one of this kubeconfig is easily missed. */
 async function confirmOwnEnd(
   connection: ClusterConnection,
-  before: ExchangeView | undefined,
+  before: RotationView | undefined,
   { kubeconfig }: RotateFlags,
 ): Promise<void> {
   const files = findKubeconfigFiles(kubeconfig, process.env);
@@ -109,15 +109,15 @@ async function confirmOwnEnd(
 }
 
 /** Without a request, how far it is. */
-export async function askExchange(
+export async function requestRotation(
   { endpoint, signal }: ClusterConnection,
-  body?: ExchangeRequest,
-): Promise<ExchangeView | undefined> {
+  body?: RotationRequest,
+): Promise<RotationView | undefined> {
   const path = rotateAuthorityPath;
   const asked =
     body === undefined ? ({ method: 'GET', path } as const) : ({ method: 'POST', path, body } as const);
   try {
-    return (await requestOnce<ExchangeAnswer>(endpoint, asked, requestMs, signal)).exchange;
+    return (await requestOnce<RotationAnswer>(endpoint, asked, requestMs, signal)).exchange;
   } catch (error) {
     if (isApiError(error, 'NotFound')) {
       throw new Error('the member that answered runs an earlier release, which cannot rotate the CA', {
@@ -129,7 +129,7 @@ export async function askExchange(
 }
 
 interface Look {
-  readonly view: ExchangeView;
+  readonly view: RotationView;
   /** As the Cluster says it. */
   readonly message: string | undefined;
   /** Online, and not there yet. */
@@ -139,7 +139,7 @@ interface Look {
 
 /** Members take what they need while this looks: each look is made with what the kubeconfig says then. */
 export async function waitUntilSettled(
-  begun: ExchangeView,
+  begun: RotationView,
   flags: GlobalFlags,
   isUrgent: boolean,
 ): Promise<void> {
@@ -149,7 +149,7 @@ export async function waitUntilSettled(
     try {
       const seen = await withCluster(flags.kubeconfig, look, lookMs);
       told.problem = describeLook(seen);
-      tell(told, seen.message);
+      report(told, seen.message);
       if (isSettled(seen, isUrgent)) {
         console.error(describeEnd(seen));
         return;
@@ -159,7 +159,7 @@ export async function waitUntilSettled(
       if (isApiError(error, 'Unauthorized')) throw explainLogin(error);
       if (!isApiError(error)) throw error;
       told.problem = describeError(error);
-      if (isStranger(told.problem)) throw explainLogin(error);
+      if (isUntrusted(told.problem)) throw explainLogin(error);
     }
     if (performance.now() > endMs) {
       throw new Error(
@@ -173,14 +173,14 @@ export async function waitUntilSettled(
 
 async function look(connection: ClusterConnection): Promise<Look> {
   const { clusterApi, signal } = connection;
-  const view = await askExchange(connection);
+  const view = await requestRotation(connection);
   if (view === undefined) throw new Error('the cluster reports no CA rotation');
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
   const { items } = await clusterApi.list(members, {}, signal);
   // Some may be declared for hosts that have not come yet.
   const late = items.filter((member) => member.status?.id !== undefined && !hasReached(member, view));
   const namesOf = (some: readonly Member[]) => some.map(({ metadata }) => metadata.name);
-  const said = findCondition(cluster?.status, exchangeCondition);
+  const said = findCondition(cluster?.status, rotationCondition);
   return {
     view,
     message: said?.message.includes(view.id) === true ? said.message : undefined,
@@ -219,13 +219,13 @@ function describeEnd({ view: { step, endsAt }, away }: Look): string {
   }
 }
 
-function tell(told: { message: string }, message: string | undefined): void {
+function report(told: { message: string }, message: string | undefined): void {
   if (message === undefined || message === told.message) return;
   told.message = message;
   console.error(message);
 }
 
-export function isStranger(problem: string): boolean {
+export function isUntrusted(problem: string): boolean {
   return /self[- ]signed certificate|unable to (get|verify)|certificate signature failure/i.test(problem);
 }
 
@@ -236,11 +236,11 @@ export function explainLogin(cause: unknown): Error {
   return new Error(message, { cause });
 }
 
-/** Whether a kubeconfig's own login ends with the authority that counts beside the new one, or alone until now. */
+/** Whether a kubeconfig's own login ends with the CA that counts beside the new one, or alone until now. */
 async function endsWithFormer(
   { endpoint, signal }: ClusterConnection,
   files: readonly string[],
-  exchange: ExchangeView | undefined,
+  exchange: RotationView | undefined,
 ): Promise<boolean> {
   if (files.some(isKeptByMember)) return false;
   const { certPem } = endpoint;

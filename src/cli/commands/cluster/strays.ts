@@ -112,7 +112,7 @@ export async function discardStrays(
 ): Promise<void> {
   const found = await readStrays(connection, flags.member);
   const chosen = wanted.map((text) => findStray(found, text));
-  // The wish would outlive this command, and erase the volume at the next stop.
+  // The request would outlive this command, and erase the volume at the next stop.
   const used = chosen.find(({ state }) => state === 'VolumeInUse');
   if (used !== undefined)
     throw new UsageError(
@@ -129,10 +129,10 @@ export async function discardStrays(
   for (const stray of chosen) await discard(connection, stray);
 }
 
-/** The host removes it, and the wish goes with it. */
+/** The host removes it, and the request goes with it. */
 async function discard(connection: ClusterConnection, { id, member }: FoundStray): Promise<void> {
   const { clusterApi, signal } = connection;
-  await wishDiscarded(connection, member, id);
+  await requestDiscard(connection, member, id);
   for (;;) {
     const holder = await getMember(clusterApi, member, signal);
     if (straysOf(holder).every((stray) => stray.id !== id)) {
@@ -148,7 +148,7 @@ async function discard(connection: ClusterConnection, { id, member }: FoundStray
 }
 
 /** The Member may have changed since it was read: its host and the controllers write into it all the time. */
-async function wishDiscarded(
+async function requestDiscard(
   { clusterApi, signal }: ClusterConnection,
   name: string,
   id: string,

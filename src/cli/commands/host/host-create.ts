@@ -37,7 +37,7 @@ export async function createHosts(given: readonly string[], flags: CreateFlags):
   const { newCluster } = flags;
   await withSource(flags, async (source) => {
     const making = {
-      ...{ source, installation, clock: systemClock, tell: console.error },
+      ...{ source, installation, clock: systemClock, report: console.error },
       ...{ endMs: systemClock.now() + flags.timeout * 1_000, keepsFailed: flags.keepFailed === true },
     };
     if (newCluster !== undefined) await foundCluster(newCluster, names[0] ?? '', making, flags);
@@ -106,7 +106,7 @@ async function joinAll(
     hosts.map(async (host) => {
       const state = await bringUp(host, createJoinGoal(connection, host, making.installation), making);
       if (state === undefined) return [host.name];
-      making.tell(`${host.name}: joined at ${await describeMember(connection, host, state)}`);
+      making.report(`${host.name}: joined at ${await describeMember(connection, host, state)}`);
       return [];
     }),
   );

@@ -3,7 +3,7 @@ import { imageRemotes, images, instances } from '../../../api/generated/resource
 import type { Image } from '../../../api/generated/image.ts';
 import { nameSource } from '../../../api/image/image-source.ts';
 import { findCondition } from '../../../api/conditions.ts';
-import { sayBytes } from '../../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import type { RemoteImageEntry, RemoteImageList } from '../../../api/image/remote-images.ts';
 import { parseRemoteWord } from '../../../api/image/remote-word.ts';
 import { readyCondition } from '../../../api/report-condition.ts';
@@ -32,7 +32,7 @@ const columns: readonly Column<Image>[] = [
   { title: 'DESCRIPTION', cell: describe },
   { title: 'ARCHITECTURE', cell: ({ status }) => status?.architecture },
   { title: 'TYPE', cell: imageType },
-  { title: 'SIZE', cell: ({ status }) => sayBytes(status?.sizeBytes) },
+  { title: 'SIZE', cell: ({ status }) => humanizeBytes(status?.sizeBytes) },
   { title: 'READY', cell: ({ status }) => findCondition(status, readyCondition)?.status },
   { title: 'SOURCE', cell: nameSource, isWide: true },
   {
@@ -94,7 +94,7 @@ async function listRemote(
   const titles = ['ALIAS', 'FINGERPRINT', 'DESCRIPTION', 'ARCHITECTURE', 'SIZE', 'VERSION'];
   const rows = chosen.map((entry) => [
     ...[firstAlias(entry), entry.digest.replace('sha256:', '').slice(0, shortLength), entry.description],
-    ...[entry.architecture, sayBytes(entry.sizeBytes), entry.version],
+    ...[entry.architecture, humanizeBytes(entry.sizeBytes), entry.version],
   ]);
   process.stdout.write(`${formatTable(titles, rows)}\n`);
 }
@@ -118,7 +118,7 @@ export async function showImage(connection: ClusterConnection, word: string): Pr
     fingerprint: fingerprintOf({ metadata, spec, status, apiVersion: '', kind: '' }),
     type: imageType({ metadata, spec, apiVersion: '', kind: '' }),
     architecture: status.architecture,
-    size: sayBytes(status.sizeBytes),
+    size: humanizeBytes(status.sizeBytes),
     source: nameSource({ spec }),
     created: status.createdAt,
     added: metadata.creationTimestamp,

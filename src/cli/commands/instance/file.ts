@@ -9,7 +9,7 @@ import { instances } from '../../../api/generated/resources.ts';
 import { isApiError } from '../../../api/api-error.ts';
 import { resourcePath } from '../../../api/resource.ts';
 import { formatTable } from '../../../base/format-table.ts';
-import { makeFolder } from '../../../base/make-folder.ts';
+import { makeDirectory } from '../../../base/make-directory.ts';
 import { openEditor } from '../../../base/open-editor.ts';
 import { sendContent, type ContentExchange } from '../../../runtime/send-content.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
@@ -171,7 +171,7 @@ async function pullFile(
     await pipeline(answer, process.stdout, { end: false });
     return;
   }
-  if (flags.createDirs === true) await makeFolder(path.dirname(target));
+  if (flags.createDirs === true) await makeDirectory(path.dirname(target));
   await savePulled(answer, target, parseInt(String(answer.headers['muster-file-mode']), 8));
 }
 
@@ -181,7 +181,7 @@ async function pullTree(
   target: string,
   flags: FileFlags,
 ): Promise<void> {
-  if (flags.createDirs === true) await makeFolder(target);
+  if (flags.createDirs === true) await makeDirectory(target);
   if (!(await isLocalDirectory(target)))
     throw new UsageError(`directory ${target} does not exist; pass --create-dirs to create it`);
   const answer = await ask(connection, remote, 'GET', { archive: 'true' });

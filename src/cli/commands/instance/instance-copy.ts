@@ -7,11 +7,11 @@ import { systemClock } from '../../../base/clock.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { requireRemoteImage } from '../../images/fetch-image.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
-import { tellOfVolumes } from '../../instances/attached-volumes.ts';
-import { findDueWishes } from '../../instances/due-wishes.ts';
+import { reportVolumes } from '../../instances/attached-volumes.ts';
+import { findDueRequests } from '../../instances/due-requests.ts';
 import { findNameReferences } from '../../instances/find-name-references.ts';
 import { getInstance } from '../../instances/instance-access.ts';
-import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import { requireExisting } from '../../instances/require-existing.ts';
 import { getSnapshot } from '../../instances/snapshot-access.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
@@ -70,7 +70,7 @@ async function copyBeside(
     throw new UsageError(`instance "${name}" already exists`);
   const changed = await applyOverrides(connection, withoutIdentity(instance.spec), flags);
   const place = await choosePlace(connection, { ...instance, spec: changed }, flags);
-  await tellOfVolumes(connection, instance, `is not copied: ${name} uses the same one`);
+  await reportVolumes(connection, instance, `is not copied: ${name} uses the same one`);
   const snapshot =
     word === undefined
       ? await takeOne(connection, instance, `copy-${randomBytes(3).toString('hex')}`, '1d')
@@ -84,7 +84,7 @@ async function copyBeside(
   );
   // The snapshot expires by itself.
   if (flags.wait === false) return;
-  await waitForInstance(connection, created, { judge: judgeProgress, done: 'is created' });
+  await waitForInstance(connection, created, { evaluate: classifyProgress, done: 'is created' });
   if (word === undefined) await removeSnapshot(connection, snapshot);
   console.error(`Instance ${name} copied from ${source}; "muster start ${name}" starts it`);
 }
@@ -102,7 +102,7 @@ export async function renameInstance(
   const { labels: allLabels = {}, annotations: all = {}, ownerReferences: [owner] = [] } = former.metadata;
   if (owner !== undefined)
     throw new UsageError(`${from} belongs to ${owner.kind} ${owner.name}, which tracks it by name`);
-  const [due] = former.status?.imageDigest === undefined ? [] : Object.keys(findDueWishes(former));
+  const [due] = former.status?.imageDigest === undefined ? [] : Object.keys(findDueRequests(former));
   if (due !== undefined)
     throw new UsageError(
       `a ${due} of ${from} is pending and would be lost; wait for it, or remove spec.${due}`,
@@ -121,11 +121,11 @@ export async function renameInstance(
   for (const line of references) console.error(line);
   if (wait === false) return;
   const renamed = await waitForInstance(connection, created, {
-    judge: judgeProgress,
+    evaluate: classifyProgress,
     done: 'has its name',
   }).catch((error: unknown) => cancelRename(connection, from, created, error));
   if (renamed === undefined) throw new Error(`${name} was deleted during the import`);
-  const left = await waitForInstance(connection, former, { judge: judgeProgress, done: 'is deleted' });
+  const left = await waitForInstance(connection, former, { evaluate: classifyProgress, done: 'is deleted' });
   // While it names the former one it is not healed, and a saved manifest of it would take over the next of that name.
   if (left === undefined)
     await clusterApi.mergePatch(instances, { namespace, name }, { spec: { renamedFrom: null } }, {}, signal);
@@ -144,7 +144,7 @@ async function cancelRename(
   const former = await clusterApi.get(instances, { namespace, name: from }, signal);
   if (former === undefined || former.status?.renamedTo?.uid === uid) throw error;
   await clusterApi.delete(instances, created.metadata, { uid }, signal);
-  await waitForInstance(connection, created, { judge: judgeProgress, done: 'is deleted' });
+  await waitForInstance(connection, created, { evaluate: classifyProgress, done: 'is deleted' });
   throw new Error(`${describeError(error).replace(/; it continues\b.*$/s, '')}; ${from} was not renamed`);
 }
 
@@ -166,9 +166,9 @@ export async function rebuildInstance(
   const remote = parseRemoteWord(word);
   const image = remote === undefined ? word : await requireRemoteImage(connection, remote);
   await requireExisting(connection, namespace, [['image', images, [image]]]);
-  const wish = { spec: { image, rebuild: new Date(systemClock.now()).toISOString() } };
-  const changed = await clusterApi.mergePatch(instances, { namespace, name }, wish, {}, signal);
+  const desired = { spec: { image, rebuild: new Date(systemClock.now()).toISOString() } };
+  const changed = await clusterApi.mergePatch(instances, { namespace, name }, desired, {}, signal);
   if (wait === false) return;
-  await waitForInstance(connection, changed, { judge: judgeProgress, done: 'is rebuilt' });
+  await waitForInstance(connection, changed, { evaluate: classifyProgress, done: 'is rebuilt' });
   console.error(`Instance ${name} rebuilt from image ${image}`);
 }

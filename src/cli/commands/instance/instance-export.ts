@@ -20,7 +20,7 @@ import {
   type ExportedDisk,
   type ExportIndex,
 } from '../../../api/formats/export-index.ts';
-import { tellOfVolumes } from '../../instances/attached-volumes.ts';
+import { reportVolumes } from '../../instances/attached-volumes.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { listSnapshots } from '../../instances/snapshot-access.ts';
 import { resolveOutputFile } from '../../output-file.ts';
@@ -39,7 +39,7 @@ export async function exportInstance(
 ): Promise<void> {
   const file = await resolveOutputFile(target);
   const instance = await getInstance(connection, name);
-  await tellOfVolumes(connection, instance, 'is not included; use "muster volume export" for it');
+  await reportVolumes(connection, instance, 'is not included; use "muster volume export" for it');
   const known = instanceOnly ? [] : await listSnapshots(connection, instance);
   const now = await takeOne(connection, instance, `export-${randomBytes(3).toString('hex')}`, '1d');
   const subject = { instance: { name, spec: instance.spec } };

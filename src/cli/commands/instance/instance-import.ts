@@ -26,7 +26,7 @@ import { sendImage, type SentImage } from '../../images/send-image.ts';
 import { fitExpiry } from '../../import/fit-snapshots.ts';
 import { showText } from '../../import/tar/entry.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
-import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import { withoutTakenAddresses } from '../../../api/instance/without-history.ts';
 import { listIfAllowed } from '../../instances/require-existing.ts';
 import { waitForSnapshot } from '../../instances/snapshot-access.ts';
@@ -66,7 +66,7 @@ export async function importInstance(
       const spec = { ...specForImport(changed, image), ...where };
       const wanted = { ...head, spec: flags.size === false ? withoutRootSize(spec) : spec };
       const made = await clusterApi.create(instances, wanted, signal);
-      return waitForInstance(connection, made, { judge: judgeProgress, done: 'is created' }).catch(
+      return waitForInstance(connection, made, { evaluate: classifyProgress, done: 'is created' }).catch(
         (error: unknown) => explainHalfImport(error, index.snapshots),
       );
     },

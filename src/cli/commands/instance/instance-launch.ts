@@ -14,7 +14,7 @@ import {
 import { parseRemoteWord } from '../../../api/image/remote-word.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { createWithVolumes } from '../../instances/create-with-volumes.ts';
-import { buildLaunchSpec, namedProfiles, type LaunchWishes } from '../../instances/launch-spec.ts';
+import { buildLaunchSpec, namedProfiles, type LaunchOptions } from '../../instances/launch-spec.ts';
 import {
   listIfAllowed,
   requireExisting,
@@ -23,7 +23,7 @@ import {
 } from '../../instances/require-existing.ts';
 import { requireRootPool } from '../../instances/require-root-pool.ts';
 import { requireRemoteImage } from '../../images/fetch-image.ts';
-import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import type { WaitFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
@@ -34,19 +34,19 @@ export async function launchWithWords(
   image: string,
   first: string | undefined,
   rest: readonly string[],
-  wishes: LaunchWishes & WaitFlags,
+  requests: LaunchOptions & WaitFlags,
 ): Promise<void> {
   const words = first === undefined ? [] : [first, ...rest];
-  const [name, more] = words.slice(0, words.length - (wishes.args?.length ?? 0));
+  const [name, more] = words.slice(0, words.length - (requests.args?.length ?? 0));
   if (more !== undefined) throw new UsageError(`unexpected argument "${more}"; a command must follow --`);
   // -p is a profile to lxc and a port to Docker, and no word can be both.
-  const { port = [], profile = [] } = Object.groupBy(wishes.profile, (word) =>
+  const { port = [], profile = [] } = Object.groupBy(requests.profile, (word) =>
     word.includes(':') ? 'port' : 'profile',
   );
   await launchInstance(connection, image, name, {
-    ...wishes,
+    ...requests,
     profile,
-    publish: [...(wishes.publish ?? []), ...port],
+    publish: [...(requests.publish ?? []), ...port],
   });
 }
 
@@ -55,15 +55,15 @@ async function launchInstance(
   connection: ClusterConnection,
   word: string,
   given: string | undefined,
-  wishes: LaunchWishes & WaitFlags,
+  requests: LaunchOptions & WaitFlags,
 ): Promise<void> {
   const { namespace } = connection;
   await requireNamespace(connection, namespace);
-  const image = await findImage(connection, word, given, wishes);
-  await requireExisting(connection, namespace, namedIn(image, wishes));
-  const devices = await readProfileDevices(connection, image, wishes);
-  const vm = await isMachine(connection, image, wishes);
-  const spec = buildLaunchSpec(image, { ...wishes, vm }, (device) => devices.get(device));
+  const image = await findImage(connection, word, given, requests);
+  await requireExisting(connection, namespace, namedIn(image, requests));
+  const devices = await readProfileDevices(connection, image, requests);
+  const vm = await isMachine(connection, image, requests);
+  const spec = buildLaunchSpec(image, { ...requests, vm }, (device) => devices.get(device));
   const all = new Map([...devices, ...Object.entries(spec.devices ?? {})]);
   await requireExisting(connection, namespace, namedByDevices([...all.values()]));
   const pool = all.values().find(({ disk }) => disk?.path === '/')?.disk?.pool;
@@ -71,15 +71,15 @@ async function launchInstance(
   const name = image === undefined ? word : (given ?? makeName(image));
   const { apiVersion, kind } = instances;
   const wanted = { apiVersion, kind, metadata: { namespace, name }, spec };
-  const created = await createWithVolumes(connection, wanted, pool, wishes.volume ?? []);
-  console.error(`${wishes.start === false ? 'Creating' : 'Launching'} ${name}`);
-  if (wishes.wait !== false) await awaitLaunch(connection, created);
+  const created = await createWithVolumes(connection, wanted, pool, requests.volume ?? []);
+  console.error(`${requests.start === false ? 'Creating' : 'Launching'} ${name}`);
+  if (requests.wait !== false) await awaitLaunch(connection, created);
 }
 
 async function awaitLaunch(connection: ClusterConnection, created: Instance): Promise<void> {
   const { name } = created.metadata;
   const done = wantsRunning(created.spec) ? 'runs' : 'is created';
-  const launched = await waitForInstance(connection, created, { judge: judgeProgress, done });
+  const launched = await waitForInstance(connection, created, { evaluate: classifyProgress, done });
   if (launched === undefined) throw new Error(`${name} was deleted during the import`);
   const { status } = launched;
   const address = status?.addresses?.[0]?.address;
@@ -90,7 +90,7 @@ async function findImage(
   connection: ClusterConnection,
   word: string,
   given: string | undefined,
-  { empty, vm }: LaunchWishes,
+  { empty, vm }: LaunchOptions,
 ): Promise<string | undefined> {
   if (empty === true && (vm !== true || given !== undefined))
     throw new UsageError('--empty needs --vm, and a name without an image');
@@ -99,11 +99,11 @@ async function findImage(
   return remote === undefined ? word : requireRemoteImage(connection, { ...remote, vm });
 }
 
-/** The image decides, as in LXD: the type of an instance cannot be mended afterwards. */
+/** The image decides, as in LXD: the type of an instance cannot be fixed afterwards. */
 async function isMachine(
   connection: ClusterConnection,
   name: string | undefined,
-  { vm = false }: LaunchWishes,
+  { vm = false }: LaunchOptions,
 ): Promise<boolean> {
   const known = await listIfAllowed(connection, images, connection.namespace);
   const image = known?.find(({ metadata }) => metadata.name === name);
@@ -115,7 +115,7 @@ async function isMachine(
   );
 }
 
-function namedIn(image: string | undefined, { profile, target }: LaunchWishes): readonly Named[] {
+function namedIn(image: string | undefined, { profile, target }: LaunchOptions): readonly Named[] {
   const group = target?.startsWith('@') === true ? [target.slice(1)] : [];
   const member = target === undefined || group.length > 0 ? [] : [target];
   return [
@@ -137,10 +137,10 @@ function namedByDevices(devices: readonly InstanceDevice[]): readonly Named[] {
 async function readProfileDevices(
   connection: ClusterConnection,
   image: string | undefined,
-  wishes: LaunchWishes,
+  requests: LaunchOptions,
 ): Promise<ReadonlyMap<string, InstanceDevice>> {
   const items = await listIfAllowed(connection, profiles, connection.namespace);
-  const named = namedProfiles(wishes);
+  const named = namedProfiles(requests);
   const { apiVersion, kind } = instances;
   const spec = { image, ...(named === undefined ? {} : { profiles: [...named] }) };
   const expansion = expandInstance({ apiVersion, kind, metadata: { name: '' }, spec }, (name) =>

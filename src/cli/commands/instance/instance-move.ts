@@ -6,7 +6,7 @@ import { describeMove, isHandedOver } from '../../../api/placement/move.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
 import { getInstance } from '../../instances/instance-access.ts';
-import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import { listIfAllowed } from '../../instances/require-existing.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { openProgressLine } from '../../progress-line.ts';
@@ -71,7 +71,7 @@ async function moveToMember(
   await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
   if (flags.wait === false) return;
   const member = await waitForHandOver(connection, name, target);
-  await waitForInstance(connection, instance, { judge: judgeProgress, done: 'has moved' });
+  await waitForInstance(connection, instance, { evaluate: classifyProgress, done: 'has moved' });
   console.error(`${name} is on member ${member}`);
 }
 
@@ -107,7 +107,7 @@ function checkFlags(newName: string | undefined, flags: MoveFlags): void {
 }
 
 /** In the words of `--target`. */
-function readWish({ spec }: Instance): string | undefined {
+function readDesiredTarget({ spec }: Instance): string | undefined {
   const { member, clusterGroup } = spec.placement ?? {};
   return member ?? (clusterGroup && `@${clusterGroup}`);
 }
@@ -133,13 +133,13 @@ async function cancelMove(connection: ClusterConnection, instance: Instance): Pr
     throw new UsageError(
       `${name} has already been handed over; "muster move ${name} --target ${move?.from ?? ''}" moves it back`,
     );
-  const wish = readWish(instance);
-  if (wish === undefined || isAt(instance, wish))
+  const desired = readDesiredTarget(instance);
+  if (desired === undefined || isAt(instance, desired))
     throw new UsageError(`the spec of ${name} requests no move`);
   // Should the hand-over come first, this brings it back. A group that it never reached would bind its next move.
-  const placement = { member, ...(wish.startsWith('@') ? { clusterGroup } : {}) };
+  const placement = { member, ...(desired.startsWith('@') ? { clusterGroup } : {}) };
   await clusterApi.mergePatch(instances, { namespace, name }, { spec: { placement } }, {}, signal);
-  await waitForInstance(connection, instance, { judge: judgeProgress, done: 'stays' });
+  await waitForInstance(connection, instance, { evaluate: classifyProgress, done: 'stays' });
   console.error(`${name} stays on member ${member ?? ''}, which spec.placement.member now names`);
 }
 
@@ -149,7 +149,7 @@ async function waitForHandOver(connection: ClusterConnection, name: string, targ
   for (;;) {
     const instance = await getInstance(connection, name);
     const { member = '', move } = instance.status ?? {};
-    if (readWish(instance) !== target) throw new Error(`the move of ${name} was cancelled`);
+    if (readDesiredTarget(instance) !== target) throw new Error(`the move of ${name} was cancelled`);
     if (isAt(instance, target)) return member;
     const hindrance = findHindrance(instance);
     if (hindrance !== undefined)

@@ -14,9 +14,9 @@ import {
 import { systemClock } from '../../../base/clock.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { waitForImage } from '../../images/fetch-image.ts';
-import { tellOfVolumes } from '../../instances/attached-volumes.ts';
+import { reportVolumes } from '../../instances/attached-volumes.ts';
 import { getInstance } from '../../instances/instance-access.ts';
-import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import { getSnapshot, listSnapshots, explainSnapshot } from '../../instances/snapshot-access.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { takeSnapshotOf } from '../../instances/take-snapshot.ts';
@@ -67,8 +67,8 @@ export async function restoreSnapshot(
   const instance = await getInstance(connection, name);
   const found = await getSnapshot(connection, instance, snapshot);
   if (!isTrue(found.status, 'Ready')) throw new Error(`${name}/${snapshot}: ${explainSnapshot(found)}`);
-  await tellOfVolumes(connection, instance, 'is not restored; use "muster volume restore" for it');
-  // The time makes it another wish than the last one for the same snapshot.
+  await reportVolumes(connection, instance, 'is not restored; use "muster volume restore" for it');
+  // The time makes it another request than the last one for the same snapshot.
   const restore = { snapshot: found.metadata.name, request: new Date(systemClock.now()).toISOString() };
   const changed = await clusterApi.mergePatch(
     instances,
@@ -78,8 +78,8 @@ export async function restoreSnapshot(
     signal,
   );
   await waitForInstance(connection, changed, {
-    judge: (seen) => {
-      const progress = judgeProgress(seen);
+    evaluate: (seen) => {
+      const progress = classifyProgress(seen);
       const isRestored = isDeepStrictEqual(seen.status?.restored, restore);
       if (progress.kind === 'waiting' || isRestored) return progress;
       const message = 'its member has not started the operation yet';

@@ -4,7 +4,7 @@ import { instances } from '../../../api/generated/resources.ts';
 import { parseSnapshotWord } from '../../../api/storage/snapshot-names.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { getInstance } from '../../instances/instance-access.ts';
-import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import { freeze, restart, setRunning, type StateFlags } from '../../instances/set-running.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { deleteSnapshot } from './instance-snapshots.ts';
@@ -79,7 +79,7 @@ export async function restartInstances(
   });
 }
 
-const gone = { judge: judgeProgress, done: 'is deleted' };
+const gone = { evaluate: classifyProgress, done: 'is deleted' };
 
 /** What runs is deleted only by force, as LXD does it: a name is soon mistyped. */
 export async function deleteInstances(

@@ -1,7 +1,7 @@
 import { findCondition } from '../../../api/conditions.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances, storagePools } from '../../../api/generated/resources.ts';
-import { judgeProgress, type Progress } from '../../../api/instance/instance-progress.ts';
+import { classifyProgress, type Progress } from '../../../api/instance/instance-progress.ts';
 import { isCreatedOn } from '../../../api/is-created-on.ts';
 import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
 import { mergeDiff } from '../../../runtime/commit.ts';
@@ -26,7 +26,7 @@ export async function moveToPool(
   const patch = (spec: unknown) => clusterApi.mergePatch(instances, instance.metadata, { spec }, {}, signal);
   const changed = await patch({ devices, moveToPool: pool });
   if (wait === false) return;
-  const moved = await waitForInstance(connection, changed, { judge: judgeMove, done: 'has moved' });
+  const moved = await waitForInstance(connection, changed, { evaluate: evaluateMove, done: 'has moved' });
   if (moved === undefined) throw new Error(`${name} was deleted during the import`);
   const failure = findFailure(moved);
   if (failure !== undefined) {
@@ -54,8 +54,8 @@ async function requireLocalPools(
     throw new UsageError(`member ${status.member} does not have pool ${name}; add --target MEMBER`);
 }
 
-function judgeMove(instance: Instance): Progress {
-  return findFailure(instance) === undefined ? judgeProgress(instance) : { kind: 'done' };
+function evaluateMove(instance: Instance): Progress {
+  return findFailure(instance) === undefined ? classifyProgress(instance) : { kind: 'done' };
 }
 
 function findFailure({ metadata, status }: Instance): string | undefined {

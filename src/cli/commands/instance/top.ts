@@ -80,7 +80,7 @@ const columns: readonly Column<Usage>[] = [
   { title: 'MEMORY', cell: (usage) => `${Math.round(readKibibytes(usage) / 1_024)}MiB` },
 ];
 
-/** The API has billionths of a processor, and kibibytes. */
+/** The API has billionths of a CPU, and kibibytes. */
 function readCpus({ containers: [instance] }: Usage): number {
   return Number.parseInt(instance?.usage.cpu ?? '0', 10) / 1e9;
 }

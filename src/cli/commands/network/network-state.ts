@@ -84,7 +84,7 @@ async function listSeats(connection: ClusterConnection, network: Network): Promi
     clusterApi.list(profiles, {}, signal),
   ]);
   const profilesIn = Map.groupBy(shared.items, ({ metadata }) => metadata.namespace);
-  const cards = new Map(
+  const nics = new Map(
     all.items.flatMap((instance) => {
       const { namespace, uid = '' } = instance.metadata;
       const { devices = {} } = expandSpec(instance, profilesIn.get(namespace) ?? []) ?? instance.spec;
@@ -95,7 +95,7 @@ async function listSeats(connection: ClusterConnection, network: Network): Promi
   );
   return [...states].flatMap(([member, { leases }]) =>
     leases.map(({ addresses, hwaddr, port }) => [
-      ...(cards.get(port) ?? ['', port]),
+      ...(nics.get(port) ?? ['', port]),
       hwaddr,
       addresses.join(' '),
       member,

@@ -2,10 +2,10 @@ import { isIP } from 'node:net';
 import { namespaces } from '../../../api/builtin.ts';
 import * as kinds from '../../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../../api/meta.ts';
-import type { Packet } from '../../../api/policy/judge-packet.ts';
+import type { Packet } from '../../../api/policy/evaluate-packet.ts';
 import { keyOf, type Resource } from '../../../api/resource.ts';
 import { tracePacket } from '../../../api/trace/trace-packet.ts';
-import { listTraceCards, type TraceCard, type TraceWorld } from '../../../api/trace/trace-world.ts';
+import { listTraceNics, type TraceNic, type TraceWorld } from '../../../api/trace/trace-world.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import { canonicalIp } from '../../../base/net/canonical-ip.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
@@ -25,11 +25,11 @@ export async function traceNetwork(
   const endsOf = (word: string) => findEnds(world, word, connection.namespace, family);
   const receivers = endsOf(to);
   const pairs = endsOf(from).flatMap((sender) => receivers.map((receiver) => ({ sender, receiver })));
-  // Of several cards, those that share a network.
-  const near = pairs.filter(({ sender, receiver }) => sender.card?.network === receiver.card?.network);
+  // Of several NICs, those that share a network.
+  const near = pairs.filter(({ sender, receiver }) => sender.nic?.network === receiver.nic?.network);
   const traces = [...near, ...pairs].slice(0, 1).flatMap(({ sender, receiver }) => {
     const packet = { ...service, source: sender.address, destination: receiver.address };
-    return tracePacket(world, packet, { from: sender.card, to: receiver.card });
+    return tracePacket(world, packet, { from: sender.nic, to: receiver.nic });
   });
   const ends = traces.map((steps) => steps.at(-1)?.end ?? 'arrived');
   const verdicts = {
@@ -60,19 +60,19 @@ function parseService(word: string | undefined): Pick<Packet, 'port' | 'protocol
 }
 
 function findEnds(
-  { cards }: TraceWorld,
+  { nics }: TraceWorld,
   word: string,
   namespace: string,
   family: number,
-): readonly { readonly card?: TraceCard; readonly address: string }[] {
+): readonly { readonly nic?: TraceNic; readonly address: string }[] {
   if (isIP(word) === family) return [{ address: canonicalIp(word) }];
   if (isIP(word) !== 0) throw new UsageError('the two addresses are of different families');
   const key = word.includes('/') ? word : `${namespace}/${word}`;
-  const own = cards.filter((card) => `${card.namespace}/${card.instance}` === key);
+  const own = nics.filter((nic) => `${nic.namespace}/${nic.instance}` === key);
   if (own.length === 0)
     throw new UsageError(`"${word}" is neither an address nor a placed instance with a NIC`);
-  const ends = own.flatMap((card) =>
-    card.addresses.filter((one) => isIP(one) === family).map((address) => ({ card, address })),
+  const ends = own.flatMap((nic) =>
+    nic.addresses.filter((one) => isIP(one) === family).map((address) => ({ nic, address })),
   );
   if (ends.length === 0)
     throw new UsageError(
@@ -95,7 +95,7 @@ async function readWorld({ clusterApi, signal }: ClusterConnection): Promise<Tra
     list(namespaces),
   ]);
   return {
-    ...{ acls, forwards, networks, cards: listTraceCards({ instances, networks, ports, profiles }) },
+    ...{ acls, forwards, networks, nics: listTraceNics({ instances, networks, ports, profiles }) },
     getAddressSet: (namespace, name) => sets.find((set) => keyOf(set) === `${namespace}/${name}`),
     getNamespaceLabels: (name) => spaces.find(({ metadata }) => metadata.name === name)?.metadata.labels,
   };

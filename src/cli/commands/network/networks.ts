@@ -189,17 +189,17 @@ export async function detachNetwork(
   device: string | undefined,
 ): Promise<void> {
   const instance = await openConfigured(connection, 'instance', name);
-  const cards = Object.entries(instance.spec.devices ?? {})
+  const nics = Object.entries(instance.spec.devices ?? {})
     .filter(([one, { nic }]) => nic?.network === network && (device ?? one) === one)
     .map(([one]) => one);
-  const [card] = cards;
-  if (card === undefined) {
+  const [nicInfo] = nics;
+  if (nicInfo === undefined) {
     const remedy = `to mask a profile's NIC, use "muster config device add ${name} DEVICE none"`;
     throw new UsageError(`${name} itself has no such NIC on ${network}; ${remedy}`);
   }
-  if (cards.length > 1)
-    throw new UsageError(`${name} has the NICs ${cards.join(', ')} on ${network}: name one`);
-  await instance.change({ devices: { [card]: null } });
+  if (nics.length > 1)
+    throw new UsageError(`${name} has the NICs ${nics.join(', ')} on ${network}: name one`);
+  await instance.change({ devices: { [nicInfo]: null } });
 }
 
 async function readDevices(connection: ClusterConnection, name: string): Promise<object> {

@@ -55,8 +55,8 @@ function locateCephConfig(cluster: string): string {
 }
 
 function readCephfsPath(value: string): object {
-  const [fileSystem, ...folders] = value.split('/');
-  return folders.length === 0 ? { fileSystem } : { fileSystem, path: `/${folders.join('/')}` };
+  const [fileSystem, ...directories] = value.split('/');
+  return directories.length === 0 ? { fileSystem } : { fileSystem, path: `/${directories.join('/')}` };
 }
 
 function readCount(value: string, key: string): number {

@@ -10,7 +10,7 @@ import { nameVolumeSnapshot } from '../../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../../base/clock.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { expandSpec } from '../../instances/expand-spec.ts';
-import { tellHindrance } from '../../instances/find-hindrance.ts';
+import { reportHindrance } from '../../instances/find-hindrance.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { describeSnapshots, getSnapshot, listSnapshots } from '../../instances/snapshot-access.ts';
 import { formatObjects, type Column } from '../../output.ts';
@@ -189,7 +189,7 @@ export async function attachVolume(
   const { path, device = volume } = readPlace(spec, place);
   if (devices[device] !== undefined) throw new UsageError(`${instance} already has a device ${device}`);
   const disk = { path, volume: metadata.name };
-  await tellHindrance(connection, await changeDevice(connection, instance, device, { type: 'disk', disk }));
+  await reportHindrance(connection, await changeDevice(connection, instance, device, { type: 'disk', disk }));
 }
 
 function readPlace(
@@ -246,7 +246,7 @@ export async function snapshotVolume(
   console.error(`Snapshot ${volume}/${snapshot} created`);
 }
 
-/** A wish that waited for a running instance would erase the volume at its next stop, which may be months away. */
+/** A request that waited for a running instance would erase the volume at its next stop, which may be months away. */
 export async function restoreVolume(
   connection: ClusterConnection,
   pool: string,
@@ -263,11 +263,11 @@ export async function restoreVolume(
       `volume "${volume}" is in use, and was not changed; run "muster stop ${users.join(' ')}" first`,
     );
   const restore = { snapshot: found.metadata.name, request: new Date(systemClock.now()).toISOString() };
-  const wish = { spec: { restore } };
+  const desired = { spec: { restore } };
   const changed = await clusterApi.mergePatch(
     storageVolumes,
     { namespace, name: found.spec.of.name },
-    wish,
+    desired,
     {},
     signal,
   );
@@ -283,6 +283,6 @@ async function changeDevice(
   device: string,
   value: object | null,
 ): Promise<Instance> {
-  const wish = { spec: { devices: { [device]: value } } };
-  return clusterApi.mergePatch(instances, { namespace, name: instance }, wish, {}, signal);
+  const desired = { spec: { devices: { [device]: value } } };
+  return clusterApi.mergePatch(instances, { namespace, name: instance }, desired, {}, signal);
 }

@@ -8,7 +8,7 @@ import type { MaasServer } from './maas-server.ts';
 
 type Form = readonly (readonly [string, string])[];
 
-export interface MaasWishes {
+export interface MaasOptions {
   /** Parameters of `allocate`. */
   readonly constraints: Form;
   /** A parameter of `deploy`. MAAS has a default. */
@@ -31,7 +31,7 @@ const mostEvents = 15;
 /** Machines are allocated under the claim as `agent_name`, by which MAAS finds them again. */
 export async function openMaasSource(
   server: MaasServer,
-  wishes: MaasWishes = { constraints: [] },
+  requests: MaasOptions = { constraints: [] },
 ): Promise<HostSource> {
   // A server that passes over the filter would offer other people's machines for release.
   if ((await listMachines(server, randomUUID())).length > 0)
@@ -40,10 +40,10 @@ export async function openMaasSource(
     askMaas(server, { path: `machines/${machine.id}/?op=${op}`, form });
   return {
     where: { source: 'maas', placeId: new URL(server.url).origin, place: server.url },
-    observe: async (host) => judgeMachine(await findMachine(server, host)),
+    observe: async (host) => evaluateMachine(await findMachine(server, host)),
     async start(host, userData) {
-      const machine = (await findMachine(server, host)) ?? (await allocate(server, host, wishes));
-      const series: Form = wishes.series === undefined ? [] : [['distro_series', wishes.series]];
+      const machine = (await findMachine(server, host)) ?? (await allocate(server, host, requests));
+      const series: Form = requests.series === undefined ? [] : [['distro_series', requests.series]];
       await change(machine, 'deploy', [['user_data', Buffer.from(userData).toString('base64')], ...series]);
     },
     async explain(host) {
@@ -61,7 +61,7 @@ export async function openMaasSource(
 async function allocate(
   server: MaasServer,
   { name, claim }: HostRecord,
-  { constraints }: MaasWishes,
+  { constraints }: MaasOptions,
 ): Promise<Machine> {
   const form: Form = [
     ['agent_name', agentOf(claim)],
@@ -110,7 +110,7 @@ function readMachine(server: MaasServer, answer: unknown): Machine {
   };
 }
 
-function judgeMachine(machine: Machine | undefined): HostState {
+function evaluateMachine(machine: Machine | undefined): HostState {
   if (machine === undefined) return { kind: 'unstarted', message: 'MAAS has no machine for it' };
   const { hostname, status, step, zone, addresses } = machine;
   const message = `${hostname} is ${status}${step === '' || step === status ? '' : ` (${step})`}`;

@@ -20,7 +20,7 @@ export interface MachineShape {
   readonly target: string | undefined;
 }
 
-/** The objects of a host that is a virtual machine, in the order in which they are made. */
+/** The objects of a host that is a VM, in the order in which they are made. */
 export function buildMachine(
   { name, claim }: HostRecord,
   shape: MachineShape,
@@ -45,7 +45,7 @@ export function buildMachine(
     spec: {
       ...{ type: 'virtual-machine' as const, image, resources: { cpus, memory }, devices },
       cloudInit: { userData },
-      // Made anew from its image, it would have lost its member, and its token is used up.
+      // Made again from its image, it would have lost its member, and its token is used up.
       healing: 'never' as const,
       ...(profiles.length > 0 && { profiles: [...profiles] }),
       ...(target !== undefined && { placement: readTarget(target) }),

@@ -4,7 +4,7 @@ import { namespaces } from '../../../api/builtin.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances, storageVolumes } from '../../../api/generated/resources.ts';
-import { judgeProgress } from '../../../api/instance/instance-progress.ts';
+import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../../../api/meta.ts';
 import type { Resource } from '../../../api/resource.ts';
 import { briefLine } from '../../../base/plain-line.ts';
@@ -29,7 +29,7 @@ export async function openMachineSource(
   const find = async (host: HostRecord) => (await listClaimed(connection, instances, host))[0];
   return {
     where: { source: 'vm', placeId, place: `namespace ${namespace} at ${endpoint.server}`, namespace },
-    observe: async (host) => judgeMachine(await find(host)),
+    observe: async (host) => evaluateMachine(await find(host)),
     async start(host, userData) {
       if (shape === undefined) throw new Error('no VM settings were given');
       const { volumes, instance } = buildMachine(host, shape, userData);
@@ -47,7 +47,7 @@ export async function openMachineSource(
   };
 }
 
-function judgeMachine(instance: Instance | undefined): HostState {
+function evaluateMachine(instance: Instance | undefined): HostState {
   if (instance === undefined) return { kind: 'unstarted', message: 'the VM does not exist' };
   const { status, metadata } = instance;
   const addresses = (status?.addresses ?? [])
@@ -57,7 +57,7 @@ function judgeMachine(instance: Instance | undefined): HostState {
   if (metadata.deletionTimestamp !== undefined) return { kind: 'started', message: 'it is being deleted' };
   if (findCondition(status, 'Ready')?.reason === 'CloudInitFailed')
     return { ...known, kind: 'failed', message: 'cloud-init has failed' };
-  const progress = judgeProgress(instance);
+  const progress = classifyProgress(instance);
   if (progress.kind === 'done')
     return { ...known, kind: 'started', message: `the VM is ${status?.state ?? 'there'}` };
   return {

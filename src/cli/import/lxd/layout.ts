@@ -3,7 +3,7 @@ import type { LxdIndex } from './parse-index.ts';
 /** The location of the disks in an export. Names are raw bytes, like those of entries. */
 export interface Layout {
   /** Each disk's directory, without `.img` or `.bin`, by snapshot name. Oldest first, and the current disk last, as "". */
-  readonly folders: ReadonlyMap<string, string>;
+  readonly directories: ReadonlyMap<string, string>;
   /** Each disk is the file `DIRECTORY.img`. */
   readonly isBlock: boolean;
   /** Otherwise, the path of the files within the directory. */
@@ -18,9 +18,9 @@ const places = {
 
 export function findLayout({ type, volume, snapshots }: LxdIndex): Layout {
   const [present, past] = places[type];
-  const folders = snapshots.map(({ name }) => [name, `backup/${past}/${toBytes(name)}`] as const);
+  const directories = snapshots.map(({ name }) => [name, `backup/${past}/${toBytes(name)}`] as const);
   return {
-    folders: new Map([...folders, ['', `backup/${present}`]]),
+    directories: new Map([...directories, ['', `backup/${present}`]]),
     isBlock: type === 'virtual-machine' || ['block', 'iso'].includes(volume?.content_type ?? ''),
     root: type === 'container' ? 'rootfs' : '',
   };
@@ -30,8 +30,8 @@ export function toBytes(text: string): string {
   return Buffer.from(text).toString('latin1');
 }
 
-/** The rest of a name within a folder; undefined for one that is elsewhere. */
-export function within(folder: string, name: string): string | undefined {
-  if (folder === '') return name;
-  return `${name}/`.startsWith(`${folder}/`) ? name.slice(folder.length + 1) : undefined;
+/** The rest of a name within a directory; undefined for one that is elsewhere. */
+export function within(directory: string, name: string): string | undefined {
+  if (directory === '') return name;
+  return `${name}/`.startsWith(`${directory}/`) ? name.slice(directory.length + 1) : undefined;
 }

@@ -28,7 +28,7 @@ export async function openLxdBackup(source: Source, indexText: string): Promise<
       ...(isStateful ? ['the memory in its stateful snapshots'] : []),
     ],
     async read(reading) {
-      await using content = await openContent({ ...source, tell: reading.tell });
+      await using content = await openContent({ ...source, report: reading.report });
       const entries = withoutIndex(readEntries(content.reader));
       const plain =
         receiver === undefined
@@ -52,7 +52,7 @@ async function completeIndex(source: Source, text: string): Promise<LxdIndex> {
   const index = parseLxdIndex(text);
   if (index.instance !== undefined || index.volume !== undefined) return index;
   await using content = await openContent(source);
-  const wanted = `${findLayout(index).folders.get('') ?? ''}/backup.yaml`;
+  const wanted = `${findLayout(index).directories.get('') ?? ''}/backup.yaml`;
   for await (const entry of readEntries(content.reader)) {
     if (entry.name !== wanted) continue;
     const whole = parseLxdIndex(text, await readText(entry, mostYamlBytes));

@@ -32,7 +32,7 @@ export function requireReceiver(optimizedFor: string, { isBlock }: Layout): Open
 
 /** Makes of the entries of an optimized export those of a plain one. No stream is received unless the archive is whole. */
 export async function* receiveStreams(
-  { receiver, layout, leaveOut, tell, signal }: Receiving,
+  { receiver, layout, leaveOut, report, signal }: Receiving,
   entries: AsyncIterable<Entry>,
 ): AsyncGenerator<Entry> {
   await using spool = await openSpool();
@@ -47,31 +47,31 @@ export async function* receiveStreams(
   }
   const nested = listNested(header);
   await using scratch = await receiver(signal);
-  for (const [disk, folder] of layout.folders) {
+  for (const [disk, directory] of layout.directories) {
     for (const path of ['', ...(nested.get(disk) ?? [])]) {
-      const name = nameStream(folder, path);
+      const name = nameStream(directory, path);
       const range = streams.get(name);
       if (range === undefined) throw new Error(`it lacks ${showName(name)}`);
       streams.delete(name);
-      tell(`receiving ${showName(name)}`);
+      report(`receiving ${showName(name)}`);
       const tree = scratch.receive(spool.read([range]));
       try {
         for await (const entry of readEntries(createByteReader(tree)))
-          yield place(entry, folder, path, layout);
+          yield place(entry, directory, path, layout);
       } finally {
         await tree.return(undefined);
       }
     }
   }
   // On ZFS, what LXD keeps beside the disk of a machine has streams of its own.
-  for (const folder of layout.folders.values()) streams.delete(`${folder}-config.bin`);
+  for (const directory of layout.directories.values()) streams.delete(`${directory}-config.bin`);
   for (const name of streams.keys()) leaveOut('streams that belong to none of its disks', showName(name));
 }
 
 async function* bytesOf({ content }: Entry): AsyncGenerator<Buffer> {
   let end = 0;
   for await (const { at, bytes } of content) {
-    // An archive that was packed anew may have holes in it.
+    // An archive that was packed again may have holes in it.
     for (; end < at; end += Math.min(at - end, 1024 ** 2)) yield Buffer.alloc(Math.min(at - end, 1024 ** 2));
     yield bytes;
     end += bytes.length;
@@ -86,13 +86,15 @@ function listNested(header: string): ReadonlyMap<string, readonly string[]> {
   return new Map([...byDisk].map(([disk, some]) => [disk, pathsOf(some).filter(Boolean).toSorted()]));
 }
 
-function nameStream(folder: string, path: string): string {
-  return path === '' ? `${folder}.bin` : `${folder}_${path.replaceAll('-', '--').replaceAll('/', '-')}.bin`;
+function nameStream(directory: string, path: string): string {
+  return path === ''
+    ? `${directory}.bin`
+    : `${directory}_${path.replaceAll('-', '--').replaceAll('/', '-')}.bin`;
 }
 
-function place(entry: Entry, folder: string, path: string, { isBlock }: Layout): Entry {
-  if (isBlock && path === '' && entry.name === diskFile) return { ...entry, name: `${folder}.img` };
-  const below = (name: string): string => [folder, path, name].filter(Boolean).join('/');
+function place(entry: Entry, directory: string, path: string, { isBlock }: Layout): Entry {
+  if (isBlock && path === '' && entry.name === diskFile) return { ...entry, name: `${directory}.img` };
+  const below = (name: string): string => [directory, path, name].filter(Boolean).join('/');
   return {
     ...entry,
     name: below(entry.name),

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { diskFile } from '../backup.ts';
 import { readTool } from '../read-tool.ts';
-import { findScratchFolder, requireRoom } from '../scratch-file.ts';
+import { findScratchDirectory, requireSpace } from '../scratch-file.ts';
 
 /** A private file system that receives streams. Streams are parsed by the kernel, so members never get one (ADR 183). */
 export interface Receiver extends AsyncDisposable {
@@ -116,7 +116,7 @@ function openReceiver({ packageName, open, receive }: Scripts): OpenReceiver {
 /** A shell with mounts of its own, which cleans up when its input ends: also then, when this program is killed. */
 async function hold(open: string, name: string) {
   // Half of the room: what is received is packed beside it.
-  const sizeBytes = Math.floor((await requireRoom()) / 2);
+  const sizeBytes = Math.floor((await requireSpace()) / 2);
   const script = `
     trap 'rm -f "./$0"' EXIT
     (umask 077; set -C; : >"$1")
@@ -126,9 +126,9 @@ async function hold(open: string, name: string) {
     trap '' PIPE
     echo ready
     read -r line || :`;
-  const scratchFolder = findScratchFolder();
-  const words = ['--mount', 'sh', '-ec', script, name, resolve(scratchFolder, name)];
-  const child = spawn('unshare', words, { cwd: scratchFolder, detached: true });
+  const scratchDirectory = findScratchDirectory();
+  const words = ['--mount', 'sh', '-ec', script, name, resolve(scratchDirectory, name)];
+  const child = spawn('unshare', words, { cwd: scratchDirectory, detached: true });
   const said = text(child.stderr);
   const ended = once(child, 'close');
   const isReady = await Promise.race([once(child.stdout, 'data').then(() => true), ended.then(() => false)]);

@@ -31,7 +31,7 @@ export async function splitDisks(
   const packed = await trees.end();
   const metadata = describeDisks(index, sideFiles, reading);
   return new Map(
-    [...layout.folders.keys()].map((disk) => {
+    [...layout.directories.keys()].map((disk) => {
       const ranges = packed.get(disk);
       if (ranges === undefined) throw new Error(`it lacks ${nameDisk(disk)}`);
       return [disk, spooledDisk(reading.spool, ranges, disk === '' ? metadata.present : metadata.past)];
@@ -85,27 +85,27 @@ function isSideFile(name: string, { type, sizeBytes }: Entry): boolean {
 
 interface Placed {
   readonly disk: string;
-  /** Within the folder of that disk. */
+  /** Within the directory of that disk. */
   readonly name: string;
   /** As it is to be packed. Absent for what LXD keeps beside the disk. */
   readonly entry?: Entry;
 }
 
-function createPlacer({ folders, isBlock, root }: Layout): (entry: Entry) => Placed | undefined {
-  const disks = new Map([...folders].map(([disk, folder]) => [folder, disk]));
+function createPlacer({ directories, isBlock, root }: Layout): (entry: Entry) => Placed | undefined {
+  const disks = new Map([...directories].map(([disk, directory]) => [directory, disk]));
   return (entry) => {
     const ofImage = isBlock && entry.type === 'file' && entry.name.endsWith('.img');
     const imaged = ofImage ? disks.get(entry.name.slice(0, -'.img'.length)) : undefined;
     if (imaged !== undefined)
       return { disk: imaged, name: '', entry: describeFile(diskFile, entry.sizeBytes, entry.content) };
-    const folder = [2, 3]
+    const directory = [2, 3]
       .map((count) => entry.name.split('/', count).join('/'))
       .find((one) => disks.has(one));
-    const disk = disks.get(folder ?? '');
-    if (folder === undefined || disk === undefined) return undefined;
-    const top = root === '' ? folder : `${folder}/${root}`;
+    const disk = disks.get(directory ?? '');
+    if (directory === undefined || disk === undefined) return undefined;
+    const top = root === '' ? directory : `${directory}/${root}`;
     const name = isBlock ? undefined : within(top, entry.name);
-    if (name === undefined) return { disk, name: within(folder, entry.name) ?? '' };
+    if (name === undefined) return { disk, name: within(directory, entry.name) ?? '' };
     const target = entry.type === 'link' ? within(top, entry.target) : entry.target;
     if (target === undefined)
       throw new Error(`${showName(entry.name)} is a hard link to a file outside its disk`);

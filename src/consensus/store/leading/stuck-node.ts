@@ -27,7 +27,7 @@ export class StuckNode {
     this.#clock = clock;
   }
 
-  /** Answers why the node has to be started anew; undefined when it need not. */
+  /** Answers why the node has to be restarted; undefined when it need not. */
   look(sight: NodeSight): string | undefined {
     const nowMs = this.#clock.monotonicMs();
     const { leaderId, isFollowing, hasFailed, isDiskFull, isSpare } = sight;

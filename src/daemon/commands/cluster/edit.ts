@@ -8,10 +8,10 @@ import type { LogSummary } from '../../../consensus/recovery/read-log.ts';
 import { writeConfig } from '../../../membership/files/config.ts';
 import { editFileName } from '../../../membership/files/data-dir.ts';
 import { OperatorError } from '../../../base/operator-error.ts';
-import { tell } from '../../tell.ts';
+import { report } from '../../report.ts';
 import { writeFileAtomically } from '../../../membership/files/write-file.ts';
 import { confirmOrAbort } from './confirm.ts';
-import { judgeEdit, type EditableMember, type Edited, type EditResult } from './member-edit.ts';
+import { evaluateEdit, type EditableMember, type Edited, type EditResult } from './member-edit.ts';
 import { foundEpochHere } from './new-epoch.ts';
 import { refuseWhenAnswered } from './recover.ts';
 import { requireLog, withStoppedMember, type StoppedMember } from './stopped-member.ts';
@@ -30,7 +30,7 @@ export async function editCluster({ dataDir, yes }: EditFlags): Promise<void> {
     const before = listMembers(member, log);
     const result = await askForEdit(before, log, given);
     if (result === undefined) {
-      tell('nothing was changed');
+      report('nothing was changed');
       return;
     }
     if (result.areRolesChanged) await changeRoles(member, result.members, yes === true);
@@ -90,18 +90,18 @@ async function askForEdit(
   let draft = formatEdit(before, log);
   for (;;) {
     draft = given ?? (await openEditor(draft, process.env));
-    const result = judge(before, draft);
+    const result = evaluate(before, draft);
     if (result.kind === 'unchanged') return undefined;
     if (result.kind === 'edited') return result;
     if (given !== undefined) throw new OperatorError(result.problem);
-    tell(result.problem);
+    report(result.problem);
     await confirmOrAbort('The editor opens again.', { operation: 'Cluster edit', yes: false });
   }
 }
 
-function judge(before: readonly EditableMember[], draft: string): EditResult {
+function evaluate(before: readonly EditableMember[], draft: string): EditResult {
   try {
-    return judgeEdit(before, load(draft));
+    return evaluateEdit(before, load(draft));
   } catch (error) {
     return { kind: 'refused', problem: `invalid YAML: ${describeError(error)}` };
   }
@@ -124,7 +124,7 @@ async function changeAddresses(
     address,
     ...(address === config.address ? {} : { isMoved: true }),
   });
-  tell('the addresses were changed on this member');
+  report('the addresses were changed on this member');
 }
 
 /** Without the roles: a member that holds no copy of the database does not know them. */
@@ -137,7 +137,7 @@ async function writeForOthers({ dataDir }: StoppedMember, members: readonly Edit
     `# On every other member, with its daemon stopped: ${command}\n${text}`,
     0o600,
   );
-  tell(`copy ${file} to every other member, and run this there before you start it: ${command}`);
+  report(`copy ${file} to every other member, and run this there before you start it: ${command}`);
 }
 
 async function changeRoles(
@@ -163,6 +163,6 @@ async function changeRoles(
     address: addressOf.get(peer.name) ?? peer.address,
   });
   const { epoch, setAside } = await foundEpochHere(member, edit);
-  tell(`the cluster restarts from ${name}, in epoch ${epoch}; start its daemon now`);
-  if (setAside !== undefined) tell(`the previous database is saved in ${setAside}`);
+  report(`the cluster restarts from ${name}, in epoch ${epoch}; start its daemon now`);
+  if (setAside !== undefined) report(`the previous database is saved in ${setAside}`);
 }

@@ -21,7 +21,7 @@ export type EditResult =
   { readonly kind: 'refused'; readonly problem: string } | Edited | { readonly kind: 'unchanged' };
 
 /** Judges an edited list of members by the rules of LXD, in its words. */
-export function judgeEdit(before: readonly EditableMember[], edited: unknown): EditResult {
+export function evaluateEdit(before: readonly EditableMember[], edited: unknown): EditResult {
   const members = readMembers(before, edited);
   if (typeof members === 'string') return { kind: 'refused', problem: members };
   const problem = findProblem(before, members);

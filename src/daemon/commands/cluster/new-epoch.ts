@@ -15,7 +15,7 @@ import { markUnreported, membersPrefix } from './revise-members.ts';
 import type { StoppedMember } from './stopped-member.ts';
 
 /**
- * Founds the cluster anew from this member's copy: it becomes the only voter, everybody gets a new id, and the others
+ * Founds the cluster again from this member's copy: it becomes the only voter, everybody gets a new id, and the others
  * fill themselves from it when they start. Works on a copy of the database, which takes its place at the end.
  */
 export async function foundEpochHere(
@@ -30,7 +30,7 @@ export async function foundEpochHere(
   await makeSoleVoter({ helperPath, directory: draft, id });
   const nowMs = systemClock.now();
   const offline = { helperPath, directory: draft, id, clock: systemClock, logger };
-  const { epoch, peers } = await withOfflineStore(offline, async ({ state, beginAnew }) => {
+  const { epoch, peers } = await withOfflineStore(offline, async ({ state, beginNewHistory }) => {
     const range = (prefix: string) => state.range(prefix).entries;
     const stored = range(peersPrefix).map(({ value }) => edit(decodePeer(value)));
     const fresh = stored.map((peer) => ({ ...peer, id: peer.name === config.name ? id : createNodeId() }));
@@ -38,7 +38,7 @@ export async function foundEpochHere(
       { get: (key) => state.get(key), range },
       { reason: 'recovered', peers: fresh, nowMs },
     );
-    await beginAnew([...plan.operations, ...markUnreported(range(membersPrefix), nowMs)]);
+    await beginNewHistory([...plan.operations, ...markUnreported(range(membersPrefix), nowMs)]);
     return { epoch: plan.epoch, peers: fresh };
   });
   const address = peers.find((peer) => peer.id === id)?.address ?? config.address;

@@ -3,7 +3,7 @@ import { describeError } from '../../../base/describe-error.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { createMemberContext, connectToPeer } from '../../../consensus/peer/peer-tls.ts';
 import { OperatorError } from '../../../base/operator-error.ts';
-import { tell } from '../../tell.ts';
+import { report } from '../../report.ts';
 import { confirmOrAbort } from './confirm.ts';
 import { foundEpochHere } from './new-epoch.ts';
 import { requireLog, withStoppedMember, type StoppedMember } from './stopped-member.ts';
@@ -32,8 +32,8 @@ export async function recoverFromQuorumLoss({ dataDir, yes }: RecoverFlags): Pro
       { operation: 'Recover', yes: yes === true },
     );
     const { epoch, setAside } = await foundEpochHere(member, (peer) => peer);
-    tell(`the cluster restarts from ${member.config.name}, in epoch ${epoch}; start its daemon now`);
-    if (setAside !== undefined) tell(`the previous database is saved in ${setAside}`);
+    report(`the cluster restarts from ${member.config.name}, in epoch ${epoch}; start its daemon now`);
+    if (setAside !== undefined) report(`the previous database is saved in ${setAside}`);
   });
 }
 
@@ -54,7 +54,7 @@ export async function refuseWhenAnswered(member: StoppedMember): Promise<void> {
         socket.destroy();
         return [`${peer.name} (${peer.address})`];
       } catch (error) {
-        tell(`${peer.name} at ${peer.address} does not answer (${describeError(error)})`);
+        report(`${peer.name} at ${peer.address} does not answer (${describeError(error)})`);
         return [];
       }
     }),

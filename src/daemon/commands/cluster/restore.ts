@@ -3,7 +3,7 @@ import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { BackupLabel } from '../../../backup/backup-index.ts';
 import { openBackup, type BackupChoice } from '../../../backup/open-backup.ts';
-import { isBucket } from '../../../backup/shelf.ts';
+import { isBucket } from '../../../backup/backup-store.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { createLogger } from '../../../base/logger.ts';
@@ -28,7 +28,7 @@ import {
   pinOfKey,
 } from '../../../membership/pki/keys.ts';
 import { findReleasePaths } from '../../run/paths.ts';
-import { tell } from '../../tell.ts';
+import { report } from '../../report.ts';
 import { openStore } from '../../backup/open-store.ts';
 import { removeMember, writeMember } from '../../../membership/files/write-member.ts';
 import { prepareMember, type PrepareFlags } from '../prepare.ts';
@@ -56,7 +56,7 @@ export async function restoreBackup(place: string, flags: RestoreFlags): Promise
   });
   if (label === undefined) return;
   const key = flags.keyFile === undefined ? '' : ` --key-file ${flags.keyFile}`;
-  tell(`then restore the disks with "muster backup restore ${place} --id ${label.id}${key}"`);
+  report(`then restore the disks with "muster backup restore ${place} --id ${label.id}${key}"`);
 }
 
 function checkAddress(address: string): void {
@@ -87,8 +87,13 @@ async function readArchive(
 ): Promise<{ archive: Buffer; label?: BackupLabel }> {
   if (!isBucket(place) && (await stat(place)).isFile()) return { archive: await readFile(place) };
   const { signal } = new AbortController(); // what stands still ends by itself
-  const { folder, label, index } = await openBackup(place, flags, { environment: process.env, tell }, signal);
-  return { archive: await buffer(folder.read(index.store, signal)), label };
+  const { directory, label, index } = await openBackup(
+    place,
+    flags,
+    { environment: process.env, report },
+    signal,
+  );
+  return { archive: await buffer(directory.read(index.store, signal)), label };
 }
 
 async function restore(
@@ -108,7 +113,7 @@ async function restore(
   const certPem = await signMemberCertificate(authority, request, nowMs);
   const id = createNodeId();
   const self: Peer = { id, name, address, publicKeySha256: pinOf(publicKeyPem), failureDomain: 0 };
-  tell(`restoring cluster ${manifest.clusterId} as of ${manifest.createdAt}, ${entries.length} entries`);
+  report(`restoring cluster ${manifest.clusterId} as of ${manifest.createdAt}, ${entries.length} entries`);
 
   const helperPath = findReleasePaths().helper;
   const draft = path.join(dataDir.root, 'dqlite.restoring');
@@ -116,13 +121,13 @@ async function restore(
   const logger = createLogger({ level: 'warn', name: 'musterd' });
   // dqlite founds a database only for id 1; the id under which it goes on comes afterwards.
   const offline = { helperPath, directory: draft, id: '1', clock: systemClock, logger };
-  const epoch = await withOfflineStore(offline, async ({ load, beginAnew }) => {
+  const epoch = await withOfflineStore(offline, async ({ load, beginNewHistory }) => {
     await load(entries);
     const find = (key: string) => entries.find((entry) => entry.key === key);
     const range = (prefix: string) => entries.filter(({ key }) => key.startsWith(prefix));
     const stored = { get: find, range };
     const plan = planEpoch(stored, { reason: 'restored', peers: [self], nowMs });
-    await beginAnew([
+    await beginNewHistory([
       ...plan.operations,
       ...reviseMembers(entries, self, nowMs),
       ...reviseObjects(entries, label),
@@ -139,10 +144,10 @@ async function restore(
     ...(listen === undefined ? {} : { listen }),
   };
   await writeMember(dataDir, { config, authority, member: { certPem, keyPem } }, systemClock);
-  tell(
+  report(
     `the cluster restarts from ${name}, in epoch ${epoch}; the previous members can neither vote nor serve in it`,
   );
-  tell(
+  report(
     `start it as a service with "muster init --data-dir ${dataDir.root}"; then join other hosts with tokens`,
   );
 }

@@ -14,7 +14,7 @@ import { findRoute, type Chooser } from '../remote/find-route.ts';
  */
 export interface Gate extends AsyncDisposable {
   /** The jail's loopback ports that lead to the gate. The first is the proxy's. */
-  readonly doors: readonly number[];
+  readonly listeners: readonly number[];
   readonly countBytes: () => number;
   /** Returns why the last connection failed. The jailed program sees only a generic failure. */
   readonly findTrouble: () => Error | undefined;
@@ -22,7 +22,7 @@ export interface Gate extends AsyncDisposable {
 
 export interface GateOrder {
   /** The jail's /etc directory, and its user. */
-  readonly folder: string;
+  readonly directory: string;
   readonly user: number;
   readonly server: URL;
   /** The servers that an administrator has configured. */
@@ -43,7 +43,7 @@ const mostConnections = 32;
 const ignore = (): undefined => undefined;
 
 export async function openGate(order: GateOrder): Promise<Gate> {
-  const { folder, user, server: main } = order;
+  const { directory, user, server: main } = order;
   const sockets = new Set<Duplex>();
   const closed = new AbortController();
   const seen: { bytes: number; trouble?: Error } = { bytes: 0 };
@@ -74,7 +74,7 @@ export async function openGate(order: GateOrder): Promise<Gate> {
         near.destroy();
       });
   };
-  const createHttpDoor = (): Server =>
+  const createHttpListener = (): Server =>
     createProxy((asked) => {
       serve(asked.socket, URL.parse(asked.url ?? '', main.origin), false, (far, url) =>
         relay(asked, url, far),
@@ -85,22 +85,22 @@ export async function openGate(order: GateOrder): Promise<Gate> {
         near.pipe(socket);
       });
     });
-  const doors = new Map([[portOf(main) === 3_128 ? 3_129 : 3_128, createHttpDoor()]]);
+  const listeners = new Map([[portOf(main) === 3_128 ? 3_129 : 3_128, createHttpListener()]]);
   // For its own loopback skopeo asks no proxy.
   if (/^(localhost|127\.[\d.]+)$/.test(main.hostname)) {
     const tunnel = (near: Socket): void => serve(near, main, true, ({ socket }) => near.pipe(socket));
-    doors.set(portOf(main), main.protocol === 'http:' ? createHttpDoor() : createServer(tunnel));
+    listeners.set(portOf(main), main.protocol === 'http:' ? createHttpListener() : createServer(tunnel));
   }
   // The path of a socket has room for about a hundred bytes.
-  const place = await open(folder, 'r');
+  const place = await open(directory, 'r');
   const close = async (): Promise<void> => {
     closed.abort();
-    for (const server of doors.values()) server.close();
+    for (const server of listeners.values()) server.close();
     for (const socket of sockets) socket.destroy();
     await place.close();
   };
   try {
-    for (const [port, server] of doors) {
+    for (const [port, server] of listeners) {
       const path = `/proc/self/fd/${place.fd}/door-${port}`;
       server.maxConnections = mostConnections;
       await once(server.on('connection', keep).on('error', ignore).listen(path), 'listening');
@@ -111,7 +111,7 @@ export async function openGate(order: GateOrder): Promise<Gate> {
     throw error;
   }
   return {
-    doors: [...doors.keys()],
+    listeners: [...listeners.keys()],
     countBytes: () => seen.bytes,
     findTrouble: () => seen.trouble,
     [Symbol.asyncDispose]: close,

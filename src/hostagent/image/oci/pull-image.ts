@@ -10,7 +10,7 @@ import { findProxy } from '../../../base/net/outbound/find-proxy.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { readCommand } from '../../exec/stream-command.ts';
-import type { Tell } from '../../jobs.ts';
+import type { ReportProgress } from '../../jobs.ts';
 import { withIds } from '../../storage/disk-program.ts';
 import type { ContentSource } from '../image-store.ts';
 import { readCpuLevel } from './read-cpu-level.ts';
@@ -20,7 +20,7 @@ import { openWorkshop, type Registry, type Workshop, type WorkshopDeps } from '.
 /** The property of an Image that says which manifest it was made from. */
 export const manifestProperty = 'oci.digest';
 
-export interface RegistryWish {
+export interface RegistryRequest {
   readonly registry: Registry;
   readonly reference: Reference;
   /** The kernel's name, such as x86_64. */
@@ -36,10 +36,14 @@ export interface RegistryImage {
   readonly open: ContentSource['open'];
 }
 
-export type FindInRegistry = (wish: RegistryWish, tell: Tell, signal: AbortSignal) => Promise<RegistryImage>;
+export type FindInRegistry = (
+  desired: RegistryRequest,
+  report: ReportProgress,
+  signal: AbortSignal,
+) => Promise<RegistryImage>;
 
 /**
- * As root of a user namespace, in the workshop's folder; the config comes on standard input. Nothing is written through a name that
+ * As root of a user namespace, in the workshop's directory; the config comes on standard input. Nothing is written through a name that
  * the layers have made. What has no time of its own gets none, so that the same manifest makes the same tarball again.
  */
 const unpackScript = `cd "$1"; umask 022; export GOMAXPROCS=1
@@ -65,18 +69,20 @@ const packWords = [
 ];
 
 export function createRegistryFinder(deps: WorkshopDeps): FindInRegistry {
-  return async (wish, tell, signal) => {
-    tell('reading the index');
-    const manifest = wish.manifest ?? (await findManifest(deps, wish, signal));
+  return async (desired, report, signal) => {
+    report('reading the index');
+    const manifest = desired.manifest ?? (await findManifest(deps, desired, signal));
     const open: RegistryImage['open'] = (until) =>
-      Promise.resolve(Readable.from(pull(deps, { ...wish, manifest }, tell, until), { objectMode: false }));
+      Promise.resolve(
+        Readable.from(pull(deps, { ...desired, manifest }, report, until), { objectMode: false }),
+      );
     return { manifest, open };
   };
 }
 
 async function findManifest(
   deps: WorkshopDeps,
-  { registry, reference, architecture }: RegistryWish,
+  { registry, reference, architecture }: RegistryRequest,
   signal: AbortSignal,
 ): Promise<string> {
   const name = `${reference.repository}${reference.version}`;
@@ -91,13 +97,13 @@ async function findManifest(
 /** By its digest: the tag may have moved since it was looked at. */
 async function* pull(
   deps: WorkshopDeps,
-  { registry, reference, manifest }: RegistryWish & { readonly manifest: string },
-  tell: Tell,
+  { registry, reference, manifest }: RegistryRequest & { readonly manifest: string },
+  report: ReportProgress,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
   const name = `${reference.repository}${reference.version}`;
   await using workshop = await openWorkshop(deps, registry);
-  const { folder, ids } = workshop;
+  const { directory, ids } = workshop;
   await refuseForeignBlobs(workshop, `${reference.repository}@${manifest}`, signal);
   const layout = 'oci:/disk/layout:image';
   // umoci reads no zstd, and no manifest of Docker's.
@@ -109,7 +115,7 @@ async function* pull(
     '--retry-times=2',
   ];
   {
-    using _ = tellFetched(deps, workshop, tell);
+    using _ = reportFetched(deps, workshop, report);
     await workshop.skopeo(
       `fetching ${name}`,
       'copy',
@@ -117,7 +123,7 @@ async function* pull(
       signal,
     );
   }
-  tell('unpacking it');
+  report('unpacking it');
   const described = await workshop.skopeo(
     `reading ${name}`,
     'inspect',
@@ -127,10 +133,10 @@ async function* pull(
   const { config, metadata } = readWith(`reading ${name}`, described, (image) =>
     describeImage(image, name, manifest),
   );
-  const unpack = withIds(ids, ['sh', '-ec', unpackScript, 'unpack', folder, metadata]);
+  const unpack = withIds(ids, ['sh', '-ec', unpackScript, 'unpack', directory, metadata]);
   await workshop.run(`unpacking ${name}`, { ...unpack, input: { kind: 'text', text: config } }, signal);
-  tell('packing it');
-  const pack = withIds(ids, ['tar', `--directory=${folder}`, ...packWords]);
+  report('packing it');
+  const pack = withIds(ids, ['tar', `--directory=${directory}`, ...packWords]);
   yield* readCommand(deps.sessions, { ...pack, doing: `packing ${name}` }, signal);
 }
 
@@ -186,14 +192,18 @@ function describeImage(image: unknown, name: string, manifest: string) {
   return { config, metadata: JSON.stringify(metadata) };
 }
 
-function tellFetched({ clock }: WorkshopDeps, { countFetched }: Workshop, tell: Tell): Disposable {
+function reportFetched(
+  { clock }: WorkshopDeps,
+  { countFetched }: Workshop,
+  report: ReportProgress,
+): Disposable {
   const over = new AbortController();
-  const keepTelling = async (): Promise<never> => {
+  const pollProgress = async (): Promise<never> => {
     for (;;) {
-      tell(`${Math.ceil(countFetched() / 1024 ** 2)} MiB`);
+      report(`${Math.ceil(countFetched() / 1024 ** 2)} MiB`);
       await clock.sleep(1_000, over.signal);
     }
   };
-  keepTelling().catch(() => undefined); // it is over
+  pollProgress().catch(() => undefined); // it is over
   return { [Symbol.dispose]: () => over.abort() };
 }

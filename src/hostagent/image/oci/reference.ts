@@ -12,7 +12,7 @@ export interface Reference {
 const digestPattern = /^sha256:[0-9a-f]{64}$/;
 const stepPattern = /^[a-z0-9](?:[a-z0-9._-]*[a-z0-9])?$/;
 
-/** What an alias such as nginx:1.27 means in the registry at this url. It never leads out of that url's folder. */
+/** What an alias such as nginx:1.27 means in the registry at this url. It never leads out of that url's directory. */
 export function parseReference(url: string, alias: string): Reference {
   const [, path = '', tag = ':latest', digest] =
     /^([^:@]+)(:\w[\w.-]{0,127})?(@sha256:[0-9a-f]{64})?$/.exec(alias) ?? [];

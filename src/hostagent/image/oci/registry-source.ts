@@ -2,7 +2,7 @@ import { imageType } from '../../../api/defaults.ts';
 import type { ImageRemote } from '../../../api/generated/image-remote.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import { HostError } from '../../exec/host-error.ts';
-import type { Tell } from '../../jobs.ts';
+import type { ReportProgress } from '../../jobs.ts';
 import type { ImageSource } from '../import-image.ts';
 import type { Web } from '../remote/open-url.ts';
 import { manifestProperty, type FindInRegistry } from './pull-image.ts';
@@ -31,7 +31,7 @@ interface Wanted {
 export async function openRegistrySource(
   { web, registries, architecture }: RegistrySourceDeps,
   { image, server, digest }: Wanted,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<ImageSource> {
   const { metadata, spec, status = {} } = image;
@@ -53,7 +53,7 @@ export async function openRegistrySource(
       architecture: status.architecture ?? architecture,
       manifest: digest === undefined ? undefined : known,
     },
-    tell,
+    report,
     signal,
   );
   // What it becomes is known only of the manifest that it was made from.

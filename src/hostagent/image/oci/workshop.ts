@@ -34,7 +34,7 @@ export interface Registry {
 
 /** The workspace in which one image is pulled and unpacked, with its own IDs. Root opens no file in it. */
 export interface Workshop extends AsyncDisposable {
-  readonly folder: string;
+  readonly directory: string;
   readonly ids: IdMap;
   readonly countFetched: () => number;
   /** Runs skopeo in a jail, with the workspace at /disk and the gate as its only network. */
@@ -57,19 +57,19 @@ export async function openWorkshop(deps: WorkshopDeps, registry: Registry): Prom
     throw new NotFetchedError(`fetching from a registry: run "apt-get install ${missing}" on this member`);
   const ids = { base: randomInt(idBlocks.first, idBlocks.end) * idBlocks.size, count: idBlocks.size };
   const home = await mkdtemp(join(deps.directory, 'pull-'));
-  const [folder, etc] = [join(home, 'disk'), join(home, 'etc')];
+  const [directory, etc] = [join(home, 'disk'), join(home, 'etc')];
   await using undo = new AsyncDisposableStack();
   undo.defer(() => removeWorkshop(deps.commands, home));
   await chmod(home, 0o711);
   const { url, caBundle, credentials, named } = registry;
-  for (const path of [folder, etc]) await mkdir(path, { mode: 0o700 });
+  for (const path of [directory, etc]) await mkdir(path, { mode: 0o700 });
   const files = Object.entries({ 'auth.json': credentials, ...(caBundle && { 'ca.crt': caBundle }) });
   for (const [name, text] of files) await writeFile(join(etc, name), text, { mode: 0o600 });
-  for (const path of [...files.map(([name]) => join(etc, name)), etc, folder])
+  for (const path of [...files.map(([name]) => join(etc, name)), etc, directory])
     await chown(path, ids.base, ids.base);
   const gate = undo.use(
     await openGate({
-      folder: etc,
+      directory: etc,
       user: ids.base,
       server: new URL(url),
       others: 'remote',
@@ -81,15 +81,15 @@ export async function openWorkshop(deps: WorkshopDeps, registry: Registry): Prom
     runWatched(deps, { doing, command, gate, freeBytes }, signal);
   const held = undo.move();
   return {
-    ...{ folder, ids, run, countFetched: gate.countBytes },
+    ...{ directory, ids, run, countFetched: gate.countBytes },
     skopeo(doing, verb, words, signal) {
       const side = verb === 'copy' ? '--src-' : '--';
       const args = [
-        ...['jail', `--user=${ids.base}`, `--disk=${folder}`, `--etc=${etc}`],
-        ...gate.doors.map((door) => `--door=${door}`),
+        ...['jail', `--user=${ids.base}`, `--disk=${directory}`, `--etc=${etc}`],
+        ...gate.listeners.map((listener) => `--door=${listener}`),
         ...(existsSync(authorities) ? [`--show=${authorities}`] : []),
         ...['--', 'env', 'HOME=/disk', 'GOMAXPROCS=1', 'SSL_CERT_FILE=/ca-certificates.crt'],
-        ...['HTTP', 'HTTPS'].map((kind) => `${kind}_PROXY=http://127.0.0.1:${gate.doors[0] ?? 0}`),
+        ...['HTTP', 'HTTPS'].map((kind) => `${kind}_PROXY=http://127.0.0.1:${gate.listeners[0] ?? 0}`),
         ...['skopeo', '--insecure-policy', '--tmpdir=/disk', verb, '--authfile=/etc/auth.json'],
         ...[`${side}cert-dir=/etc`, `${side}tls-verify=${String(url.startsWith('https:'))}`, ...words],
       ];

@@ -1,7 +1,7 @@
 import type { OutboundResponse } from '../../../base/net/outbound/send-request.ts';
 import { mebibyte } from '../../../base/sizes.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
-import type { Tell } from '../../jobs.ts';
+import type { ReportProgress } from '../../jobs.ts';
 import { openUrl, type Web } from './open-url.ts';
 
 export interface WantedFile {
@@ -25,18 +25,18 @@ interface Place {
 
 /**
  * A file, piece by piece. After a cut it goes on from there, if its server can tell that it is the same file still; else it
- * fails, and whoever wants it begins anew.
+ * fails, and whoever wants it begins again.
  */
 export async function* download(
   web: Web,
   wanted: WantedFile,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
   const place: Place = { received: 0, mark: undefined };
   for (let cuts = 0; ; cuts += 1) {
     try {
-      yield* receive(web, wanted, { place, tell }, signal);
+      yield* receive(web, wanted, { place, report }, signal);
       return;
     } catch (cause) {
       signal.throwIfAborted();
@@ -54,7 +54,7 @@ export async function* download(
 async function* receive(
   web: Web,
   wanted: WantedFile,
-  { place, tell }: { readonly place: Place; readonly tell: Tell },
+  { place, report }: { readonly place: Place; readonly report: ReportProgress },
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
   const { url, sizeBytes, mostBytes } = wanted;
@@ -77,7 +77,7 @@ async function* receive(
         `fetching ${url}: it is longer than ${sizeBytes ?? mostBytes} bytes`,
       );
     }
-    tell(describeProgress(place.received, totalBytes));
+    report(describeProgress(place.received, totalBytes));
     yield chunk;
   }
   if (sizeBytes !== undefined && place.received < sizeBytes) throw new Error('it ended too early');

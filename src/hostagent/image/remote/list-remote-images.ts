@@ -1,7 +1,7 @@
 import type { ImageRemote } from '../../../api/generated/image-remote.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { createCachedJson } from './cached-json.ts';
-import { folderUrl, isBelow, type Web } from './open-url.ts';
+import { directoryUrl, isBelow, type Web } from './open-url.ts';
 import { findProductPaths, readProducts, type ImageType, type RemoteImage } from './simplestreams.ts';
 
 const mostLists = 32;
@@ -38,7 +38,7 @@ export async function listRemoteImages(
 
 /** What a list names lies below the remote: it cannot have us ask anybody else. */
 export function findFile({ metadata, spec }: ImageRemote, path: string): string {
-  const url = URL.parse(path, folderUrl(spec.url).href);
+  const url = URL.parse(path, directoryUrl(spec.url).href);
   if (url !== null && isBelow(url, spec.url)) return url.href;
   throw new HostError('NotSupported', `reading remote ${metadata.name}: "${path}" is not below ${spec.url}`);
 }

@@ -34,15 +34,15 @@ export async function openUrl(web: Web, wanted: string, request: UrlRequest): Pr
   throw new NotFetchedError(`fetching ${wanted}: its server redirects too often`);
 }
 
-/** Whether a url lies in the folder of another one. */
-export function isBelow(url: URL, folder: string): boolean {
-  const base = folderUrl(folder);
-  // A slash in disguise may lead out of the folder once the server has read it.
+/** Whether a url lies in the directory of another one. */
+export function isBelow(url: URL, directory: string): boolean {
+  const base = directoryUrl(directory);
+  // A slash in disguise may lead out of the directory once the server has read it.
   return url.href.startsWith(base.href) && !/%2f|%5c/i.test(url.pathname);
 }
 
-export function folderUrl(folder: string): URL {
-  return new URL(folder.replace(/\/*$/, '/'));
+export function directoryUrl(directory: string): URL {
+  return new URL(directory.replace(/\/*$/, '/'));
 }
 
 function findRemote({ listRemotes }: Web, url: URL): ImageRemote | undefined {

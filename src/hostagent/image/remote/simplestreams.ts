@@ -87,7 +87,7 @@ function readRequirements(requirements: unknown): Pick<RemoteImage, 'properties'
   return entries.length === 0 ? {} : { properties: Object.fromEntries(entries) };
 }
 
-export interface ImageWish {
+export interface ImageQuery {
   /** May end with an architecture, as in debian/13/arm64. */
   readonly alias: string;
   readonly architecture: string;
@@ -97,7 +97,7 @@ export interface ImageWish {
 
 export function chooseImage(
   images: readonly RemoteImage[],
-  { alias, architecture, digest }: ImageWish,
+  { alias, architecture, digest }: ImageQuery,
 ): RemoteImage | undefined {
   return images
     .filter((image) =>

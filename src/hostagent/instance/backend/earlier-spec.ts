@@ -1,6 +1,6 @@
 import type { InstanceSpec } from '../driver.ts';
 
-/** Before there were other devices than network cards. */
+/** Before there were other devices than NICs. */
 interface EarlierSpec extends Omit<InstanceSpec, 'devices'> {
   readonly nics: readonly {
     readonly hostName: string;

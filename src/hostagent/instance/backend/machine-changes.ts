@@ -5,7 +5,7 @@ import type { InstanceSpec } from '../driver.ts';
 import { hasOnlyOtherMtu } from './other-mtu.ts';
 
 /** What a machine is built with room for: so many CPUs in all, and so much memory more than it starts with. */
-export const liveRoom = { cpuCount: 16, memorySlots: 16, memoryBytes: 32 * 1024 ** 3 } as const;
+export const hotplugLimits = { cpuCount: 16, memorySlots: 16, memoryBytes: 32 * 1024 ** 3 } as const;
 
 // Linux takes added memory in blocks of this size.
 const memoryBlockBytes = 128 * 1024 ** 2;
@@ -20,14 +20,14 @@ export function findReachable(
   const { cpuCount: cpus = machineDefaults.cpus, memoryBytes: bytes = machineDefaults.memoryBytes } =
     wanted.limits;
   const added = bytes - memoryBytes;
-  // A guest is told the MTU when it finds the card, and never again.
+  // A guest is told the MTU when it finds the NIC, and never again.
   const kept = wanted.devices.map(
     (device) => runsWith.devices.find((had) => hasOnlyOtherMtu(had, device)) ?? device,
   );
   const waits = {
     'the MTU': !isDeepStrictEqual(kept, wanted.devices),
-    cpus: cpus < cpuCount || cpus > Math.max(cpuCount, liveRoom.cpuCount),
-    memory: added < 0 || added % memoryBlockBytes !== 0 || added > liveRoom.memoryBytes,
+    cpus: cpus < cpuCount || cpus > Math.max(cpuCount, hotplugLimits.cpuCount),
+    memory: added < 0 || added % memoryBlockBytes !== 0 || added > hotplugLimits.memoryBytes,
     'the TPM and PCI devices': !isDeepStrictEqual(
       runsWith.devices.filter(isFixed),
       wanted.devices.filter(isFixed),

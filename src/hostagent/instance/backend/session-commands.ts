@@ -8,7 +8,7 @@ export const usualEnvironment = {
   LANG: 'C.UTF-8',
 };
 
-/** Followed by its name: the file begins anew when it gets too long. */
+/** Followed by its name: the file begins again when it gets too long. */
 export function describeLog(
   instanceDirectory: string,
   { lineCount, isFollowed }: LogOptions,

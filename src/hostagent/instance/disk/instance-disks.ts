@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { ImageStore, StoredImage } from '../../image/image-store.ts';
-import type { JobRequest, Jobs, Tell } from '../../jobs.ts';
+import type { JobRequest, Jobs, ReportProgress } from '../../jobs.ts';
 import type { RecordStore } from '../../record-store.ts';
 import type {
   PoolObservation,
@@ -15,7 +15,7 @@ import type { IdBook } from '../../storage/id-book.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from '../../storage/locate-pool.ts';
 import { explainMissing, listTraces, planVolumeRemoval } from '../../storage/plan.ts';
 import type { PoolRecord } from '../../storage/pool-agent.ts';
-import type { DiskRoom } from '../../storage/room-for-disk.ts';
+import type { DiskSpace } from '../../storage/space-for-disk.ts';
 import type { RemoteSource } from '../../transfer/remote-source.ts';
 import {
   aboutSnapshot,
@@ -46,7 +46,7 @@ export interface InstanceDisks {
     shape?: Pick<VolumeSpec, 'idCount' | 'isShared' | 'sizeBytes'>,
   ): string;
   /** Runs one pass of a transfer. Call it from a job. */
-  receive(pool: string, reception: Reception, signal: AbortSignal, tell: Tell): Promise<void>;
+  receive(pool: string, reception: Reception, signal: AbortSignal, report: ReportProgress): Promise<void>;
   /** Copies it with its snapshots into another pool of this host, in a job; returns the progress. A failed copy is removed. */
   copyToPool(volume: string, copy: PoolCopy, request: Omit<SnapshotRequest, 'around'>): string;
   /**
@@ -59,7 +59,12 @@ export interface InstanceDisks {
   isBusy(volume: string): boolean;
   limit(pool: string, volume: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
   /** Makes space for a VM's root disk. Containers do not need this. */
-  makeRoom(pool: string, volume: string, room: DiskRoom | undefined, signal: AbortSignal): Promise<void>;
+  ensureSpace(
+    pool: string,
+    volume: string,
+    capacity: DiskSpace | undefined,
+    signal: AbortSignal,
+  ): Promise<void>;
   /** Grows a block volume. */
   grow(pool: string, volume: string, sizeBytes: number, signal: AbortSignal): Promise<void>;
   /** Also cancels its creation. `pool` limits the search, if it is known. */
@@ -267,35 +272,35 @@ export function createInstanceDisks({
 
     create(pool, volume, from, shape) {
       const request = { on: volume, doing: making, wake: () => onEnd?.(volume) };
-      return jobs.ensure(request, async (tell, signal) => {
+      return jobs.ensure(request, async (report, signal) => {
         const place = await requirePlace(pool);
         const origin = await findOrigin(pool, from);
         if (origin.kind === 'remote') {
           if ((await find(pool, volume, signal)) === undefined)
-            await copyRemote(place, { ...shape, volume, open: origin.open }, signal, tell);
+            await copyRemote(place, { ...shape, volume, open: origin.open }, signal, report);
           return;
         }
         const wanted = { name: volume, from: origin, ...shape };
-        await place.driver.apply(place.pool, { action: 'createVolume', volume: wanted }, signal, tell);
+        await place.driver.apply(place.pool, { action: 'createVolume', volume: wanted }, signal, report);
       });
     },
 
-    async receive(pool, reception, signal, tell) {
+    async receive(pool, reception, signal, report) {
       const place = await requirePlace(pool);
-      await place.driver.receive(place.pool, reception, signal, tell);
+      await place.driver.receive(place.pool, reception, signal, report);
     },
 
     copyToPool(volume, { from, to, ...size }, { after, ...request }) {
       removedSpares.delete(volume);
       if (!jobs.isBusy(volume)) replacements.set(volume, request.doing);
-      return jobs.ensure({ on: volume, ...request }, async (tell, signal) => {
+      return jobs.ensure({ on: volume, ...request }, async (report, signal) => {
         const [origin, place] = [await requirePlace(from), await requirePlace(to)];
         const source: VolumeSource = (call, until, input) =>
           origin.driver.send(origin.pool, { volume, call, input }, until);
         const tag = tagReceiver(volume);
         const reception = { volume, source, tag, offer: await readOffer(source, signal), ...size };
         try {
-          await place.driver.receive(place.pool, { ...reception, isChanging: false }, signal, tell);
+          await place.driver.receive(place.pool, { ...reception, isChanging: false }, signal, report);
         } catch (error) {
           await removeCopy(to, volume, signal);
           throw error;
@@ -311,7 +316,7 @@ export function createInstanceDisks({
       removedSpares.delete(volume);
       if (isRemoved) return undefined;
       const request = { on: spareOf(volume), doing: `removing its copy in pool ${pool}`, wake };
-      return jobs.ensure(request, async (_tell, signal) => {
+      return jobs.ensure(request, async (_report, signal) => {
         await removeCopy(pool, volume, signal);
         removedSpares.set(volume, pool);
       });
@@ -326,10 +331,10 @@ export function createInstanceDisks({
       await apply(pool, { action: 'limitVolume', name: volume, ...size }, signal);
     },
 
-    async makeRoom(name, volume, room, signal) {
-      if (room === undefined) return;
+    async ensureSpace(name, volume, capacity, signal) {
+      if (capacity === undefined) return;
       const { driver, pool } = await requirePlace(name);
-      await driver.makeRoom?.(pool, volume, room, signal);
+      await driver.ensureSpace?.(pool, volume, capacity, signal);
     },
 
     grow: (pool, name, sizeBytes, signal) => apply(pool, { action: 'growDisk', name, sizeBytes }, signal),
@@ -343,9 +348,9 @@ export function createInstanceDisks({
     changeSnapshot(pool, step, { after, around = (work) => work(), ...request }) {
       const isReplacement = step.action === 'restoreSnapshot' || step.action === 'rebuildVolume';
       if (isReplacement && !jobs.isBusy(step.volume)) replacements.set(step.volume, request.doing);
-      return jobs.ensure({ on: step.volume, ...request }, async (tell, signal) => {
+      return jobs.ensure({ on: step.volume, ...request }, async (report, signal) => {
         const place = await requirePlace(pool);
-        await around(() => place.driver.apply(place.pool, step, signal, tell), signal);
+        await around(() => place.driver.apply(place.pool, step, signal, report), signal);
         await after?.();
       });
     },
@@ -395,7 +400,7 @@ export function createInstanceDisks({
       // It has ids before it has a name and until after: whoever made or removed it may have been killed in between.
       if (work.length === 0 && isComplete) await ids?.release(volume);
       if (work.length === 0) return isComplete ? 'Done' : 'Unreachable';
-      jobs.ensure(removal, async (_tell, until) => {
+      jobs.ensure(removal, async (_report, until) => {
         for (const { driver, pool, step } of work) {
           await driver.apply(pool, step, until).catch(async (error: unknown) => {
             if (isForsaken !== true || !isHostError(error, 'InUse')) throw error;
@@ -431,7 +436,7 @@ async function copyRemote(
     readonly open: () => Omit<RemoteSource, 'machine'>;
   },
   signal: AbortSignal,
-  tell: Tell,
+  report: ReportProgress,
 ): Promise<void> {
   using remote = open();
   const { source } = remote;
@@ -444,7 +449,7 @@ async function copyRemote(
     idCount: Math.max(idCount, found.idCount ?? 0),
   };
   try {
-    await driver.receive(pool, { volume, source, tag, offer, sizeBytes, isChanging: false }, signal, tell);
+    await driver.receive(pool, { volume, source, tag, offer, sizeBytes, isChanging: false }, signal, report);
   } finally {
     await endTransfer(source, tag);
   }

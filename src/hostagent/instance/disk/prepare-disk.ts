@@ -1,5 +1,5 @@
 import { beginsEmpty } from '../../../api/instance/adoption.ts';
-import { sayAwaitedBackup } from '../../../api/cluster/backup.ts';
+import { describeAwaitedBackup } from '../../../api/cluster/backup.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { wantsRunning } from '../../../api/defaults.ts';
 import type { Image } from '../../../api/generated/image.ts';
@@ -20,14 +20,14 @@ import {
   type FoundRecord,
   type InstanceRecords,
 } from '../instance-records.ts';
-import { judgeDisk } from './judge-disk.ts';
+import { evaluateDisk } from './evaluate-disk.ts';
 import { volumeName } from '../names.ts';
 import { findUpdate, shutDownForUpdate } from './follow-image.ts';
 import { isRebuildDue, rebuildDisk } from './rebuild-disk.ts';
 import type { Blocked, InstanceParts, Resolution } from '../spec/resolve-instance.ts';
 import { findRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
 import { withUnpackLimit } from '../../storage/content/unpack-limit.ts';
-import { explicitSizeOf, roomOf, rootSizeOf } from './root-size.ts';
+import { explicitSizeOf, spaceOf, rootSizeOf } from './root-size.ts';
 import { dropSpare, moveToPool } from './move-to-pool.ts';
 
 // That the status has a digest tells everybody that the disk was made.
@@ -58,7 +58,7 @@ export async function prepareDisk(
   const { disks, records } = deps;
   const { pool, imageDigest, isPrivileged, rootBytes } = parts;
   const volume = volumeName(hostName, uidOf(stored));
-  // The wish for it may have been taken back. What started now would lose its files when the job ends.
+  // The request for it may have been taken back. What started now would lose its files when the job ends.
   const replacement = disks.findReplacement(volume);
   if (replacement !== undefined) return { kind: 'preparing', progress: replacement };
   const record = await records.get(volume);
@@ -93,7 +93,7 @@ export async function prepareDisk(
   // A look into some pools is dear, and would hold up the job.
   const isBeingMade = known?.isMade === false && disks.isBusy(volume) && disks.isAtWork(volume, making);
   const rootfs = isBeingMade ? undefined : await disks.find(poolName, volume, signal);
-  const verdict = judgeDisk({ isThere: rootfs !== undefined, record, toldDigest });
+  const verdict = evaluateDisk({ isThere: rootfs !== undefined, record, toldDigest });
   if (rootfs !== undefined) {
     const madeFrom = known?.imageDigest ?? toldDigest ?? imageDigest;
     const restored = known?.isMade === true ? known.restored : stored.spec.restore;
@@ -103,7 +103,7 @@ export async function prepareDisk(
     const isDue = isCopy || known?.sizeBytes !== rootBytes;
     const isSized =
       !isDue || (await trySizing(deps, stored, disks.limit(poolName, volume, rootBytes, signal)));
-    await trySizing(deps, stored, disks.makeRoom(poolName, volume, roomOf(parts), signal));
+    await trySizing(deps, stored, disks.ensureSpace(poolName, volume, spaceOf(parts), signal));
     const disk = {
       pool: poolName,
       sparePool: known?.sparePool,
@@ -116,7 +116,7 @@ export async function prepareDisk(
     } as const;
     await remember(disk);
     if (known?.isMade === false && !isRenamed) {
-      deps.events.record(stored, 'Normal', 'Created', `created its root disk from ${sayOrigin(stored)}`);
+      deps.events.record(stored, 'Normal', 'Created', `created its root disk from ${describeOrigin(stored)}`);
     }
     return { kind: 'ready', rootfs, disk };
   }
@@ -209,7 +209,7 @@ function classifyOrigin(
   return image?.metadata.annotations?.[exportedAnnotation] === undefined ? 'image' : undefined;
 }
 
-function sayOrigin({ spec: { from, image }, status }: Instance): string {
+function describeOrigin({ spec: { from, image }, status }: Instance): string {
   if (status?.recovery !== undefined) return `backup ${status.recovery.backup}`;
   if (from !== undefined) return `${from.kind.toLowerCase()} ${from.name}`;
   return image === undefined ? 'nothing' : `image ${image}`;
@@ -247,7 +247,7 @@ async function findOrigin(
       const { digest, file } = image;
       return { kind: 'found', from: { kind: 'image', digest, image: file }, digest };
     }
-    const message = sayAwaited(name, informers.images.get(formatKey({ namespace, name })), memberName);
+    const message = describeAwaited(name, informers.images.get(formatKey({ namespace, name })), memberName);
     return { kind: 'blocked', reason: 'ImageNotHere', message };
   }
   const found = await findSnapshotOrigin(
@@ -259,7 +259,7 @@ async function findOrigin(
   return 'reason' in found ? { kind: 'blocked', ...found } : { kind: 'found', ...found };
 }
 
-function sayAwaited(name: string, image: Image | undefined, memberName: string): string {
+function describeAwaited(name: string, image: Image | undefined, memberName: string): string {
   const part = image?.status?.members?.find((one) => one.name === memberName);
   if (part?.state !== 'Failed') return `image ${name} is being copied to this member`;
   return `image ${name} cannot be copied to this member: ${part.message ?? ''}`;
@@ -276,9 +276,9 @@ async function findReplacement(
   pool: string,
 ): Promise<Blocked | FoundOrigin> {
   const { recovery, imageDigest } = stored.status ?? {};
-  if (recovery === undefined) return sayMissing(deps, stored, pool);
+  if (recovery === undefined) return describeMissing(deps, stored, pool);
   const image = await deps.disks.findImage(recovery.digest);
-  if (image === undefined) return { kind: 'blocked', ...sayAwaitedBackup(recovery.backup) };
+  if (image === undefined) return { kind: 'blocked', ...describeAwaitedBackup(recovery.backup) };
   const idCount = Number(image.properties[idCountProperty]);
   // It is still of the image that it was made from: with another digest, one that follows its image would be rebuilt.
   return {
@@ -289,7 +289,7 @@ async function findReplacement(
   };
 }
 
-function sayMissing({ events }: PrepareDiskDeps, stored: Instance, pool: string): Blocked {
+function describeMissing({ events }: PrepareDiskDeps, stored: Instance, pool: string): Blocked {
   const reason = 'RootDiskGone';
   const message =
     `its root disk was created on this member and is missing from pool ${pool}. An empty one is not ` +

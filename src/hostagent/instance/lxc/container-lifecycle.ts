@@ -90,14 +90,14 @@ export class ContainerLifecycle {
       if (info?.state === 'STOPPED') await this.#deps.states.note(name, { spec });
       throw error;
     }
-    // With the first of them the cgroup of all is made anew. What goes wrong here is told by who asks for it.
+    // With the first of them the cgroup of all is recreated. What goes wrong here is told by who asks for it.
     await Promise.all([
       this.limitTogether(),
       this.#deps.observer.noteRunning(name, { spec, start }, started),
     ]);
   }
 
-  /** The folder of a volume says whose it is; what is in it may be stored with the ids that it has inside. */
+  /** The directory of a volume says whose it is; what is in it may be stored with the ids that it has inside. */
   async readIds(
     { name, rootfs }: InstanceSpec,
     signal: AbortSignal,

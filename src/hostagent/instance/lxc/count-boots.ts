@@ -2,8 +2,8 @@
 export const bootsFile = 'last-boot';
 
 /**
- * liblxc boots a container anew as soon as it asks for that. One that does nothing else takes a good part of a
- * processor, which is the host's and not what the container is allowed. So it is refused the eleventh boot of a row
+ * liblxc boots a container again as soon as it asks for that. One that does nothing else takes a good part of a
+ * CPU, which is the host's and not what the container is allowed. So it is refused the eleventh boot of a row
  * with less than ten seconds between them, and ends: when it is started again is then for the restart policy to say.
  * These lines of its boot script start no program. On a full disk nothing is counted, and a container boots all the same.
  */

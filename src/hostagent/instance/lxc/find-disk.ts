@@ -4,27 +4,27 @@ import { parseDeviceNumber } from '../../device/node.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 
 /**
- * The numbers, such as `8:0`, of the disk that a folder lies on, as cgroups want them: of the whole disk, not of a partition.
+ * The numbers, such as `8:0`, of the disk that a directory lies on, as cgroups want them: of the whole disk, not of a partition.
  * Undefined where it lies on none, as on a network's file system.
  */
 export async function findDisk(
   commands: CommandRunner,
-  folder: string,
+  directory: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const args = ['--noheadings', '--raw', '--output', 'SOURCE', '--target', folder];
+  const args = ['--noheadings', '--raw', '--output', 'SOURCE', '--target', directory];
   const source = await commands.run({ program: 'findmnt', args }, signal);
   // Of btrfs it names the subvolume as well: /dev/sdb[/instances/web]
   const device = source.trim().replace(/\[.*$/, '');
   const found = device.startsWith('/') ? await stat(device) : undefined;
   if (found?.isBlockDevice() !== true) return undefined;
   const { major, minor } = parseDeviceNumber(found.rdev);
-  const folderOfDevice = await realpath(`/sys/dev/block/${major}:${minor}`);
-  const isPartition = await readFile(join(folderOfDevice, 'partition')).then(
+  const directoryOfDevice = await realpath(`/sys/dev/block/${major}:${minor}`);
+  const isPartition = await readFile(join(directoryOfDevice, 'partition')).then(
     () => true,
     () => false,
   );
   return isPartition
-    ? (await readFile(join(dirname(folderOfDevice), 'dev'), 'utf8')).trim()
+    ? (await readFile(join(dirname(directoryOfDevice), 'dev'), 'utf8')).trim()
     : `${major}:${minor}`;
 }

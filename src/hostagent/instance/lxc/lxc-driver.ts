@@ -30,7 +30,7 @@ import { readUsage } from '../../cgroup/read-usage.ts';
 import { RunningContainers } from './running-containers.ts';
 import { describeConnection, describeConsole, describeFiles, describeSession } from './describe-session.ts';
 import { describeLog } from '../backend/session-commands.ts';
-import { setUpCard } from './application/set-up-card.ts';
+import { setUpNic } from './application/set-up-nic.ts';
 import { Confinement } from './apparmor/confinement.ts';
 import { CpuBalancer } from './cpus/cpu-balancer.ts';
 import { ContainerLifecycle } from './container-lifecycle.ts';
@@ -91,7 +91,7 @@ class LxcDriver implements InstanceDriver {
   async list(): Promise<readonly string[]> {
     const entries = await readdir(this.#deps.directory, { withFileTypes: true });
     const names = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
-    // A disk that is mounted here has a folder of its own, lost+found.
+    // A disk that is mounted here has a directory of its own, lost+found.
     return names.filter((name) => parseInstanceHostName(name) !== undefined);
   }
 
@@ -167,7 +167,7 @@ class LxcDriver implements InstanceDriver {
   ): Promise<void> {
     await this.#running.plug(name, device, attachments, signal);
     const isApplication = (await this.#states.load(name))?.start?.surroundings !== undefined;
-    if (isApplication && device.type === 'nic') await setUpCard(this.#deps, name, device.name, signal);
+    if (isApplication && device.type === 'nic') await setUpNic(this.#deps, name, device.name, signal);
   }
 
   async open(name: string, program: InstanceProgram, signal: AbortSignal): Promise<Session> {

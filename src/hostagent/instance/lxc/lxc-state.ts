@@ -57,12 +57,12 @@ function parseState(value: unknown): LxcState | undefined {
   const { start, ...rest } = state;
   const startedWith = readSpec(start?.spec);
   if (start === undefined || startedWith === undefined) return { ...rest, spec };
-  // Earlier releases had network cards alone, and wrote down no more of them.
+  // Earlier releases had NICs alone, and wrote down no more of them.
   const attachments = (start as Partial<LxcStart>).attachments ?? attachmentsOf(startedWith);
   return { ...rest, spec, start: { ...start, spec: startedWith, attachments } };
 }
 
-/** Of what runs and has no record of its own: network cards are all that follows from the definition. */
+/** Of what runs and has no record of its own: NICs are all that follows from the definition. */
 export function attachmentsOf({ devices }: InstanceSpec): Attachments {
   const nics = devices.filter((device) => device.type === 'nic');
   return Object.fromEntries(nics.map((nic) => [nic.id, [attachmentOf(nic)]]));

@@ -10,7 +10,7 @@ import type {
 } from '../../device/driver.ts';
 import type { Command } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { buildLeaseCheck, leaseFolderOf } from '../../lease/lease-folder.ts';
+import { buildLeaseCheck, leaseDirectoryOf } from '../../lease/lease-directory.ts';
 import { portScriptCommand, portUndoCommand } from '../../network/port-script.ts';
 import { countBootsLines } from './count-boots.ts';
 import { delegateCommand, takeBackCommand } from './delegate-dataset.ts';
@@ -89,7 +89,7 @@ function plugNicCommand(nic: NicAttachment, pid: string, ports: string): Command
   return { program: plugProgram, args: ['nic', pid, ...listNicWords(nic, ports)] };
 }
 
-/** Gives both ends of a card that is plugged in the MTU that it has by now. */
+/** Gives both ends of a NIC that is plugged in the MTU that it has by now. */
 export function listMtuCommands({ id, mtu = 1_500, name }: NicSpec, pid: string): readonly Command[] {
   const setOn = (link: string) => ['link', 'set', 'dev', link, 'mtu', `${mtu}`];
   return [
@@ -106,7 +106,7 @@ function listNicWords(nic: NicAttachment, ports: string): readonly string[] {
   return altName === undefined ? words : [...words, altName];
 }
 
-/** Of what is no network card. */
+/** Of what is no NIC. */
 export function unplugCommand(
   attachment: Exclude<Attachment, { kind: 'nic' }>,
   pid: string,
@@ -165,7 +165,7 @@ export function buildBootScript(attachments: Attachments, places: PlugPlaces, co
     'fi',
     `exec 2>${quote(complaints)}`,
     countBootsLines,
-    buildLeaseCheck(join(leaseFolderOf(dirname(places.own)), basename(places.own))),
+    buildLeaseCheck(join(leaseDirectoryOf(dirname(places.own)), basename(places.own))),
     'set -e',
     ...commands,
     '',

@@ -118,7 +118,7 @@ export class RunningContainers {
   }
 
   async isFrozen(name: string): Promise<boolean> {
-    return this.#still.isFrozenByWish(name, await this.listCgroups(name));
+    return this.#still.isFrozenOnRequest(name, await this.listCgroups(name));
   }
 
   async setFrozen(name: string, isWanted: boolean): Promise<void> {

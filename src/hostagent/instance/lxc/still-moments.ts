@@ -24,7 +24,7 @@ export class StillMoments {
     this.#clock = clock;
   }
 
-  isFrozenByWish(name: string, cgroups: readonly string[]): Promise<boolean> {
+  isFrozenOnRequest(name: string, cgroups: readonly string[]): Promise<boolean> {
     return this.#inTurn(name, async () => !this.#moments.has(name) && isFrozen(cgroups));
   }
 

@@ -23,15 +23,15 @@ export function watchContainers(
 ): void {
   async function watch(name: string, { init, monitor, start, stopRequestedAtMs }: LxcState): Promise<void> {
     if (init === undefined) return;
-    const tell = (): void => {
+    const report = (): void => {
       if (!signal.aborted) onChange(name);
     };
     // One that shuts down has stopped only when its monitor has cleaned up: until then there is nothing new to see.
     const isEndExpected = stopRequestedAtMs !== undefined && monitor !== undefined;
-    processes.watch(init.pid, { onEnd: isEndExpected ? () => undefined : tell, onAddress: tell });
-    if (monitor !== undefined) processes.watch(monitor.pid, { onEnd: tell });
+    processes.watch(init.pid, { onEnd: isEndExpected ? () => undefined : report, onAddress: report });
+    if (monitor !== undefined) processes.watch(monitor.pid, { onEnd: report });
     for (const { pid } of await listProxies(start?.attachments ?? {}, join(directory, name)))
-      if (pid > 0) processes.watch(pid, { onEnd: () => void clock.after(proxyPauseMs, tell) });
+      if (pid > 0) processes.watch(pid, { onEnd: () => void clock.after(proxyPauseMs, report) });
   }
 
   const unsubscribe = states.subscribe((name, state) => void watch(name, state));

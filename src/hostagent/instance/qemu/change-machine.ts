@@ -1,7 +1,7 @@
 import { isJsonObject } from '../../../base/json-object.ts';
 import { mebibyte } from '../../../base/sizes.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
-import { liveRoom } from '../backend/machine-changes.ts';
+import { hotplugLimits } from '../backend/machine-changes.ts';
 import type { DiskRate, InstanceLimits, InstanceSpec } from '../driver.ts';
 import { sizeOf } from './machine-shape.ts';
 import type { Monitor } from './monitor.ts';
@@ -77,7 +77,7 @@ async function addMemory(
   const size = bytes - allBytes;
   if (size <= 0) return;
   const { length: slot } = await monitor.list('query-memory-devices', {}, signal);
-  if (slot >= liveRoom.memorySlots || addedBytes + size > liveRoom.memoryBytes)
+  if (slot >= hotplugLimits.memorySlots || addedBytes + size > hotplugLimits.memoryBytes)
     throw new HostError(
       'NotSupported',
       'adding memory: that much cannot be hot-plugged; the change takes effect at the next start',

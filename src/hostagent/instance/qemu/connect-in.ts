@@ -4,10 +4,10 @@ import { connect, createServer, type Socket } from 'node:net';
 import { hostErrorFrom } from '../../exec/host-error.ts';
 import { orAborted } from '../../../base/or-aborted.ts';
 
-/** To a socket in a folder whose path may be longer than that of a socket can be. */
-export async function connectIn(folder: string, name: string): Promise<Socket> {
+/** To a socket in a directory whose path may be longer than that of a socket can be. */
+export async function connectIn(directory: string, name: string): Promise<Socket> {
   try {
-    await using opened = await open(folder, 'r');
+    await using opened = await open(directory, 'r');
     const socket = connect(`/proc/self/fd/${opened.fd}/${name}`);
     // Its user sees it close.
     socket.on('error', () => undefined);
@@ -20,12 +20,12 @@ export async function connectIn(folder: string, name: string): Promise<Socket> {
 
 /** Listens there for the one connection that `bring` has somebody make. */
 export async function acceptIn(
-  folder: string,
+  directory: string,
   name: string,
   bring: () => Promise<void>,
   signal: AbortSignal,
 ): Promise<Socket> {
-  await using opened = await open(folder, 'r');
+  await using opened = await open(directory, 'r');
   const path = `/proc/self/fd/${opened.fd}/${name}`;
   await rm(path, { force: true });
   const server = createServer().listen(path);

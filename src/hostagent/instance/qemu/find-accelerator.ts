@@ -17,7 +17,7 @@ const needed = [
 const nobody = 65_534;
 const probeMs = 15_000;
 
-/** Why this host runs no virtual machines; undefined where it does. */
+/** Why this host runs no VMs; undefined where it does. */
 export function findMachineLack(): string | undefined {
   if (machine() !== 'x86_64') return 'virtual machines are supported only on x86_64';
   const missing = needed.filter(([path]) => !existsSync(path)).map(([, name]) => name);
@@ -25,21 +25,21 @@ export function findMachineLack(): string | undefined {
 }
 
 /** /dev/kvm proves nothing: inside other hypervisors it is often there, and hangs. */
-export async function findAccelerator(commands: CommandRunner, folder: string): Promise<Accelerator> {
+export async function findAccelerator(commands: CommandRunner, directory: string): Promise<Accelerator> {
   const mayWork = existsSync('/dev/kvm') && /\b(vmx|svm)\b/.test(await readText('/proc/cpuinfo'));
-  return mayWork && (await runsGuest(commands, folder, 'kvm')) ? 'kvm' : 'tcg';
+  return mayWork && (await runsGuest(commands, directory, 'kvm')) ? 'kvm' : 'tcg';
 }
 
 /** Boots a firmware whose first instructions end QEMU with a code that nothing else gives. */
 export async function runsGuest(
   commands: CommandRunner,
-  folder: string,
+  directory: string,
   accelerator: Accelerator,
 ): Promise<boolean> {
   const [value, port, halt, resetVector] = [0x2a, 0xf4, 0xf4, 0xfff0] as const;
   const rom = Buffer.alloc(0x10000, halt);
   rom.set([0xb0, value, 0xe6, port], resetVector); // mov al, value; out port, al
-  const path = join(folder, 'probe.rom');
+  const path = join(directory, 'probe.rom');
   await writeFile(path, rom);
   await chmod(path, 0o644);
   const args = [

@@ -7,7 +7,7 @@ import { readText } from '../../exec/read-text.ts';
 import { idsOfOwner } from '../../id-map.ts';
 import { machineDiskFile } from '../../storage/content/unpack-disk.ts';
 import type { InstanceSpec } from '../driver.ts';
-import { refuseEndedLease } from '../../lease/lease-folder.ts';
+import { refuseEndedLease } from '../../lease/lease-directory.ts';
 import { enterSettings } from '../../cgroup/cgroup-files.ts';
 import { limitTogether } from '../../cgroup/host-share.ts';
 import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
@@ -102,7 +102,7 @@ export async function endMachine({ commands, home }: MachineTools, signal: Abort
   await commands.run({ program: vmProgram, args: ['end', `--home=${home}`] }, signal);
 }
 
-/** The owner of the volume's folder is a user that no other instance has. */
+/** The owner of the volume's directory is a user that no other instance has. */
 export async function findJail(
   { commands, host }: MachineTools,
   { rootfs }: InstanceSpec,
@@ -114,5 +114,5 @@ export async function findJail(
   );
   const [owner = 0, root = 0] = owners.split('\n').map(Number);
   const ids = idsOfOwner(host.idMap, owner);
-  return { folder: rootfs, ids, storedAs: root < ids.base ? 0 : ids.base };
+  return { directory: rootfs, ids, storedAs: root < ids.base ? 0 : ids.base };
 }

@@ -4,7 +4,7 @@ import type { NicSpec } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { InstanceLimits, InstanceSpec } from '../driver.ts';
 
-/** The ids of network cards by their PCI slot; an empty one is free. Guests name interfaces after the slot. */
+/** The ids of NICs by their PCI slot; an empty one is free. Guests name interfaces after the slot. */
 export type Slots = readonly string[];
 
 export function nicsOf({ devices }: Pick<InstanceSpec, 'devices'>): readonly NicSpec[] {

@@ -33,7 +33,7 @@ import { GuestMounts } from './guest/guest-mounts.ts';
 import { isOfMember, plugAtStart, plugMemberDevice, unplugMemberDevice } from './devices/member-devices.ts';
 import { refuseTies } from '../backend/memory-ties.ts';
 
-/** The life of one virtual machine on this host. Changes are written down last: one that was cut off is made again. */
+/** The life of one VM on this host. Changes are written down last: one that was cut off is made again. */
 export class Machine {
   readonly agent: GuestAgent;
   readonly pauses: Pauses;
@@ -42,7 +42,7 @@ export class Machine {
   readonly #mounts: GuestMounts;
   #qemuAgent: QemuAgent | undefined;
   #state: MachineState | undefined;
-  /** A stop that keeps the memory. Not written down until it is done: the next musterd is asked anew. */
+  /** A stop that keeps the memory. Not written down until it is done: the next musterd is asked again. */
   #saving: { readonly atMs: number; readonly ended: Promise<void> } | undefined;
   #savingFailure: Error | undefined;
   /** `Pauses.stillMs` when it was asked to shut down. */

@@ -14,7 +14,7 @@ interface Pausable {
 }
 
 /**
- * Whether a machine's processors run: when it is not frozen, and no copy keeps it still. QEMU is asked, since it also pauses by itself,
+ * Whether a machine's CPUs run: when it is not frozen, and no copy keeps it still. QEMU is asked, since it also pauses by itself,
  * when the pool is full: a thaw tries the write again.
  */
 export class Pauses {

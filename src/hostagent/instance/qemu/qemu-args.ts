@@ -3,7 +3,7 @@ import { mebibyte } from '../../../base/sizes.ts';
 import type { NicSpec } from '../../device/driver.ts';
 import { machineDiskFile } from '../../storage/content/unpack-disk.ts';
 import type { InstanceSpec } from '../driver.ts';
-import { liveRoom } from '../backend/machine-changes.ts';
+import { hotplugLimits } from '../backend/machine-changes.ts';
 import { nicsOf, sizeOf, type Slots } from './machine-shape.ts';
 import { bayCounts, bootIndexOf } from './devices/bays.ts';
 
@@ -29,7 +29,7 @@ export const firmware = {
 
 /** As muster-vm passes them on, given the options of `describeLaunch`. */
 const descriptors = { serial: 100, tpm: 101, monitor: 102, agent: 103, qga: 104, firstTap: 105 } as const;
-// With four ports before it the first network card is enp5s0, which LXD's images configure.
+// With four ports before it the first NIC is enp5s0, which LXD's images configure.
 const fixedPorts = 4;
 
 export interface Launch {
@@ -94,7 +94,7 @@ export function describeNic({ id, hwaddr, mtu }: NicSpec, slots: Slots): object 
 
 function describeBoard(spec: InstanceSpec, accelerator: Accelerator): readonly string[] {
   const { cpuCount } = sizeOf(spec.limits);
-  const mostCpus = Math.max(cpuCount, liveRoom.cpuCount);
+  const mostCpus = Math.max(cpuCount, hotplugLimits.cpuCount);
   const { code, variables } = firmwareOf(spec);
   const isSecure = code === firmware.secure.code;
   return [
@@ -117,7 +117,7 @@ export function sizeMainMemory(mib: number, accelerator: Accelerator): number {
   return mib * mebibyte + (accelerator === 'tcg' ? 8192 : 0);
 }
 
-/** Shared, because virtiofsd works in the guest's memory, and a folder can be added at any time. */
+/** Shared, because virtiofsd works in the guest's memory, and a directory can be added at any time. */
 export function describeBackend(machine: InstanceSpec['machine'], id: string, size: number): object {
   const pages = machine?.hasHugePages === true ? { hugetlb: true } : {};
   return { 'qom-type': 'memory-backend-memfd', id, size, share: true, ...pages };
@@ -135,7 +135,10 @@ function describeMemory(
     JSON.stringify(describeBackend(spec.machine, id, bytes));
   return [
     ...['-object', backend('pc.ram', baseBytes), '-machine', 'memory-backend=pc.ram'],
-    ...['-m', `${baseBytes}B,slots=${liveRoom.memorySlots},maxmem=${baseBytes + liveRoom.memoryBytes}B`],
+    ...[
+      '-m',
+      `${baseBytes}B,slots=${hotplugLimits.memorySlots},maxmem=${baseBytes + hotplugLimits.memoryBytes}B`,
+    ],
     ...addedMib.flatMap((mib, index) => [
       '-object',
       backend(`memory${index}`, mib * mebibyte),

@@ -77,7 +77,7 @@ class QemuDriver implements MachineDriver {
 
   async observe(name: string, signal: AbortSignal): Promise<InstanceObservation | undefined> {
     const observed = await this.#machines.get(name)?.observe(signal);
-    if (observed?.pid !== undefined) this.#processes.watch(observed.pid, { onEnd: () => this.#tell(name) });
+    if (observed?.pid !== undefined) this.#processes.watch(observed.pid, { onEnd: () => this.#report(name) });
     if (observed?.pid !== undefined && !observed.isFrozen) this.#machines.get(name)?.qemuAgent.ensureThawed();
     return observed;
   }
@@ -181,7 +181,7 @@ class QemuDriver implements MachineDriver {
     signal.addEventListener('abort', () => this.#watchers.delete(onExit), { once: true });
   }
 
-  #tell(name: string): void {
+  #report(name: string): void {
     for (const onExit of this.#watchers) onExit(name);
   }
 
@@ -190,7 +190,7 @@ class QemuDriver implements MachineDriver {
       yield* this.#find(name).send(target, signal);
     } finally {
       // The move may have been cancelled a moment before it paused the machine.
-      this.#tell(name);
+      this.#report(name);
     }
   }
 

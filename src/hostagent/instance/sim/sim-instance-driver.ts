@@ -166,7 +166,7 @@ function observe(instance: SimInstance | undefined): InstanceObservation | undef
   };
 }
 
-/** Half a processor, as long as it runs. */
+/** Half a CPU, as long as it runs. */
 function readUsage(instance: SimInstance | undefined, nowMs: number): InstanceUsage | undefined {
   if (instance?.running === undefined) return undefined;
   const cpuSeconds = (nowMs - (instance.startedAtMs ?? nowMs)) / 2_000;

@@ -28,17 +28,17 @@ export function listNetworkHosts(
 ): readonly NetworkHost[] {
   return [...instances.list(), ...strays.listRunning()].flatMap((instance) => {
     const { namespace = 'default' } = instance.metadata;
-    // Also while a profile is missing: what the network takes back has to reach the card.
+    // Also while a profile is missing: what the network takes back has to reach the NIC.
     const { devices } = expandPresent(instance, (name) => profiles.get(formatKey({ namespace, name })));
     return [...devices].flatMap(([device, { nic }]) => {
       if (nic?.network !== network.metadata.name) return [];
-      const wish = buildNetworkHost(instance, device, nic, network);
-      return withPort(wish, network, ports.get(formatKey({ namespace, name: wish.id }))) ?? [];
+      const desired = buildNetworkHost(instance, device, nic, network);
+      return withPort(desired, network, ports.get(formatKey({ namespace, name: desired.id }))) ?? [];
     });
   });
 }
 
-/** The network of a port here that holds something else than before: its card may be in use. */
+/** The network of a port here that holds something else than before: its NIC may be in use. */
 export function listConcernedNetworks(
   { before, after }: InformerChange<NetworkPort>,
   memberName: string,

@@ -11,7 +11,7 @@ import type {
   InstanceReadiness,
 } from '../../../api/generated/instance.ts';
 import type { NetworkPort } from '../../../api/generated/network-port.ts';
-import { findDenied, sayDenied, type HostAccess } from '../../../api/instance/host-access.ts';
+import { findDenied, describeDenied, type HostAccess } from '../../../api/instance/host-access.ts';
 import { findUnmetRequirement } from '../../../api/image/requirements.ts';
 import { isCreatedOn, type HasParts } from '../../../api/is-created-on.ts';
 import type { Network } from '../../../api/generated/network.ts';
@@ -19,7 +19,7 @@ import type { Profile } from '../../../api/generated/profile.ts';
 import type { StoragePool } from '../../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { parseBytes } from '../../../api/formats/quantity.ts';
-import { sayNoRootPool } from '../../../api/storage/say-no-root-pool.ts';
+import { describeNoRootPool } from '../../../api/storage/describe-no-root-pool.ts';
 import type { DeviceSpec, DeviceTrouble, ResolvedDevice } from '../../device/driver.ts';
 import { resolveDisk } from '../../device/disk.ts';
 import { resolveCephfsVolume } from '../../device/cephfs-volume.ts';
@@ -33,7 +33,7 @@ import { readLimits } from './read-limits.ts';
 import type { InstanceLimits, MachineSpec } from '../driver.ts';
 import { followsHost } from '../../device/find-nodes.ts';
 import { resolveTpm } from '../../device/tpm.ts';
-import { sayUnserved } from '../../../api/instance/machines.ts';
+import { describeUnserved } from '../../../api/instance/machines.ts';
 import { buildCloudSeed } from '../backend/build-cloud-seed.ts';
 import { resolveMachine } from './resolve-machine.ts';
 import { isParentType } from '../../../api/network/parent-network.ts';
@@ -113,12 +113,12 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   }
   const pool = world.getPool(root.pool);
   if (pool === undefined || !isCreatedOn(pool, world.memberName)) {
-    return blocked('PoolNotReady', sayNotReady(`pool ${root.pool}`, pool, world.memberName));
+    return blocked('PoolNotReady', describeNotReady(`pool ${root.pool}`, pool, world.memberName));
   }
-  const unserved = sayNoRootPool(pool) ?? sayUnserved(expanded);
+  const unserved = describeNoRootPool(pool) ?? describeUnserved(expanded);
   if (unserved !== undefined) return blocked('NotServed', unserved);
   const denied = findDenied(expanded, world.hostAccess);
-  if (denied.length > 0) return blocked('NotAllowed', sayDenied(denied, instance.metadata));
+  if (denied.length > 0) return blocked('NotAllowed', describeDenied(denied, instance.metadata));
   const image = world.getImage(instance.spec.image ?? '');
   const unmet = image && findUnmetRequirement(image, instance, expanded, world.cgroupVersion);
   if (unmet !== undefined) return blocked('ImageRequirementNotMet', unmet);
@@ -206,12 +206,12 @@ function resolveDevices(
 ): { readonly devices: readonly ResolvedDevice[]; readonly missing: readonly MissingDevice[] } {
   const resolved: ResolvedDevice[] = [];
   const missing: MissingDevice[] = [];
-  const cards = [...devices].flatMap(([name, { nic }]) => {
+  const nics = [...devices].flatMap(([name, { nic }]) => {
     const network = nic && world.getNetwork(nic.network);
-    // On a parent, any address is a card's to name.
+    // On a parent, any address is a NIC's to name.
     if (nic === undefined || network === undefined || isParentType(network.spec.type)) return [];
-    const wish = buildNetworkHost(instance, name, nic, network);
-    const host = withPort(wish, network, world.getPort(wish.id));
+    const desired = buildNetworkHost(instance, name, nic, network);
+    const host = withPort(desired, network, world.getPort(desired.id));
     return host === undefined ? [] : [{ network, host }];
   });
   for (const [name, device] of devices) {
@@ -220,7 +220,7 @@ function resolveDevices(
     const found =
       device.proxy === undefined
         ? resolveDevice(instance, name, device, world)
-        : resolveProxy(id, device.proxy, cards);
+        : resolveProxy(id, device.proxy, nics);
     if (found === undefined) continue;
     if ('reason' in found) missing.push({ id, blocked: blocked(found.reason, found.message) });
     else resolved.push(found);
@@ -248,7 +248,7 @@ function resolveDevice(
   if (nic === undefined) return undefined;
   const network = world.getNetwork(nic.network);
   if (network === undefined || !isCreatedOn(network, world.memberName)) {
-    return blocked('NetworkNotReady', sayNotReady(`network ${nic.network}`, network, world.memberName));
+    return blocked('NetworkNotReady', describeNotReady(`network ${nic.network}`, network, world.memberName));
   }
   return resolveNic(instance, name, nic, network, world.getPort(id), world.memberName);
 }
@@ -269,7 +269,7 @@ function resolveVolumeDisk(
 }
 
 /** With what the member itself says about its part. */
-function sayNotReady(what: string, object: HasParts | undefined, memberName: string): string {
+function describeNotReady(what: string, object: HasParts | undefined, memberName: string): string {
   const part = object?.status?.members?.find(({ name }) => name === memberName);
   return `${what} is not ready on this member${part?.message === undefined ? '' : `: ${part.message}`}`;
 }

@@ -62,7 +62,7 @@ export function findChanges(runsWith: InstanceSpec, defined: InstanceSpec): Spec
   };
 }
 
-/** A disk that has grown, or a card with another MTU, is only plugged in again: the guest has it in use. */
+/** A disk that has grown, or a NIC with another MTU, is only plugged in again: the guest has it in use. */
 function staysPlugged(had: DeviceSpec, wanted: readonly DeviceSpec[]): boolean {
   const now = wanted.find(({ id }) => id === had.id);
   if (now?.type === 'nic') return hasOnlyOtherMtu(had, now);

@@ -1,6 +1,6 @@
 import { uptime } from 'node:os';
 import { isApiError } from '../../../api/api-error.ts';
-import { isTrue, type Saying } from '../../../api/conditions.ts';
+import { isTrue, type ConditionText } from '../../../api/conditions.ts';
 import { wantsRunning } from '../../../api/defaults.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances as resource } from '../../../api/generated/resources.ts';
@@ -84,7 +84,7 @@ function draftDown(stored: Instance, nowMs: number): Instance {
   const status = (draft.status ??= {});
   status.state = wantsRunning(stored.spec) ? 'Starting' : 'Stopping';
   Object.assign(status, { pid: undefined, runsWith: undefined, startedAt: undefined, addresses: undefined });
-  const down: Saying = {
+  const down: ConditionText = {
     status: 'False',
     reason: 'NotStarted',
     message: 'not running since its member restarted',

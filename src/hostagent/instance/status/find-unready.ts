@@ -31,7 +31,7 @@ export async function findUnready(
     readyProbes.read(hostName, observed?.startedAtMs ?? 0, question) ?? (wasReady(pass) ? 0 : undefined);
   const question = chooseQuestion(pass, hasAddresses);
   const setUp = question === undefined ? 0 : ask(question);
-  if (setUp !== 0) return sayCloudInit(setUp);
+  if (setUp !== 0) return describeCloudInit(setUp);
   const { command, port } = resolution.kind === 'resolved' ? resolution.parts.readiness : {};
   if (port !== undefined && !(await driver.isListening(hostName, port)))
     return { reason: 'NotListening', message: `nothing in the instance is listening on port ${port} yet` };
@@ -45,7 +45,7 @@ function chooseQuestion({ observed }: Pass, hasAddresses: boolean): Question | u
   return observed?.hasCloudSeed === true && hasAddresses ? defaultSeed : undefined;
 }
 
-function sayCloudInit(exitCode: number | undefined): InstanceFacts['unready'] {
+function describeCloudInit(exitCode: number | undefined): InstanceFacts['unready'] {
   if (exitCode !== cloudInitFailed)
     return { reason: 'CloudInitRunning', message: 'cloud-init has not finished yet' };
   return {

@@ -2,7 +2,7 @@ import { evacuatedReason, readStay } from '../../../api/placement/evacuation.ts'
 import type { Instance, InstanceStatus, InstanceStatusAddress } from '../../../api/generated/instance.ts';
 import { heldReason } from '../../../api/link/replica.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
-import type { Saying } from '../../../api/conditions.ts';
+import type { ConditionText } from '../../../api/conditions.ts';
 import { isParentType } from '../../../api/network/parent-network.ts';
 import { canonicalSubnet, containsSubnet } from '../../../base/net/subnets.ts';
 import type { ResolvedNic } from '../../device/driver.ts';
@@ -15,31 +15,31 @@ export interface InstanceFacts {
   /** Why the instance is held stopped, if its owner did not request that. */
   readonly hold?: string | undefined;
   readonly wantsFrozen?: boolean;
-  readonly prepared: Saying;
+  readonly prepared: ConditionText;
   readonly observed: InstanceObservation | undefined;
   readonly addresses: readonly InstanceAddress[];
   readonly nics: readonly ResolvedNic[];
   readonly wait?: { readonly reason: InstanceWait; readonly message: string } | undefined;
   /** The readiness check that fails. */
-  readonly unready?: Pick<Saying, 'message' | 'reason'> | undefined;
+  readonly unready?: Pick<ConditionText, 'message' | 'reason'> | undefined;
   /** The error of this reconcile. */
   readonly failure?: string | undefined;
   /** Retrying cannot fix the error. */
   readonly isFailureLasting?: boolean;
   /** Why the controllers reject the current spec. */
-  readonly refusal?: Pick<Saying, 'message' | 'reason'> | undefined;
+  readonly refusal?: Pick<ConditionText, 'message' | 'reason'> | undefined;
 }
 
 export interface InstanceReport {
   readonly state: NonNullable<InstanceStatus['state']>;
-  readonly running: Saying;
-  readonly ready: Saying;
+  readonly running: ConditionText;
+  readonly ready: ConditionText;
 }
 
 /** What to tell about an instance. The state is the short form of the conditions. */
 export function reportInstance(facts: InstanceFacts): InstanceReport {
-  const running = sayRunning(facts);
-  return { state: stateOf(facts), running, ready: judgeReady(facts, sayReady(facts, running)) };
+  const running = describeRunning(facts);
+  return { state: stateOf(facts), running, ready: evaluateReady(facts, describeReady(facts, running)) };
 }
 
 /** One that an evacuation keeps stopped is not as its spec wants it. */
@@ -47,7 +47,7 @@ export function explainHold(stored: Instance, report: InstanceReport): InstanceR
   const { hold, message = '' } = readStay(stored);
   if (hold === undefined || report.running.reason !== 'Stopped' || stored.spec.running === false)
     return report;
-  const held: Saying = {
+  const held: ConditionText = {
     status: 'False',
     reason: evacuatedReason,
     message: `stopped until its member is in service again: ${message}`,
@@ -56,7 +56,10 @@ export function explainHold(stored: Instance, report: InstanceReport): InstanceR
 }
 
 /** It may run as well as before a change, and still not be what its spec says now. */
-function judgeReady({ isFailureLasting, prepared, refusal }: InstanceFacts, ready: Saying): Saying {
+function evaluateReady(
+  { isFailureLasting, prepared, refusal }: InstanceFacts,
+  ready: ConditionText,
+): ConditionText {
   if (refusal === undefined)
     return { ...ready, isStalled: isFailureLasting === true || (ready.isStalled ?? prepared.isStalled) };
   const { reason, message } = refusal;
@@ -74,14 +77,14 @@ export function writeRunStatus(status: NonNullable<Instance['status']>, facts: I
   const { observed } = facts;
   const isUp = observed?.state === 'Running';
   status.pid = isUp ? observed.pid : undefined;
-  status.runsWith = isUp ? sayLimits(observed) : undefined;
+  status.runsWith = isUp ? describeLimits(observed) : undefined;
   status.startedAt =
     isUp && observed.startedAtMs !== undefined ? formatTimestamp(observed.startedAtMs) : undefined;
   const addresses = isUp ? nameNetworks(facts) : [];
   status.addresses = addresses.length === 0 ? undefined : addresses;
 }
 
-function sayLimits({ runsWith }: InstanceObservation): InstanceStatus['runsWith'] {
+function describeLimits({ runsWith }: InstanceObservation): InstanceStatus['runsWith'] {
   const { cpuCount: cpus, memoryBytes } = runsWith?.limits ?? {};
   if ((cpus ?? memoryBytes) === undefined) return undefined;
   return { ...(cpus === undefined ? {} : { cpus }), ...(memoryBytes === undefined ? {} : { memoryBytes }) };
@@ -138,7 +141,7 @@ function restingState({ observed, wantsRunning }: InstanceFacts): InstanceReport
   return observed?.state === 'Changing' ? 'Stopping' : 'Stopped';
 }
 
-function sayRunning(facts: InstanceFacts): Saying {
+function describeRunning(facts: InstanceFacts): ConditionText {
   const { failure, hold, observed, wait, wantsFrozen, wantsRunning } = facts;
   if (observed?.state === 'Running') {
     if (wait?.reason === 'Stopping') return { status: 'True', reason: 'Stopping', message: wait.message };
@@ -154,7 +157,7 @@ function sayRunning(facts: InstanceFacts): Saying {
   return { status: 'False', reason: 'NotStarted', message: '' };
 }
 
-function sayReady(facts: InstanceFacts, running: Saying): Saying {
+function describeReady(facts: InstanceFacts, running: ConditionText): ConditionText {
   const { prepared, wantsRunning } = facts;
   if (facts.failure !== undefined) return { status: 'False', reason: 'Failed', message: facts.failure };
   if (prepared.status !== 'True') return prepared;
@@ -165,10 +168,10 @@ function sayReady(facts: InstanceFacts, running: Saying): Saying {
     return { ...running, status: ['Stopped', heldReason].includes(running.reason) ? 'True' : 'False' };
   }
   if (!isUp) return { status: 'False', reason: running.reason, message: running.message };
-  return sayReadyInside(facts);
+  return describeReadyInside(facts);
 }
 
-function sayReadyInside(facts: InstanceFacts): Saying {
+function describeReadyInside(facts: InstanceFacts): ConditionText {
   const missing = missingAddresses(facts);
   if (missing.length > 0) {
     return { status: 'False', reason: 'NoAddress', message: `no address yet on ${missing.join(', ')}` };

@@ -4,7 +4,7 @@ import { instances as resource } from '../../../api/generated/resources.ts';
 import type { ObjectName } from '../../../api/resource.ts';
 import type { WorkResult } from '../../../runtime/work-queue.ts';
 import { listDiscards } from '../../../api/healing/strays.ts';
-import { judgeCopy } from '../../move/judge-copy.ts';
+import { evaluateCopy } from '../../move/evaluate-copy.ts';
 import { mayBeTwin } from '../../move/may-be-twin.ts';
 import { removeCopy } from '../../move/spare-disk.ts';
 import { isForsaken } from '../../storage/shared/find-orphans.ts';
@@ -13,7 +13,7 @@ import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
 import type { RemovalScope } from '../disk/instance-disks.ts';
 import { restoreObject, type FoundRecord } from '../instance-records.ts';
 import { listInstanceIds } from './list-instance-ids.ts';
-import { judgeStray, type StrayVerdict } from './judge-stray.ts';
+import { evaluateStray, type StrayVerdict } from './evaluate-stray.ts';
 import { instanceHostName, volumeName } from '../names.ts';
 import { ownsContainer } from './owns-container.ts';
 import { planRemoval } from '../plan.ts';
@@ -65,16 +65,16 @@ export async function lookAfterStrays(
     const facts = factsOf(deps, found);
     const stray = { ...found, isForAll: facts.isEnded && found.id !== currentId };
     const copy =
-      typeof stray.record === 'object' ? judgeCopy(stray.record, current, deps.memberName) : undefined;
+      typeof stray.record === 'object' ? evaluateCopy(stray.record, current, deps.memberName) : undefined;
     if (copy !== undefined) {
       const waitMs = copy === 'remove' ? await remove(deps, hostName, stray, signal) : runningRecheckMs;
       if (waitMs !== undefined) waits.push(waitMs);
       continue;
     }
-    const verdict = judgeStray(facts, current);
+    const verdict = evaluateStray(facts, current);
     const waitMs = await carryOut(deps, hostName, stray, verdict, signal);
     if (waitMs !== undefined) waits.push(waitMs);
-    // Until nothing is left of it: the wish to have it removed goes with the stray.
+    // Until nothing is left of it: the request to have it removed goes with the stray.
     if (verdict.fate !== 'remove' || waitMs !== undefined)
       kept.push(describeStray(hostName, stray, verdict.reason));
   }

@@ -26,7 +26,7 @@ export function createStrayList(
   for (const [hostName, stray] of before) known.set(hostName, [...(known.get(hostName) ?? []), stray]);
   const watchers = new Set<() => void>();
   const notify = (): void => {
-    for (const tell of watchers) tell();
+    for (const report of watchers) report();
   };
   let unchecked: Set<string> | undefined;
   const list = (): readonly MemberStatusStray[] =>

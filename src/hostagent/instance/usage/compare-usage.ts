@@ -9,7 +9,7 @@ export function compareUsage(
 ): UsageSample {
   const rate = (count: (usage: InstanceUsage) => number): number => {
     const [from, to] = [before === undefined ? 0 : count(before), count(after)];
-    // Counters begin anew with each start.
+    // Counters begin again with each start.
     return (to < from ? to : to - from) / seconds;
   };
   const traffic = (direction: 'received' | 'sent'): number =>

@@ -137,7 +137,7 @@ export function addressesOf({ hwaddr, ipv4Address, ipv6Addresses }: Seat): reado
   return [hwaddr, ...(ipv4Address === undefined ? [] : [ipv4Address]), ...ipv6Addresses];
 }
 
-/** Unless DHCPv6 hands out addresses, a card makes one for itself whatever is reserved for it. */
+/** Unless DHCPv6 hands out addresses, a NIC makes one for itself whatever is reserved for it. */
 function listIpv6({ ipv6 }: NetworkSpec, hwaddr: string, reserved: string | undefined): readonly string[] {
   const isHandedOut = reserved !== undefined && ipv6?.isStateful === true;
   const found = [
@@ -147,7 +147,7 @@ function listIpv6({ ipv6 }: NetworkSpec, hwaddr: string, reserved: string | unde
   return [...new Set(found.filter((address) => address !== undefined))];
 }
 
-/** The card may send with what it reserves, and answer for it: nobody here holds those outside, or the link-local ones. */
+/** The NIC may send with what it reserves, and answer for it: nobody here holds those outside, or the link-local ones. */
 function refuseForeignIpv6({ name, ipv6 }: NetworkSpec, address: string): void {
   const isLinkLocal = containsSubnet('fe80::/10', address);
   if (!isLinkLocal && (ipv6 === undefined || containsSubnet(ipv6.address, address))) return;

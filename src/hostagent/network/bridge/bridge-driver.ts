@@ -23,7 +23,7 @@ import { buildBarredPort, buildOpenPort, buildPortRules, type PortAddresses } fr
 import { loadRules } from '../nft-table.ts';
 import { AddressBook, type Seat } from './address-book.ts';
 import { parseFirewallDigest } from './bridge-output.ts';
-import { hostsFolder } from './dnsmasq-config.ts';
+import { hostsDirectory } from './dnsmasq-config.ts';
 import { createDnsmasqProcess, type DnsmasqProcess } from './dnsmasq-process.ts';
 import { putFarRoutes } from './far-routes.ts';
 import { firewallTable } from './firewall.ts';
@@ -87,12 +87,12 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
         secured.add(network.uid);
       }
       const act = (): Promise<void> => apply(toolsOf(network), network, step, signal);
-      // An instance that starts and the network's own pass would write the files of one card at the same time.
+      // An instance that starts and the network's own pass would write the files of one NIC at the same time.
       return step.action === 'putHost' ? turns.take(step.host.id, signal, act) : act();
     },
-    async releaseCard(id, keeper, signal) {
+    async releaseNic(id, keeper, signal) {
       for (const name of await listDirectory(deps.directory)) {
-        if (name === keeper || !(await isThere(join(deps.directory, name, hostsFolder, id)))) continue;
+        if (name === keeper || !(await isThere(join(deps.directory, name, hostsDirectory, id)))) continue;
         const tools = toolsOf({ name });
         await forgetHost(tools, networkInterfaceName(name), id, signal);
         await tools.policies.putAgain(signal);
@@ -146,7 +146,7 @@ async function observe(
     ...Object.fromEntries(findTunnels(links, network)),
     [pieceIds.forwardIpv4]: forwardsIpv4 ? isForwarded : undefined,
     [pieceIds.forwardIpv6]: forwardsIpv6 ? isForwarded : undefined,
-    // One whose interface went away listens on nothing: it is started anew with it.
+    // One whose interface went away listens on nothing: it is restarted with it.
     [pieceIds.service]: service && (own === undefined ? 'deaf' : service),
   };
   return {

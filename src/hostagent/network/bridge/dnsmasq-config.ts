@@ -7,11 +7,11 @@ import type { Seat } from './address-book.ts';
 export const leasesFile = 'dnsmasq.leases';
 export const pidFile = 'dnsmasq.pid';
 /** Of each interface its addresses. */
-export const hostsFolder = 'hosts';
+export const hostsDirectory = 'hosts';
 /** Of each interface its names. */
-export const namesFolder = 'names';
+export const namesDirectory = 'names';
 /** Of each interface the domain in which it looks first: that of its namespace. */
-export const domainsFolder = 'domains';
+export const domainsDirectory = 'domains';
 
 /** Undefined when there is no address to serve. Every line is ours: nothing of the host's own set-up is read. */
 export function buildDnsmasqConfig(spec: NetworkSpec, directory: string): string | undefined {
@@ -23,9 +23,9 @@ export function buildDnsmasqConfig(spec: NetworkSpec, directory: string): string
     'bind-interfaces',
     `pid-file=${directory}/${pidFile}`,
     `dhcp-leasefile=${directory}/${leasesFile}`,
-    `dhcp-hostsdir=${directory}/${hostsFolder}`,
-    `dhcp-optsdir=${directory}/${domainsFolder}`,
-    `hostsdir=${directory}/${namesFolder}`,
+    `dhcp-hostsdir=${directory}/${hostsDirectory}`,
+    `dhcp-optsdir=${directory}/${domainsDirectory}`,
+    `hostsdir=${directory}/${namesDirectory}`,
     'no-hosts',
     'no-ping', // the only server of this subnet knows what it has lent; asking costs three seconds a lease
     'dhcp-authoritative',
@@ -42,7 +42,7 @@ export function buildDnsmasqConfig(spec: NetworkSpec, directory: string): string
     ...(ipv6?.hasDhcp === true ? ipv6Lines(ipv6) : []),
     // Also to who does not ask: larger frames would be lost without a word.
     ...(spec.mtu === 1_500 ? [] : [`dhcp-option-force=option:mtu,${spec.mtu}`]),
-    // It listens on the addresses that there were at its start, and is started anew when this text changes.
+    // It listens on the addresses that there were at its start, and is restarted when this text changes.
     `# ${[spec.hwaddr, ipv4?.address, ipv4?.nodeAddress, ipv6?.address, ipv6?.nodeAddress].join(' ').trim()}`,
   ];
   return lines.map((line) => `${line}\n`).join('');
@@ -66,7 +66,7 @@ function ipv4Lines(ipv4: Ipv4Spec): readonly string[] {
 
 function ipv6Lines({ address, isStateful }: Ipv6Spec): readonly string[] {
   const [prefix = '', bits = ''] = canonicalSubnet(address).split('/');
-  // Cards make addresses of their own only in a /64, and dnsmasq serves no larger subnet.
+  // NICs make addresses of their own only in a /64, and dnsmasq serves no larger subnet.
   if (Number(bits) < 64 || (bits !== '64' && isStateful !== true)) return [];
   return [
     'enable-ra',

@@ -14,10 +14,10 @@ import {
   buildDomainLines,
   buildHostLine,
   buildNameLines,
-  domainsFolder,
-  hostsFolder,
+  domainsDirectory,
+  hostsDirectory,
   leasesFile,
-  namesFolder,
+  namesDirectory,
   parseHostLine,
   parseLeases,
   pidFile,
@@ -67,7 +67,7 @@ export function createDnsmasqProcess(
 ): DnsmasqProcess {
   // The digest is in the name of the configuration file, which the command line of the process shows.
   const configPath = (digest: string): string => join(directory, `dnsmasq-${digest}.conf`);
-  const pathIn = (folder: string, id: string): string => join(directory, folder, id);
+  const pathIn = (dir: string, id: string): string => join(directory, dir, id);
   const stalePath = join(directory, staleFile);
   const service: Service = {
     program: 'dnsmasq',
@@ -104,8 +104,8 @@ export function createDnsmasqProcess(
     stop: (signal) => inTurn(() => stop(signal)),
 
     async start({ text, digest }, signal) {
-      for (const folder of [hostsFolder, namesFolder, domainsFolder]) {
-        await mkdir(join(directory, folder), { recursive: true, mode: 0o755 });
+      for (const dir of [hostsDirectory, namesDirectory, domainsDirectory]) {
+        await mkdir(join(directory, dir), { recursive: true, mode: 0o755 });
       }
       await writeFileAtomic(configPath(digest), text, 0o644);
       await inTurn(() => restart(digest, signal));
@@ -117,7 +117,7 @@ export function createDnsmasqProcess(
     async readSeats() {
       const ids = await listHosts();
       const seats = await Promise.all(
-        ids.map(async (id) => parseHostLine(await readText(pathIn(hostsFolder, id)))),
+        ids.map(async (id) => parseHostLine(await readText(pathIn(hostsDirectory, id)))),
       );
       return ids.flatMap((id, index) => {
         const seat = seats[index];
@@ -128,16 +128,16 @@ export function createDnsmasqProcess(
     readLeases,
 
     async putNames(lines) {
-      // Not in a folder that has just gone with its network.
-      if (await isThere(join(directory, namesFolder)))
-        await putFile(pathIn(namesFolder, clusterNames), lines);
+      // Not in a directory that has just gone with its network.
+      if (await isThere(join(directory, namesDirectory)))
+        await putFile(pathIn(namesDirectory, clusterNames), lines);
     },
 
     async putHost({ id, seat, name, domains }, signal) {
       const files = [
-        [pathIn(hostsFolder, id), buildHostLine(seat, domains.length === 0 ? undefined : id)],
-        [pathIn(domainsFolder, id), buildDomainLines(id, domains)],
-        [pathIn(namesFolder, id), name === undefined ? '' : buildNameLines(seat, name)],
+        [pathIn(hostsDirectory, id), buildHostLine(seat, domains.length === 0 ? undefined : id)],
+        [pathIn(domainsDirectory, id), buildDomainLines(id, domains)],
+        [pathIn(namesDirectory, id), name === undefined ? '' : buildNameLines(seat, name)],
       ] as const;
       const changes = await Promise.all(files.map(([path, text]) => putFile(path, text)));
       await inTurn(async () => {
@@ -148,7 +148,7 @@ export function createDnsmasqProcess(
     },
 
     async removeHost(id, bridge, signal) {
-      const line = await readText(pathIn(hostsFolder, id));
+      const line = await readText(pathIn(hostsDirectory, id));
       if (line === '') return;
       const seat = parseHostLine(line) ?? { hwaddr: '', ipv6Addresses: [] };
       const { hwaddr } = seat;
@@ -162,8 +162,8 @@ export function createDnsmasqProcess(
       await inTurn(async () => {
         const lines = `${addressesOf(seat).join('\n')}\n`;
         const [noted] = await Promise.allSettled([appendFile(stalePath, lines)]);
-        for (const folder of [namesFolder, domainsFolder, hostsFolder])
-          await rm(pathIn(folder, id), { force: true });
+        for (const dir of [namesDirectory, domainsDirectory, hostsDirectory])
+          await rm(pathIn(dir, id), { force: true });
         // As on a full disk.
         if (noted.status === 'rejected') await refresh(signal);
       });
@@ -175,7 +175,7 @@ export function createDnsmasqProcess(
   }
 
   async function listHosts(): Promise<readonly string[]> {
-    const names = await listDirectory(join(directory, hostsFolder));
+    const names = await listDirectory(join(directory, hostsDirectory));
     return names.filter((name) => !/(\.new|~)$/.test(name));
   }
 

@@ -53,7 +53,7 @@ function forwardRules(spec: NetworkSpec): readonly string[] {
   ];
 }
 
-/** In a family that the network has no subnet of, cards send with any address. That stays on their link. */
+/** In a family that the network has no subnet of, NICs send with any address. That stays on their link. */
 function dropUnknownSenders({ interface: name, ipv4, ipv6 }: NetworkSpec): readonly string[] {
   return [
     ...(ipv4 === undefined ? [`iifname "${name}" meta protocol ip drop`] : []),

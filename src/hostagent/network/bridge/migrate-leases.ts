@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
-import { hostsFolder, leasesFile, parseLeases } from './dnsmasq-config.ts';
+import { hostsDirectory, leasesFile, parseLeases } from './dnsmasq-config.ts';
 
 /**
  * Writes each NIC's leased IPv4 address into its host file. The first release let dnsmasq choose addresses and
@@ -25,8 +25,8 @@ async function migrateNetwork(directory: string): Promise<void> {
   const leases = parseLeases(await readText(join(directory, leasesFile)));
   if (leases.size === 0) return;
   const hosts = new Map<string, readonly string[]>();
-  for (const id of await listDirectory(join(directory, hostsFolder))) {
-    const path = join(directory, hostsFolder, id);
+  for (const id of await listDirectory(join(directory, hostsDirectory))) {
+    const path = join(directory, hostsDirectory, id);
     if (!/(\.new|~)$/.test(id)) hosts.set(path, (await readText(path)).trim().split(','));
   }
   // A reservation wins over another NIC's lease of the same address.

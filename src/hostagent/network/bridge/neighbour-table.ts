@@ -1,6 +1,6 @@
 import type { CommandRunner } from '../../exec/command.ts';
 
-const leastRoom = 65_536;
+const minEntries = 65_536;
 const limits = ['ipv4', 'ipv6'].map((family) => `/proc/sys/net/${family}/neigh/default/gc_thresh3`);
 
 // Only in the host's first network namespace are there such files, and some hosts let nobody write them.
@@ -23,5 +23,5 @@ export async function widenNeighbourTable(
   signal: AbortSignal,
   files = limits,
 ): Promise<void> {
-  await commands.run({ program: 'sh', args: ['-c', script, 'widen', String(leastRoom), ...files] }, signal);
+  await commands.run({ program: 'sh', args: ['-c', script, 'widen', String(minEntries), ...files] }, signal);
 }

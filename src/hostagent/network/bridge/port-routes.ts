@@ -23,7 +23,7 @@ interface Routed {
   readonly refusal?: HostError | undefined;
 }
 
-const protocol = routeProtocols.behindCard;
+const protocol = routeProtocols.behindNic;
 const suffix = '.routes';
 
 /** The subnets that this host routes to instances. Who came first keeps one, also over a reboot: each port has a file of its own. */

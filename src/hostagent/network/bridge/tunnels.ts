@@ -62,7 +62,7 @@ export function findTunnels(links: readonly Link[], network: NetworkRef): Readon
   );
 }
 
-/** Made anew at each change: that takes milliseconds, and what it had learnt of a member that is gone goes with it. */
+/** Made again at each change: that takes milliseconds, and what it had learnt of a member that is gone goes with it. */
 export async function putTunnel(commands: CommandRunner, piece: Piece, signal: AbortSignal): Promise<void> {
   const name = piece.id.slice(tunnelPiece.length);
   const [links = '', floods = ''] = `${piece.text}\n`.split('\n\n');

@@ -4,7 +4,7 @@ import type { NetworkSpec } from '../driver.ts';
 import { parseIptables } from './parse-iptables.ts';
 import { parseForeignTables, parseNftTable } from './parse-nft.ts';
 import type { Table } from './ruleset.ts';
-import { sayObstacles } from './say-obstacles.ts';
+import { describeObstacles } from './describe-obstacles.ts';
 
 /** Undefined when no firewall of others is in the way of that bridge, as far as can be told. */
 export type FindObstacles = (network: NetworkSpec, signal: AbortSignal) => Promise<string | undefined>;
@@ -22,7 +22,7 @@ export function createObstacleFinder(commands: CommandRunner, clock: Clock): Fin
   return async (network, signal) => {
     if (last === undefined || clock.monotonicMs() - last.atMs > freshMs)
       last = { atMs: clock.monotonicMs(), tables: await readTables(commands, signal) };
-    return sayObstacles(last.tables, network);
+    return describeObstacles(last.tables, network);
   };
 }
 

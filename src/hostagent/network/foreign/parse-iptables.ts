@@ -20,7 +20,7 @@ export function parseIptables(iptables: string, family: 'ipv4' | 'ipv6', text: s
   const chains = new Map<string, Chain>();
   for (const line of text.split('\n')) {
     const [first = '', second = '', ...words] = line.match(/"(?:[^"\\]|\\.)*"|\S+/g) ?? [];
-    if (first === '-A') chains.get(second)?.rules.push((packet) => judge(words, packet));
+    if (first === '-A') chains.get(second)?.rules.push((packet) => evaluate(words, packet));
     if (!first.startsWith(':')) continue;
     const hook = second === '-' ? undefined : first.slice(1).toLowerCase();
     chains.set(first.slice(1), { hook, dropsRest: second === 'DROP', rules: [] });
@@ -28,7 +28,7 @@ export function parseIptables(iptables: string, family: 'ipv4' | 'ipv6', text: s
   return { command: `${iptables} -S`, iptables, families: [family], chains };
 }
 
-function judge(words: readonly string[], packet: Packet): Verdict | undefined {
+function evaluate(words: readonly string[], packet: Packet): Verdict | undefined {
   let isSure = true;
   for (let at = 0; at < words.length; at += 2) {
     const isNegated = words[at] === '!';

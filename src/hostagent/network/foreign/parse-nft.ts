@@ -40,7 +40,7 @@ export function parseNftTable({ family, name }: TableName, text: string): Table 
     ]),
   );
   for (const { chain, expr } of listObjects(text, 'rule'))
-    chains.get(String(chain))?.rules.push((packet) => judge(listOf(expr).filter(isJsonObject), packet));
+    chains.get(String(chain))?.rules.push((packet) => evaluate(listOf(expr).filter(isJsonObject), packet));
   const isOfIptables =
     name === 'filter' && family !== 'inet' && (chains.has('FORWARD') || chains.has('INPUT'));
   return {
@@ -51,7 +51,7 @@ export function parseNftTable({ family, name }: TableName, text: string): Table 
   };
 }
 
-function judge(statements: readonly Json[], packet: Packet): Verdict | undefined {
+function evaluate(statements: readonly Json[], packet: Packet): Verdict | undefined {
   let isSure = true;
   for (const statement of statements) {
     const { match, vmap } = statement;

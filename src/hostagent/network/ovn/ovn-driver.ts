@@ -52,13 +52,13 @@ export function createOvnDriver(deps: OvnDriverDeps): NetworkDriver {
     async apply(network, step, signal) {
       switch (step.action) {
         case 'putPiece':
-          await mkdir(ports.folderOf(network), { recursive: true, mode: 0o700 });
+          await mkdir(ports.directoryOf(network), { recursive: true, mode: 0o700 });
           await writeFileAtomic(ownerFile(network), step.piece.text);
           return;
         case 'putHost':
           return ports.put(step.network, step.host, signal);
         case 'guardPorts':
-          return ports.mend(step.ids, signal);
+          return ports.repair(step.ids, signal);
         case 'removeHost':
           return ports.remove(network, step.id, signal);
         case 'removePiece':
@@ -91,17 +91,17 @@ class OvnPorts {
     this.#guard = createPortGuard(deps.ovn.tools.commands, deps.portsDirectory);
   }
 
-  folderOf({ name }: NetworkRef): string {
+  directoryOf({ name }: NetworkRef): string {
     return join(this.#deps.directory, name, 'ports');
   }
 
   async list(network: NetworkRef): Promise<readonly string[]> {
-    return (await listDirectory(this.folderOf(network))).filter((name) => !name.endsWith('.new'));
+    return (await listDirectory(this.directoryOf(network))).filter((name) => !name.endsWith('.new'));
   }
 
   async put(network: NetworkSpec, host: NetworkHost, signal: AbortSignal): Promise<void> {
     const { id } = host;
-    const note = join(this.folderOf(network), id);
+    const note = join(this.directoryOf(network), id);
     const isNoted = await isThere(note);
     if (!isNoted) await writeFileAtomic(note, '');
     const end = switchEndOf(id, await this.#openSwitch(signal));
@@ -115,8 +115,8 @@ class OvnPorts {
     this.#added.set(id, port);
   }
 
-  /** After somebody has flushed the host's rules, or the switch has made its interfaces anew. */
-  async mend(ids: readonly string[], signal: AbortSignal): Promise<void> {
+  /** After somebody has flushed the host's rules, or the switch has made its interfaces again. */
+  async repair(ids: readonly string[], signal: AbortSignal): Promise<void> {
     if (ids.length === 0) return;
     const { ovn, portsDirectory } = this.#deps;
     const { commands } = ovn.tools;
@@ -148,7 +148,7 @@ class OvnPorts {
       [['--if-exists', 'get', 'Interface', end, 'external_ids:iface-id']],
       signal,
     );
-    // A card that has gone over to another network keeps its name, and all that is called after it.
+    // A NIC that has gone over to another network keeps its name, and all that is called after it.
     const isOthers = (found ?? '').trim() !== '' && found?.includes(logicalPortName(network, id)) !== true;
     if (!isOthers) {
       const isSpliced = (await readText(join(portsDirectory, id))).includes(receivingChain);
@@ -158,7 +158,7 @@ class OvnPorts {
       if (isSpliced) await removePortScript(portsDirectory, id);
       if (isSpliced && !(await this.#guard.remove(network, id, signal))) return;
     }
-    await rm(join(this.folderOf(network), id), { force: true });
+    await rm(join(this.directoryOf(network), id), { force: true });
   }
 
   /** The switch takes an interface whenever one of that name appears. */

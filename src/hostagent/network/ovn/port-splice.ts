@@ -22,16 +22,16 @@ const guardLines = {
   received: families.map((ip) => `udp sport 53 ${ip} saddr . udp dport != @asked_${ip} drop`),
 };
 
-/** The card's port of the switch. In userspace that is an interface of the switch's own (ADR 136). */
+/** The NIC's port of the switch. In userspace that is an interface of the switch's own (ADR 136). */
 export function switchEndOf(id: string, { datapathType }: Pick<Switch, 'datapathType'>): string {
   return datapathType === 'system' ? id : `mo${id.slice(2)}`;
 }
 
-/** Tells the rules of a card on OVN from those that it has on another network. */
+/** Tells the rules of a NIC on OVN from those that it has on another network. */
 export const receivingChain = 'from_ovn';
 
 /**
- * What the instance may send is OVN's to say; how much is said here, as on a bridge. Where the card is not itself the port,
+ * What the instance may send is OVN's to say; how much is said here, as on a bridge. Where the NIC is not itself the port,
  * every frame is handed from one to the other before the host sees it.
  */
 export function buildSplice(

@@ -6,7 +6,7 @@ const findInside: Lines = [
 ];
 
 /** The interface is in the container under the name `$id`. */
-function finish({ card: { mtu, queueLength } }: Wiring, hwaddr?: string): Lines {
+function finish({ nic: { mtu, queueLength } }: Wiring, hwaddr?: string): Lines {
   const settings = [
     ...(hwaddr === undefined ? [] : [`address ${hwaddr}`]),
     ...(mtu === undefined ? [] : [`mtu ${mtu}`]),
@@ -21,10 +21,8 @@ function finish({ card: { mtu, queueLength } }: Wiring, hwaddr?: string): Lines 
 
 /** An interface that is made for the container, and deleted after it. */
 export function wireStacked(wiring: Wiring, kind: 'ipvlan' | 'macvlan' | 'vlan'): Lines {
-  const lower = stack(kind === 'vlan' ? { ...wiring, card: { ...wiring.card, vlan: undefined } } : wiring);
-  const mode = { ipvlan: 'mode l2 bridge', macvlan: 'mode bridge', vlan: `id ${wiring.card.vlan ?? 0}` }[
-    kind
-  ];
+  const lower = stack(kind === 'vlan' ? { ...wiring, nic: { ...wiring.nic, vlan: undefined } } : wiring);
+  const mode = { ipvlan: 'mode l2 bridge', macvlan: 'mode bridge', vlan: `id ${wiring.nic.vlan ?? 0}` }[kind];
   const undo = [...findInside, '[ -z "$found" ] || nsenter "--net=$net" ip link delete dev "$found"'];
   const hint = kind === 'vlan' ? 'another may have this VLAN, or ' : '';
   return [

@@ -2,13 +2,13 @@ import { bridgeGroup } from '../nft-table.ts';
 import { routeProtocols } from '../route-protocols.ts';
 import { begin, inheritMtu, requireParent, silence, stack, type Lines, type Wiring } from './script-parts.ts';
 
-const protocol = routeProtocols.routedCard;
+const protocol = routeProtocols.routedNic;
 const gateways = { ipv4: '169.254.0.1', ipv6: 'fe80::1' } as const;
 const answerSeconds = 0.3;
 
 /** A bridge takes the smallest address and size of its ports for its own: this port changes neither. */
 export function wireToBridge(wiring: Wiring): Lines {
-  const { vlan, taggedVlans = [], isIsolated } = wiring.card;
+  const { vlan, taggedVlans = [], isIsolated } = wiring.nic;
   const hasVlans = vlan !== undefined || taggedVlans.length > 0;
   return [
     ...begin(wiring, []),
@@ -30,7 +30,7 @@ export function wireToBridge(wiring: Wiring): Lines {
   ];
 }
 
-/** The macvlan of a card that has an end on the host, and the table that joins the two. */
+/** The macvlan of a NIC that has an end on the host, and the table that joins the two. */
 export function relayOf(id: string): { readonly link: string; readonly table: string } {
   const link = `mm${id.slice(2)}`;
   return { link, table: `muster.${link}` };
@@ -55,7 +55,7 @@ export function wireToMacvlan(wiring: Wiring): Lines {
     ...inheritMtu(wiring),
     `ip link add link "$lower" name ${link} address ${hwaddr} type macvlan mode bridge`,
     ...silence(link),
-    ...(wiring.card.mtu === undefined ? ['ip link set dev "$id" mtu "$mtu"'] : []),
+    ...(wiring.nic.mtu === undefined ? ['ip link set dev "$id" mtu "$mtu"'] : []),
     ...silence('$id'),
     `nft 'table netdev ${table} { ${pass('sent', id, link)} ${pass('received', link, id)} }'`,
     `ip link set dev ${link} allmulticast on up || refuse "another interface on $parent has the address ${hwaddr}"`,
@@ -63,7 +63,7 @@ export function wireToMacvlan(wiring: Wiring): Lines {
   ];
 }
 
-/** The member is the card's gateway, and answers for its addresses on the parent. Routes go with the host's end. */
+/** The member is the NIC's gateway, and answers for its addresses on the parent. Routes go with the host's end. */
 export function wireRouted(wiring: Wiring): Lines {
   const { host, parent } = wiring;
   const own = [host.ipv4Address, host.ipv6Address].filter((address) => address !== undefined);
@@ -123,7 +123,7 @@ function route(address: string, routes: Lines): Lines {
       ]),
     'if [ -n "$pid" ]; then',
     `  inside ip addr replace ${address}/${bits} dev "$name"${flag}`,
-    // Another of its cards may be its way out.
+    // Another of its NICs may be its way out.
     `  [ -n "$(inside ip ${family} route show default)" ] || inside ip ${family} route add default via ${gateway} dev "$name" onlink`,
     'fi',
   ];

@@ -16,7 +16,7 @@ import {
 } from '../driver.ts';
 import { enableForwarding, parseForwarding } from '../forwarding.ts';
 import { listLinks } from '../list-links.ts';
-import { ParentCards } from './parent-cards.ts';
+import { ParentNics } from './parent-nics.ts';
 
 export interface ParentDriverDeps {
   readonly commands: CommandRunner;
@@ -33,18 +33,18 @@ const pieceIds = {
 const isThere = 'there';
 const isBridge = 'bridge';
 
-/** Such a network is next to nothing on the host: it is its cards that are put on the parent, each by a script of its own. */
+/** Such a network is next to nothing on the host: it is its NICs that are put on the parent, each by a script of its own. */
 export function createParentDrivers(deps: ParentDriverDeps): Partial<Record<ParentType, NetworkDriver>> {
   return Object.fromEntries(parentTypes.map((type) => [type, createParentDriver(type, deps)]));
 }
 
 function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDriver {
   const { commands } = deps;
-  const folderOf = ({ name }: NetworkRef): string => join(deps.directory, name);
-  const ownerOf = (network: NetworkRef): string => join(folderOf(network), 'owner');
-  const cards = new ParentCards(type, deps);
+  const directoryOf = ({ name }: NetworkRef): string => join(deps.directory, name);
+  const ownerOf = (network: NetworkRef): string => join(directoryOf(network), 'owner');
+  const nics = new ParentNics(type, deps);
 
-  /** As last seen. A family is turned on for the first card that has it, and stays on. */
+  /** As last seen. A family is turned on for the first NIC that has it, and stays on. */
   const forwards = { ipv4: false, ipv6: false };
 
   async function forwardFor(host: NetworkHost, signal: AbortSignal): Promise<void> {
@@ -58,10 +58,10 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
   async function observe(network: NetworkRef, signal: AbortSignal): Promise<NetworkObservation> {
     const ownerUid = await readText(ownerOf(network));
     // Before the links: a parent is noted before it is lent, and forgotten after it is back.
-    const lent = await cards.listLent(network);
+    const lent = await nics.listLent(network);
     const links = await listLinks(commands, signal);
     const pieces = new Map<string, string>(ownerUid === '' ? [] : [[pieceIds.owner, ownerUid]]);
-    for (const name of [...lent, ...(await cards.listLent(network))])
+    for (const name of [...lent, ...(await nics.listLent(network))])
       pieces.set(pieceIds.parent + name, isThere);
     for (const [name, { linkinfo }] of links)
       pieces.set(
@@ -73,12 +73,12 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
       const { forwardsIpv4, forwardsIpv6 } = parseForwarding(text);
       Object.assign(forwards, { ipv4: forwardsIpv4, ipv6: forwardsIpv6 });
     }
-    return { ...(ownerUid === '' ? {} : { ownerUid }), pieces, hostIds: await cards.list(network) };
+    return { ...(ownerUid === '' ? {} : { ownerUid }), pieces, hostIds: await nics.list(network) };
   }
 
   async function putPiece(network: NetworkSpec, { id }: Piece): Promise<void> {
     if (id === pieceIds.owner) {
-      await mkdir(folderOf(network), { recursive: true, mode: 0o700 });
+      await mkdir(directoryOf(network), { recursive: true, mode: 0o700 });
       await writeFileAtomic(ownerOf(network), network.uid, 0o600);
     } else {
       const lack = `this member has no ${type === 'host-bridge' ? 'bridge' : 'interface'} ${network.parent ?? ''}`;
@@ -100,19 +100,19 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
           await putPiece(step.network, step.piece);
           return;
         case 'putHost':
-          if (type === 'routed' && step.host.card?.refusal === undefined) await forwardFor(step.host, signal);
-          await cards.put(step.network, step.host, signal);
+          if (type === 'routed' && step.host.nic?.refusal === undefined) await forwardFor(step.host, signal);
+          await nics.put(step.network, step.host, signal);
           return;
         case 'guardPorts':
-          await cards.mend(network, step.ids, signal);
+          await nics.repair(network, step.ids, signal);
           return;
         case 'removeHost':
-          await cards.remove(network, step.id, signal);
+          await nics.remove(network, step.id, signal);
           return;
         case 'removePiece':
         case 'deleteNetwork':
-          for (const id of await cards.list(network)) await cards.remove(network, id, signal);
-          await rm(folderOf(network), { recursive: true, force: true });
+          for (const id of await nics.list(network)) await nics.remove(network, id, signal);
+          await rm(directoryOf(network), { recursive: true, force: true });
       }
     },
   };

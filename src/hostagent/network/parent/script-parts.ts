@@ -1,14 +1,14 @@
 import { dirname } from 'node:path';
 import { quoteForShell } from '../../../base/quote-for-shell.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
-import type { NetworkHost, ParentCard } from '../driver.ts';
+import type { NetworkHost, ParentNic } from '../driver.ts';
 
 export type Lines = readonly string[];
 
 /** One NIC on one member. */
 export interface Wiring {
   readonly host: NetworkHost;
-  readonly card: ParentCard;
+  readonly nic: ParentNic;
   /** Empty on a routed network without a parent. */
   readonly parent: string;
   /** See `portUndoOf`. */
@@ -23,10 +23,10 @@ export const ifEnded = 'if-ended';
  * `note` writes the script that undoes it: with the values that `remembered` have then, so that a later change of the network does
  * not reach it. It is called before anything is done. What a boot of the host before this one has done is gone by itself.
  */
-export function begin({ host, card, parent, undoPath }: Wiring, undo: Lines, remembered: Lines = []): Lines {
+export function begin({ host, nic, parent, undoPath }: Wiring, undo: Lines, remembered: Lines = []): Lines {
   const kept = ['id', 'parent', 'pid', 'space', 'boot', 'undo', ...remembered];
   return [
-    `id=${quoteForShell(host.id)} parent=${quoteForShell(parent)} name=${quoteForShell(card.name)} undo=${quoteForShell(undoPath)} pid=$1`,
+    `id=${quoteForShell(host.id)} parent=${quoteForShell(parent)} name=${quoteForShell(nic.name)} undo=${quoteForShell(undoPath)} pid=$1`,
     ...remembered.map((variable) => `${variable}=`),
     'read -r boot </proc/sys/kernel/random/boot_id',
     'space=${pid:+$(readlink "/proc/$pid/ns/net")}',
@@ -47,7 +47,7 @@ export function begin({ host, card, parent, undoPath }: Wiring, undo: Lines, rem
     'UNDO',
     '  } >"$undo~" && mv "$undo~" "$undo"',
     '}',
-    // Without a pid, on a container's card, it is run to mend what is there.
+    // Without a pid, on a container's NIC, it is run to fix what is there.
     'if [ -e "$undo" ]; then',
     `  [ -n "$pid" ] || eval "$(grep -E '^(pid|space)=' "$undo")"`,
     '  sh "$undo"',
@@ -60,13 +60,13 @@ export const requireParent: Lines = [
   'mtu=${link#* mtu }; mtu=${mtu%% *}',
 ];
 
-/** Of the interface on the parent that cards of one VLAN share. The kernel allows only one. */
+/** Of the interface on the parent that NICs of one VLAN share. The kernel allows only one. */
 function vlanNameOf(parent: string, vlan: number): string {
   return `ml${sha256Hex(`${parent}\n${vlan}`).slice(0, 12)}`;
 }
 
-/** Sets `$lower` to what a card is stacked on. A VLAN interface that the host has is used; ours goes with its last card. */
-export function stack({ card: { vlan }, parent, undoPath }: Wiring): {
+/** Sets `$lower` to what a NIC is stacked on. A VLAN interface that the host has is used; ours goes with its last NIC. */
+export function stack({ nic: { vlan }, parent, undoPath }: Wiring): {
   readonly up: Lines;
   readonly undo: Lines;
 } {
@@ -104,7 +104,7 @@ export function silence(link: string): Lines {
   ];
 }
 
-/** A card that names no size gets the parent's. A machine is told only one that the card or the network names. */
-export function inheritMtu({ card }: Wiring): Lines {
-  return card.mtu === undefined ? ['[ -z "$1" ] || inside ip link set dev "$name" mtu "$mtu"'] : [];
+/** A NIC that names no size gets the parent's. A machine is told only one that the NIC or the network names. */
+export function inheritMtu({ nic }: Wiring): Lines {
+  return nic.mtu === undefined ? ['[ -z "$1" ] || inside ip link set dev "$name" mtu "$mtu"'] : [];
 }

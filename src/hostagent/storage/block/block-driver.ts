@@ -1,4 +1,4 @@
-import { parseBytes, sayBytes } from '../../../api/formats/quantity.ts';
+import { parseBytes, humanizeBytes } from '../../../api/formats/quantity.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { DiskStreams } from '../mounted/disk-streams.ts';
@@ -40,7 +40,7 @@ export function createBlockDriver({
   const { files } = deps;
   const fileSystems: FileSystems = {
     ...devices,
-    room: createSizes(files, devices),
+    capacity: createSizes(files, devices),
     async create(pool, name, sizeBytes, signal) {
       const bytes = chooseSize(pool, sizeBytes);
       await requireModest(devices, pool, bytes, signal);
@@ -49,9 +49,9 @@ export function createBlockDriver({
       await files.run('mkfs.ext4', [...formatArgs, '--', device, `${bytes / blockBytes}`], signal, mountMs);
       return disk;
     },
-    async mount(pool, disk, { folder, isTakeover }, signal) {
+    async mount(pool, disk, { directory, isTakeover }, signal) {
       const device = await devices.map(pool, disk, { isTakeover }, signal);
-      await files.run('mount', ['-t', 'ext4', '-o', mountOptions, '--', device, folder], signal, mountMs);
+      await files.run('mount', ['-t', 'ext4', '-o', mountOptions, '--', device, directory], signal, mountMs);
     },
   };
   return createMountedDriver({ ...deps, fileSystems });
@@ -73,12 +73,12 @@ async function requireModest(
   if (sizeBytes > mostBytes)
     throw new HostError(
       'NoSpace',
-      `resizing a volume to ${sayBytes(sizeBytes)}: pool ${pool.name} is smaller; request at most ${sayBytes(mostBytes)}`,
+      `resizing a volume to ${humanizeBytes(sizeBytes)}: pool ${pool.name} is smaller; request at most ${humanizeBytes(mostBytes)}`,
     );
 }
 
 function createSizes(files: PoolFiles, devices: BlockDevices): FixedSizes {
-  async function mapWithRoom(pool: PoolRef, disk: Disk, sizeBytes: number, signal: AbortSignal) {
+  async function mapWithSpace(pool: PoolRef, disk: Disk, sizeBytes: number, signal: AbortSignal) {
     const device = await devices.map(pool, disk, gently, signal);
     const hadBytes = Number(await files.run('blockdev', ['--getsize64', device], signal));
     if (hadBytes < sizeBytes) {
@@ -100,7 +100,7 @@ function createSizes(files: PoolFiles, devices: BlockDevices): FixedSizes {
       return Number(blocks) * blockBytes;
     },
     async grow(pool, disk, sizeBytes, signal) {
-      const { args } = await mapWithRoom(pool, disk, sizeBytes, signal);
+      const { args } = await mapWithSpace(pool, disk, sizeBytes, signal);
       try {
         await files.run('resize2fs', ['--', ...args], signal, resizeMs);
         return true;
@@ -110,7 +110,7 @@ function createSizes(files: PoolFiles, devices: BlockDevices): FixedSizes {
       }
     },
     async resize(pool, disk, sizeBytes, signal) {
-      const { args, hadBytes } = await mapWithRoom(pool, disk, sizeBytes, signal);
+      const { args, hadBytes } = await mapWithSpace(pool, disk, sizeBytes, signal);
       await files
         .run('sh', ['-c', resizeScript, 'resize', ...args], signal, resizeMs)
         .catch((error: unknown) => {
@@ -118,7 +118,7 @@ function createSizes(files: PoolFiles, devices: BlockDevices): FixedSizes {
           if (least === undefined) throw error;
           throw new HostError(
             'NoSpace',
-            `shrinking a volume to ${sayBytes(sizeBytes)}: its data needs ${sayBytes(Number(least) * blockBytes)}`,
+            `shrinking a volume to ${humanizeBytes(sizeBytes)}: its data needs ${humanizeBytes(Number(least) * blockBytes)}`,
           );
         });
       if (hadBytes > sizeBytes) await devices.resize(pool, disk, sizeBytes, signal);

@@ -13,7 +13,7 @@ import {
   lieOn,
   occupied,
   requireBlank,
-  requireRoom,
+  requireSpace,
 } from '../pool-ground.ts';
 
 /** Creates and mounts a pool's file system, whose UUID is the pool's uid. */
@@ -100,7 +100,7 @@ exec wipefs --all --quiet -- "$1"
 `;
 
 // The kernel makes the file system read-only, and leaves the mount as it was; a person who remounts it changes both.
-// Copies of the mount, as services have in namespaces of their own, would keep it alive; they go with the folder.
+// Copies of the mount, as services have in namespaces of their own, would keep it alive; they go with the directory.
 const dropScript = `
 set -- "$1" $(findmnt --noheadings --first-only --nocanonicalize --output VFS-OPTIONS,FS-OPTIONS --mountpoint "$1")
 case "$2, $3," in rw,*' ro,'*) umount -- "$1" && exec rmdir -- "$1" ;; esac
@@ -112,9 +112,9 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
 
   const turns = new Turns();
   /** One at a time, or two pools would count on the same room. */
-  const takeRoom = (pool: PoolRef, bytes: number, signal: AbortSignal, take: () => Promise<unknown>) =>
+  const reserveSpace = (pool: PoolRef, bytes: number, signal: AbortSignal, take: () => Promise<unknown>) =>
     turns.take('room', signal, async () => {
-      await requireRoom(files, pool, bytes, signal);
+      await requireSpace(files, pool, bytes, signal);
       await take();
     });
 
@@ -150,7 +150,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     const uuid = uid.slice(0, ownChars) + crypto.randomUUID().slice(ownChars);
     const args = [source, `${size}`, uuid, name, draftOf(pool), `${isPreallocated(pool)}`];
     const make = () => script(makeFileScript, args, signal, formatMs);
-    await (isPreallocated(pool) ? takeRoom(pool, size, signal, make) : make());
+    await (isPreallocated(pool) ? reserveSpace(pool, size, signal, make) : make());
   }
 
   async function preallocateMore(pool: PoolRef, sizeBytes: number, signal: AbortSignal): Promise<void> {
@@ -158,7 +158,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     if (sizeBytes <= had) return;
     // Only what was measured: holes that somebody has punched into the rest may be more than there is room for.
     const range = [`--offset=${had}`, `--length=${sizeBytes - had}`];
-    await takeRoom(pool, sizeBytes - had, signal, () =>
+    await reserveSpace(pool, sizeBytes - had, signal, () =>
       files.run('fallocate', [...range, '--', pool.source], signal, growMs),
     );
   }
@@ -181,7 +181,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       const ground = lieOn(pool.source);
       if (ground === 'folder') {
         const type = await describeGround(files, pool.source, '%T', signal);
-        if (type !== 'btrfs') throw new HostError('NotSupported', sayNoBtrfs(pool, type));
+        if (type !== 'btrfs') throw new HostError('NotSupported', describeNoBtrfs(pool, type));
         return;
       }
       if (!(await isOurs(pool, signal))) {
@@ -192,7 +192,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
 
     async dropIfAborted(pool, directory, signal) {
       if (lieOn(pool.source) !== 'file') return;
-      await requireRoom(files, pool, 0, signal);
+      await requireSpace(files, pool, 0, signal);
       await script(dropScript, [directory], signal, formatMs);
     },
 
@@ -242,7 +242,7 @@ function listUuids(pool: PoolRef): string {
   return `${uuidOfDisk(pool)} ${pool.uid}`;
 }
 
-/** With the uid, which says that it is ours: the folder may be anybody's. */
+/** With the uid, which says that it is ours: the directory may be anybody's. */
 function draftOf({ source, uid }: PoolRef): string {
   return `${source}.new-${uid}`;
 }
@@ -255,7 +255,7 @@ function stillHeld({ name, source }: PoolRef): HostError {
   );
 }
 
-function sayNoBtrfs({ name, source }: PoolRef, type: string): string {
+function describeNoBtrfs({ name, source }: PoolRef, type: string): string {
   return (
     `using ${source} for pool ${name}: it is on ${type}, not on btrfs; use a directory on btrfs, a ` +
     'disk (/dev/...), a new loop file (....img), or no source'

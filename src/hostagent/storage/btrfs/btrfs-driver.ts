@@ -77,24 +77,24 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
     grow: (pool, sizeBytes, signal) => disks.grow(pool, mounted(pool).source, sizeBytes, signal),
     pack: (pool, snapshot, signal) => volumes.pack(mounted(pool), snapshot, signal),
     send: (pool, sending, signal) => sendTree(tools, mounted(pool), sending, signal),
-    receive: (pool, reception, signal, tell) =>
-      orDrop(pool, receiveTree(tools, mounted(pool), reception, signal, tell), signal),
-    async apply(pool, step, signal, tell) {
+    receive: (pool, reception, signal, report) =>
+      orDrop(pool, receiveTree(tools, mounted(pool), reception, signal, report), signal),
+    async apply(pool, step, signal, report) {
       const place = mounted(pool);
       if (step.action === 'createPool') await disks.make(pool, place.source, step.sizeBytes, signal);
       if (step.action === 'openPool' || step.action === 'deletePool') {
         await disks.mount(pool, place.source, signal);
       }
-      await orDrop(pool, volumes.apply(place, step, signal, tell), signal);
+      await orDrop(pool, volumes.apply(place, step, signal, report), signal);
       if (step.action === 'deletePool') await disks.remove(pool, place.source, signal);
     },
   };
 }
 
 function createSubvolumes(files: PoolFiles): Trees {
-  async function removeAtOnce(folder: string, signal: AbortSignal): Promise<boolean> {
+  async function removeAtOnce(directory: string, signal: AbortSignal): Promise<boolean> {
     try {
-      await files.run('sh', ['-c', deletionScript, 'delete', folder], signal, removalMs);
+      await files.run('sh', ['-c', deletionScript, 'delete', directory], signal, removalMs);
       return true;
     } catch (error) {
       if (isHostError(error, 'CommandFailed')) return false;
@@ -104,23 +104,23 @@ function createSubvolumes(files: PoolFiles): Trees {
   return {
     areCopiedAtOnce: true,
     rootOf: () => 0,
-    async make(folder, signal) {
-      await files.run('btrfs', ['subvolume', 'create', '--', folder], signal);
-      await files.run('chmod', ['700', '--', folder], signal);
+    async make(directory, signal) {
+      await files.run('btrfs', ['subvolume', 'create', '--', directory], signal);
+      await files.run('chmod', ['700', '--', directory], signal);
     },
-    async copy(from, folder, _own, signal) {
-      await files.run(diskProgram, ['snapshot', from, dirname(folder), basename(folder)], signal);
+    async copy(from, directory, _own, signal) {
+      await files.run(diskProgram, ['snapshot', from, dirname(directory), basename(directory)], signal);
     },
-    async limit(folder, sizeBytes, signal) {
+    async limit(directory, sizeBytes, signal) {
       const size = sizeBytes === undefined ? 'none' : `${sizeBytes}`;
-      await files.run('sh', ['-c', limitScript, 'limit', folder, size], signal, removalMs);
+      await files.run('sh', ['-c', limitScript, 'limit', directory, size], signal, removalMs);
     },
     removeAtOnce,
-    async remove(folder, signal) {
-      if (!(await removeAtOnce(folder, signal)))
+    async remove(directory, signal) {
+      if (!(await removeAtOnce(directory, signal)))
         await files.run(
           'sh',
-          ['-c', removalScript, 'remove', folder, deletionScript, diskProgram],
+          ['-c', removalScript, 'remove', directory, deletionScript, diskProgram],
           signal,
           removalMs,
         );

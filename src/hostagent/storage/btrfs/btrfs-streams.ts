@@ -41,12 +41,12 @@ export function createBtrfsStreams(files: PoolFiles): TreeStreams {
     (await files.run('sh', ['-c', script, 'transfer', ...args], signal, commitMs)).trim();
   return {
     format: 'btrfs',
-    canSend: async (folder, signal) =>
-      (await run(nestedScript, [`${folder}/..`, basename(folder)], signal)) === '0',
-    describeSending: (folder, kept, parent = '') => ({
+    canSend: async (directory, signal) =>
+      (await run(nestedScript, [`${directory}/..`, basename(directory)], signal)) === '0',
+    describeSending: (directory, kept, parent = '') => ({
       program: 'sh',
-      args: ['-c', sendScript, 'send', folder, kept, parent],
-      doing: `sending ${folder}`,
+      args: ['-c', sendScript, 'send', directory, kept, parent],
+      doing: `sending ${directory}`,
     }),
     findParent: async (inbox, signal) => (await run(parentScript, [inbox], signal)) || undefined,
     describeReceiving: (inbox, tag) => ({
@@ -57,8 +57,8 @@ export function createBtrfsStreams(files: PoolFiles): TreeStreams {
     async removeInbox(inbox, signal) {
       await run(removalScript, [inbox], signal);
     },
-    async open(inbox, tag, folder, signal) {
-      await run(openScript, [inbox, tag, folder], signal);
+    async open(inbox, tag, directory, signal) {
+      await run(openScript, [inbox, tag, directory], signal);
     },
   };
 }

@@ -40,7 +40,8 @@ export async function vacate(tools: CephTools, disk: Disk, { isTakeover, former 
   if (holder === undefined) return object;
   const hasEnded = holder.cookie === former?.cookie;
   const isOwn = hasEnded || holder.description === pool.member;
-  if (!isOwn && !isTakeover && !(await isForsaken(tools, disk, holder))) throw sayHeld(tools, disk, holder);
+  if (!isOwn && !isTakeover && !(await isForsaken(tools, disk, holder)))
+    throw describeHeld(tools, disk, holder);
   // First: a client that begins after this brings the news to each OSD that it talks to.
   for (const address of holder.cookie.split(' ').slice(1))
     await ceph(['osd', 'blocklist', 'add', address, `${hasEnded ? hourSeconds : fenceSeconds}`]);
@@ -60,7 +61,7 @@ export async function takeLock(tools: CephTools, disk: Disk, { object, cookie }:
   const who = ['--lock-cookie', cookie, '--lock-description', tools.pool.member ?? ''];
   const taking = tools.rados(['lock', 'get', object, lockName, ...who]);
   if ((await unlessSaid(/resource busy/, taking)) === undefined)
-    throw sayHeld(tools, disk, await findHolder(tools, object));
+    throw describeHeld(tools, disk, await findHolder(tools, object));
 }
 
 /** One that another member has by now stays. */
@@ -98,7 +99,7 @@ async function breakLock({ rados }: CephTools, object: string, { name, cookie }:
   );
 }
 
-function sayHeld({ pool }: CephTools, disk: Disk, holder: Holder | undefined): HostError {
+function describeHeld({ pool }: CephTools, disk: Disk, holder: Holder | undefined): HostError {
   const who = holder === undefined ? 'another member' : `member ${holder.description}`;
   return new HostError(
     'InUse',

@@ -5,7 +5,7 @@ import { sealedIn, showWithoutLinks, withIds } from '../disk-program.ts';
 
 export interface OwnedTree {
   /** Contains `rootfs/`. */
-  readonly folder: string;
+  readonly directory: string;
   /** The owner of the directory itself. */
   readonly owner: number;
   /** The ID map of the user namespace in which programs access the tree. */
@@ -18,10 +18,10 @@ export interface OwnedTree {
 
 /** A command that sees the files with the owners that they have inside, and has no more rights than root has there. */
 export function asRootOf(tree: OwnedTree, words: readonly string[]): Command {
-  const { folder, owner, ids, storedAs } = tree;
-  if (tree.isHostRoot === true) return sealedIn(folder, words);
+  const { directory, owner, ids, storedAs } = tree;
+  if (tree.isHostRoot === true) return sealedIn(directory, words);
   const command = withIds(ids, words);
-  // A folder that is the container's own lets its root pass as it is.
-  const shown = owner === storedAs ? folder : join(folder, 'rootfs');
+  // A directory that is the container's own lets its root pass as it is.
+  const shown = owner === storedAs ? directory : join(directory, 'rootfs');
   return showWithoutLinks(command, shown, { base: storedAs }, ids);
 }

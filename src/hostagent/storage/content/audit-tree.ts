@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Command } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { fewestIds, mostIds } from '../../id-map.ts';
-import { borrowedFolder, diskProgram, withBorrowed } from '../disk-program.ts';
+import { borrowedDirectory, diskProgram, withBorrowed } from '../disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-root-of.ts';
 import { copyMs } from './copy-files.ts';
@@ -15,11 +15,11 @@ const privilegedKinds = ['attribute', 'device', 'flags'];
 
 /** Throws `NotSupported` if nothing can copy the tree. */
 export async function auditTree(files: PoolFiles, tree: OwnedTree, signal: AbortSignal): Promise<TreeNeeds> {
-  const { folder, owner, ids, storedAs } = tree;
+  const { directory, owner, ids, storedAs } = tree;
   // No privileged container runs on a tree that is stored with shifted ids.
   const isShifted = storedAs !== 0;
   const base = isShifted && ids.count === fewestIds ? undefined : storedAs;
-  const found = await audit(files, describeAudit(folder, base), signal);
+  const found = await audit(files, describeAudit(directory, base), signal);
   const highestId = Number(found.get('id')?.detail ?? 0);
   const needsArchive = found.has('deep') || (found.has('flags') && !isShifted);
   // cp and rsync get by with the nodes in /dev, but tar fails on them.
@@ -37,12 +37,12 @@ export async function auditTree(files: PoolFiles, tree: OwnedTree, signal: Abort
 /** Adoption reads the directory of another process, as `withBorrowed` shows it, and only with the usual rights. */
 export async function requireAdoptable(
   files: PoolFiles,
-  { pid, folder, base }: { readonly pid: number; readonly folder: string; readonly base: number },
+  { pid, directory, base }: { readonly pid: number; readonly directory: string; readonly base: number },
   signal: AbortSignal,
 ): Promise<void> {
   const found = await audit(
     files,
-    withBorrowed({ pid, folder }, describeAudit(borrowedFolder, base)),
+    withBorrowed({ pid, directory }, describeAudit(borrowedDirectory, base)),
     signal,
   );
   const hasHighId = Number(found.get('id')?.detail) >= fewestIds;
@@ -52,8 +52,8 @@ export async function requireAdoptable(
     throw new HostError('NotSupported', `${cause}, which adoption cannot keep; change or remove the file`);
 }
 
-function describeAudit(folder: string, base: number | undefined): Command {
-  const args = ['audit', join(folder, 'rootfs'), ...(base === undefined ? [] : [`${base}`])];
+function describeAudit(directory: string, base: number | undefined): Command {
+  const args = ['audit', join(directory, 'rootfs'), ...(base === undefined ? [] : [`${base}`])];
   return { program: diskProgram, args };
 }
 

@@ -6,8 +6,8 @@ import type { OwnedTree } from './as-root-of.ts';
 export const copyMs = 60 * 60_000;
 
 /** Before a copy gets its name: a power failure would leave that to files that are empty. */
-export async function flushFiles(files: PoolFiles, folder: string, signal: AbortSignal): Promise<void> {
-  await files.run('sync', ['-f', '--', folder], signal, copyMs);
+export async function flushFiles(files: PoolFiles, directory: string, signal: AbortSignal): Promise<void> {
+  await files.run('sync', ['-f', '--', directory], signal, copyMs);
 }
 
 // Files come and go while an instance runs: those that went meanwhile are no part of the copy. That excuses neither a cp
@@ -28,13 +28,13 @@ problems=$(cp -a -u --reflink=auto -T -- "$1" "$2" 2>&1) || {
 const stateScript = 'exec find "$1" -mindepth 1 -maxdepth 1 ! -name rootfs -exec cp -a -t "$2" -- {} +';
 
 export interface Copying {
-  readonly from: Pick<OwnedTree, 'folder' | 'storedAs'>;
+  readonly from: Pick<OwnedTree, 'directory' | 'storedAs'>;
   /** The copy runs with this tree's privileges. */
   readonly to: OwnedTree;
 }
 
 /**
- * Copies what one folder holds into another one that is there, but for files that it has with the same time. It enters no mount,
+ * Copies what one directory holds into another one that is there, but for files that it has with the same time. It enters no mount,
  * and follows no link that root inside puts in its way.
  */
 export function copyFiles(commands: CommandRunner, copying: Copying, signal: AbortSignal): Promise<void> {
@@ -52,11 +52,14 @@ async function copy(
   { from, to }: Copying,
   signal: AbortSignal,
 ): Promise<void> {
-  const words = ['sh', '-c', script, 'copy', from.folder, to.folder];
+  const words = ['sh', '-c', script, 'copy', from.directory, to.directory];
   const stored = { base: from.storedAs };
   const [written, ids] =
     to.isHostRoot === true
-      ? [sealedIn(to.folder, words), { ...to.ids, ...stored }]
-      : [showAs(withIds(to.ids, words), to.folder, { base: to.storedAs }, to.ids), to.ids];
-  await commands.run({ ...showWithoutLinks(written, from.folder, stored, ids), timeoutMs: copyMs }, signal);
+      ? [sealedIn(to.directory, words), { ...to.ids, ...stored }]
+      : [showAs(withIds(to.ids, words), to.directory, { base: to.storedAs }, to.ids), to.ids];
+  await commands.run(
+    { ...showWithoutLinks(written, from.directory, stored, ids), timeoutMs: copyMs },
+    signal,
+  );
 }

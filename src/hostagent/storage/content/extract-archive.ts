@@ -126,7 +126,7 @@ export async function extractArchive(
   // Folded directories interrupt their parents, whose times and modes must be set last.
   const tar = reportingLosses(['tar', ...tarOptions(directory), '--delay-directory-restore', ...options]);
   const words = ['bash', '-c', extractScript, 'extract', directory, folding.stash, diskProgram, ...tar];
-  const command = { ...limitMemory(asRootOf(tree, words)), doing: `unpacking into ${tree.folder}` };
+  const command = { ...limitMemory(asRootOf(tree, words)), doing: `unpacking into ${tree.directory}` };
   try {
     await feedCommand(sessions, command, (_output, until) => foldPaths(archive(until), folding), signal);
   } catch (error) {
@@ -143,7 +143,7 @@ export function extractTree(
 ): Promise<void> {
   return extractArchive(
     sessions,
-    { tree, directory: join(tree.folder, 'rootfs'), options: [], archive },
+    { tree, directory: join(tree.directory, 'rootfs'), options: [], archive },
     signal,
   );
 }

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { orAborted } from '../../../base/or-aborted.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { fewestIds, type IdMap } from '../../id-map.ts';
-import type { Tell } from '../../jobs.ts';
+import type { ReportProgress } from '../../jobs.ts';
 import type { PoolRef, VolumeImage, VolumeOrigin } from '../driver.ts';
 import { volumesOf } from '../pool-files.ts';
 import { flushFiles } from './copy-files.ts';
@@ -24,13 +24,13 @@ export async function fill(
   deps: TreeDriver,
   pool: PoolRef,
   { from, draft, own, entries }: Filling,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
   const { files, trees } = deps;
   switch (from.kind) {
     case 'image':
-      await fillFromImage(deps, pool, { from, draft, own, entries }, tell, signal);
+      await fillFromImage(deps, pool, { from, draft, own, entries }, report, signal);
       return;
     case 'nothing': {
       const rootfs = join(draft, 'rootfs');
@@ -51,7 +51,7 @@ async function fillFromImage(
   deps: TreeDriver,
   pool: PoolRef,
   { from, draft, own, entries }: Filling & Pick<KeptImage, 'from'>,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
   const { image } = from;
@@ -60,7 +60,7 @@ async function fillFromImage(
     const name = nameImage(from.digest);
     const kept = entries.includes(name)
       ? findEntry(pool, entries, name)
-      : await keepImage(deps, pool, { from, ids: { ...own, count: fewestIds } }, tell, signal).catch(
+      : await cacheImage(deps, pool, { from, ids: { ...own, count: fewestIds } }, report, signal).catch(
           (error: unknown) => {
             // Every tenant gets copies of a kept image, so one that needs more rights is unpacked for each volume.
             if (isHostError(error, 'NotSupported') && exceedsUsual(allowance)) return undefined;
@@ -71,12 +71,12 @@ async function fillFromImage(
     if (kept !== undefined && (await findExcess(deps.files, kept, image, signal)) === undefined)
       return deps.trees.copy(kept, draft, own, signal);
   }
-  await unpack(deps, { image, folder: draft, ids: own, allowance }, tell, signal);
+  await unpack(deps, { image, directory: draft, ids: own, allowance }, report, signal);
 }
 
 interface Unpacking {
   readonly image: VolumeImage;
-  readonly folder: string;
+  readonly directory: string;
   /** Whose files they are to be. */
   readonly ids: IdMap;
   readonly allowance: Allowance;
@@ -84,19 +84,19 @@ interface Unpacking {
 
 async function unpack(
   deps: TreeDriver,
-  { image, folder, ids, allowance }: Unpacking,
-  tell: Tell,
+  { image, directory, ids, allowance }: Unpacking,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
-  await deps.trees.make(folder, signal);
-  const target = { folder, ids: workerOf(ids, deps.idMap), storedAs: deps.trees.rootOf(ids), allowance };
+  await deps.trees.make(directory, signal);
+  const target = { directory, ids: workerOf(ids, deps.idMap), storedAs: deps.trees.rootOf(ids), allowance };
   await unpackWithinLimit(
     image,
-    (sizeBytes) => deps.trees.limit(folder, sizeBytes, signal),
-    () => unpackImage(deps, image, target, tell, signal),
+    (sizeBytes) => deps.trees.limit(directory, sizeBytes, signal),
+    () => unpackImage(deps, image, target, report, signal),
   );
   // A system can be unpacked again, and each launch would wait for all that others have written.
-  if (image.isData === true || image.isOfOneHost === true) await flushFiles(deps.files, folder, signal);
+  if (image.isData === true || image.isOfOneHost === true) await flushFiles(deps.files, directory, signal);
 }
 
 interface KeptImage {
@@ -104,12 +104,12 @@ interface KeptImage {
   readonly ids: IdMap;
 }
 
-/** The folder of an image that volumes are copies of; unpacked by whoever needs it first. */
-async function keepImage(
+/** The directory of an image that volumes are copies of; unpacked by whoever needs it first. */
+async function cacheImage(
   deps: TreeDriver,
   pool: PoolRef,
   { from: { digest, image }, ids }: KeptImage,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<string> {
   const { files, unpacking } = deps;
@@ -126,7 +126,7 @@ async function keepImage(
     const { entries } = await lookInto(files, pool, signal);
     if (entries.includes(name)) return;
     await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
-      await unpack(deps, { image, folder: draft, ids, allowance: usualAllowance }, tell, signal);
+      await unpack(deps, { image, directory: draft, ids, allowance: usualAllowance }, report, signal);
       await giveTo(files, { base: 0 }, draft, signal);
       await files.run('mv', ['-T', '--', draft, path], signal);
     });

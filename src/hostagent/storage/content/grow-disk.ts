@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { sayBytes } from '../../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { diskProgram } from '../disk-program.ts';
 import type { PoolRef, StorageStep } from '../driver.ts';
@@ -22,15 +22,15 @@ export async function growDisk(
 
 export async function growDiskIn(
   files: PoolFiles,
-  folder: string,
+  directory: string,
   sizeBytes: number,
   signal: AbortSignal,
 ): Promise<void> {
-  const disk = join(folder, 'rootfs', machineDiskFile);
+  const disk = join(directory, 'rootfs', machineDiskFile);
   const had = Number(await files.run(diskProgram, ['grow', disk, `${sizeBytes}`], signal, growMs));
   if (had > sizeBytes)
     throw new HostError(
       'NotSupported',
-      `resizing a block volume: it has ${sayBytes(had)} and cannot shrink; set at least that size`,
+      `resizing a block volume: it has ${humanizeBytes(had)} and cannot shrink; set at least that size`,
     );
 }

@@ -38,9 +38,9 @@ export async function* archiveTree(
 function describePacking(tree: OwnedTree, options: readonly string[]): StreamedCommand {
   const tar = [
     ...['tar', '--create', '--file=-', ...options, '--sort=name', '--numeric-owner', '--sparse'],
-    ...['--xattrs', '--xattrs-include=*', `--directory=${join(tree.folder, 'rootfs')}`, '.'],
+    ...['--xattrs', '--xattrs-include=*', `--directory=${join(tree.directory, 'rootfs')}`, '.'],
   ];
-  return { ...asRootOf(tree, tar), doing: `packing ${tree.folder}` };
+  return { ...asRootOf(tree, tar), doing: `packing ${tree.directory}` };
 }
 
 /** Returns the tar entry that lists the immutable and append-only files, or undefined if there are none. */
@@ -50,10 +50,14 @@ async function readFlags(
   signal: AbortSignal,
 ): Promise<Buffer | undefined> {
   if (tree.isHostRoot !== true) return undefined;
-  const listing = asRootOf(tree, [diskProgram, 'list-flags', join(tree.folder, 'rootfs')]);
+  const listing = asRootOf(tree, [diskProgram, 'list-flags', join(tree.directory, 'rootfs')]);
   const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const chunk of readCommand(sessions, { ...listing, doing: `listing ${tree.folder}` }, signal)) {
+  for await (const chunk of readCommand(
+    sessions,
+    { ...listing, doing: `listing ${tree.directory}` },
+    signal,
+  )) {
     chunks.push(chunk);
     bytes += chunk.length;
     if (bytes > mostFlagBytes)

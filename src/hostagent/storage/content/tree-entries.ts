@@ -42,10 +42,10 @@ export function describeEntries(
   };
 }
 
-export function requireRoomToRename(snapshots: readonly string[], volume: string, to: string): void {
+export function requireRenameFits(snapshots: readonly string[], volume: string, to: string): void {
   // One that fills its name may have been cut to fit, and would not be found beside a volume of another length.
-  const room = 255 - draftPrefix.length - Math.max(0, to.length - volume.length);
-  const long = snapshots.find((name) => name.length >= room);
+  const capacity = 255 - draftPrefix.length - Math.max(0, to.length - volume.length);
+  const long = snapshots.find((name) => name.length >= capacity);
   if (long !== undefined)
     throw new HostError(
       'NotSupported',

@@ -11,29 +11,33 @@ export type OwnerTools = Pick<TreeDriverDeps, 'files' | 'idMap'>;
 export const sharedIds: IdMap = { base: 0, count: 65_536 };
 
 /** What `giveTo` has recorded on the directory of a volume, perhaps on another host. */
-export async function readMark(files: PoolFiles, folder: string, signal: AbortSignal): Promise<IdMap> {
-  const answer = await files.run('stat', ['--format=%u %g', '--', folder], signal);
+export async function readMark(files: PoolFiles, directory: string, signal: AbortSignal): Promise<IdMap> {
+  const answer = await files.run('stat', ['--format=%u %g', '--', directory], signal);
   const [base = 0, group = 0] = answer.split(' ').map(Number);
   return base === sharedIds.base ? sharedIds : { base, count: countIds(base, group) };
 }
 
 export async function readIds(
   { files, idMap }: OwnerTools,
-  folder: string,
+  directory: string,
   signal: AbortSignal,
 ): Promise<IdMap> {
-  const { base, count } = await readMark(files, folder, signal);
+  const { base, count } = await readMark(files, directory, signal);
   return base === sharedIds.base ? sharedIds : idsOfOwner(idMap, base, count);
 }
 
 /** Of any pool: some store files with the ids of the container, and some with those that they have inside. */
-export async function readOwned(deps: OwnerTools, folder: string, signal: AbortSignal): Promise<OwnedTree> {
+export async function readOwned(
+  deps: OwnerTools,
+  directory: string,
+  signal: AbortSignal,
+): Promise<OwnedTree> {
   const [own, root] = await Promise.all([
-    readIds(deps, folder, signal),
-    deps.files.run('stat', ['--format=%u', '--', join(folder, 'rootfs')], signal),
+    readIds(deps, directory, signal),
+    deps.files.run('stat', ['--format=%u', '--', join(directory, 'rootfs')], signal),
   ]);
   const storedAs = Number(root) < own.base ? 0 : own.base;
-  return { folder, owner: own.base, ids: workerOf(own, deps.idMap), storedAs };
+  return { directory, owner: own.base, ids: workerOf(own, deps.idMap), storedAs };
 }
 
 /** Who works with the files of a volume: of a shared one nobody in particular, and never root of the host. */
@@ -44,10 +48,10 @@ export function workerOf(own: IdMap, all: IdMap): IdMap {
 export async function giveTo(
   files: PoolFiles,
   ids: Partial<IdMap> & Pick<IdMap, 'base'>,
-  folder: string,
+  directory: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await files.run(diskProgram, ['give', folder, formatOwner(ids)], signal);
+  await files.run(diskProgram, ['give', directory, formatOwner(ids)], signal);
 }
 
 export function formatOwner({ base, count = fewestIds }: Partial<IdMap> & Pick<IdMap, 'base'>): string {

@@ -11,20 +11,20 @@ export interface Trees {
   /** Returns the on-disk owner of a container's root's files. */
   rootOf(ids: IdMap): number;
   /** Creates an empty, private directory. */
-  make(folder: string, signal: AbortSignal): Promise<void>;
+  make(directory: string, signal: AbortSignal): Promise<void>;
   /**
    * Copies a directory, which may be in use, for the container with these IDs. The copy may share files with
    * `replaced`, the unused tree that it will replace.
    */
-  copy(from: string, folder: string, ids: IdMap, signal: AbortSignal, replaced?: string): Promise<void>;
+  copy(from: string, directory: string, ids: IdMap, signal: AbortSignal, replaced?: string): Promise<void>;
   /** Succeeds if the directory does not exist. */
-  remove(folder: string, signal: AbortSignal): Promise<void>;
+  remove(directory: string, signal: AbortSignal): Promise<void>;
   /** Removes the tree atomically, or returns false and removes nothing. */
-  removeAtOnce?(folder: string, signal: AbortSignal): Promise<boolean>;
+  removeAtOnce?(directory: string, signal: AbortSignal): Promise<boolean>;
   /** Sets the size limit. Undefined removes it. */
-  limit(folder: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
+  limit(directory: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
   /** For backends whose pools may lack quotas: fails if `limit` would, and leaves the tree unlimited. */
-  tryLimit?(folder: string, signal: AbortSignal): Promise<void>;
+  tryLimit?(directory: string, signal: AbortSignal): Promise<void>;
 }
 
 export interface TreeDriverDeps extends UnpackTools {

@@ -1,14 +1,14 @@
 import { basename } from 'node:path';
-import { sayBytes } from '../../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import { detectDisk, diskHeaderBytes, type DiskFormat } from '../../../api/image/disk-format.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { inJail, type Jail } from '../../exec/jail.ts';
-import type { Tell } from '../../jobs.ts';
+import type { ReportProgress } from '../../jobs.ts';
 import type { VolumeImage } from '../driver.ts';
 import { exceedsSize } from './unpack-limit.ts';
 
-/** The disk of a virtual machine is this sparse, raw file in the `rootfs/` of an ordinary volume. */
+/** The disk of a VM is this sparse, raw file in the `rootfs/` of an ordinary volume. */
 export const machineDiskFile = 'root.img';
 /** Where a unified image has its disk. */
 export const imageDiskFile = 'rootfs.img';
@@ -20,12 +20,12 @@ const externalDataFile = 4n;
 const notAlone = 'it refers to a backing or data file; flatten it with "qemu-img convert -O qcow2"';
 const tooLarge = 'it is larger than 1 TiB';
 
-/** Makes the disk in the jail's folder, from a file that everybody may read. */
+/** Makes the disk in the jail's directory, from a file that everybody may read. */
 export async function unpackDisk(
   commands: CommandRunner,
   jail: Jail,
   { path: file, mostBytes }: Pick<VolumeImage, 'mostBytes' | 'path'>,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
   const source = `/${basename(file)}`;
@@ -38,7 +38,7 @@ export async function unpackDisk(
   // Of these the first bytes do not say enough.
   if (mostBytes !== undefined || (format !== 'qcow2' && format !== 'raw'))
     checkDescription(await qemuImg('info', '--output=json', source), mostBytes);
-  tell('converting the disk of its image');
+  report('converting the disk of its image');
   await qemuImg('convert', '-O', 'raw', source, machineDiskFile);
 }
 
@@ -68,7 +68,7 @@ function checkDescription(json: string, mostBytes = Infinity): void {
   if (said['backing-filename'] !== undefined || !isWhole) throw refusal(notAlone);
   const bytes = said['virtual-size'];
   if (!(bytes <= mostDiskBytes)) throw refusal(tooLarge);
-  if (bytes > mostBytes) throw exceedsSize(mostBytes, `namely ${sayBytes(bytes)}`);
+  if (bytes > mostBytes) throw exceedsSize(mostBytes, `namely ${humanizeBytes(bytes)}`);
 }
 
 interface DiskDescription {

@@ -9,7 +9,7 @@ import { limitMemory } from '../../exec/limit-memory.ts';
 import type { SessionRunner } from '../../exec/session.ts';
 import { readCommand } from '../../exec/stream-command.ts';
 import type { IdMap } from '../../id-map.ts';
-import type { Tell } from '../../jobs.ts';
+import type { ReportProgress } from '../../jobs.ts';
 import { diskProgram, showAs, withIds } from '../disk-program.ts';
 import type { ImageCompression, VolumeImage } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
@@ -21,7 +21,7 @@ import {
   reportingSquashfsLosses,
   tarOptions,
 } from './extract-archive.ts';
-import { tellHowFar } from './tell-how-far.ts';
+import { trackProgress } from './track-progress.ts';
 import { equipFully, type Allowance } from './tree-rights.ts';
 import { imageDiskFile, unpackDisk } from './unpack-disk.ts';
 
@@ -53,7 +53,7 @@ export interface UnpackTools {
 
 export interface UnpackTarget {
   /** An existing, empty directory. */
-  readonly folder: string;
+  readonly directory: string;
   /** The container's IDs. Its root unpacks the archive, unless that needs more privileges. */
   readonly ids: IdMap;
   /** The on-disk owner of the container's root's files. */
@@ -61,46 +61,52 @@ export interface UnpackTarget {
   readonly allowance: Allowance;
 }
 
-/** Leaves `rootfs/` in the folder, and nothing else: metadata and templates belong to the image. */
+/** Leaves `rootfs/` in the directory, and nothing else: metadata and templates belong to the image. */
 export async function unpackImage(
   tools: UnpackTools,
   image: VolumeImage,
   target: UnpackTarget,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
   const { commands, files, clock } = tools;
-  const { folder, ids, storedAs } = target;
-  const rootfs = join(folder, 'rootfs');
-  // The jail is rootfs/ and not the folder: an image that takes qemu-img over would put a link in its place, which root mounts later.
+  const { directory, ids, storedAs } = target;
+  const rootfs = join(directory, 'rootfs');
+  // The jail is rootfs/ and not the directory: an image that takes qemu-img over would put a link in its place, which root mounts later.
   const convert = async (file: string): Promise<void> => {
     await files.run('mkdir', ['--mode=700', '--', rootfs], signal);
-    await files.run('chown', [`${storedAs}:${storedAs}`, '--', folder, rootfs], signal);
-    await unpackDisk(commands, { folder: rootfs, ids, storedAs }, { ...image, path: file }, tell, signal);
+    await files.run('chown', [`${storedAs}:${storedAs}`, '--', directory, rootfs], signal);
+    await unpackDisk(
+      commands,
+      { directory: rootfs, ids, storedAs },
+      { ...image, path: file },
+      report,
+      signal,
+    );
   };
   if (image.compression === 'disk') return convert(image.path);
   if (image.isBare === true) await files.run('mkdir', ['--', rootfs], signal);
-  const own = image.isBare === true ? [folder, rootfs] : [folder];
+  const own = image.isBare === true ? [directory, rootfs] : [directory];
   await files.run('chown', [`${storedAs}:${storedAs}`, '--', ...own], signal);
   // Of a file that is not there, the command says so.
   const { size } = await stat(image.path).catch(() => ({ size: 0 }));
   const timeoutMs = unpackTimeoutMs + Math.floor(size / slowestBytesPerMs);
-  const unpack = { ...buildUnpackCommand(image, folder, ids), timeoutMs };
+  const unpack = { ...buildUnpackCommand(image, directory, ids), timeoutMs };
   try {
-    using _ = tellHowFar(clock, image.path, tell);
-    await commands.run(showAs(unpack, folder, { base: storedAs }, ids), signal);
+    using _ = trackProgress(clock, image.path, report);
+    await commands.run(showAs(unpack, directory, { base: storedAs }, ids), signal);
   } catch (error) {
     const loss = findLoss(error);
     if (loss === undefined) throw error;
     await unpackAgain(tools, image, target, loss, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]));
   }
-  const within = [folder, '-mindepth', '1', '-maxdepth', '1'];
+  const within = [directory, '-mindepth', '1', '-maxdepth', '1'];
   // A link in its place would lead out of the pool.
   if ((await files.run('find', [...within, '-name', 'rootfs', '-type', 'd'], signal)) === '') {
     if ((await files.run('find', [...within, '-name', imageDiskFile, '-type', 'f'], signal)) === '')
       throw new HostError('NotSupported', `unpacking ${image.path}: it has no directory rootfs/`);
-    await files.run('chmod', ['444', '--', join(folder, imageDiskFile)], signal);
-    await convert(join(folder, imageDiskFile));
+    await files.run('chmod', ['444', '--', join(directory, imageDiskFile)], signal);
+    await convert(join(directory, imageDiskFile));
   }
   const removal = ['-exec', 'rm', '-rf', '--one-file-system', '--', '{}', '+'];
   await files.run('find', [...within, '!', '-name', 'rootfs', ...removal], signal);
@@ -110,19 +116,19 @@ export async function unpackImage(
 async function unpackAgain(
   { commands, files, sessions }: UnpackTools,
   image: VolumeImage,
-  { folder, ids, storedAs, allowance }: UnpackTarget,
+  { directory: dir, ids, storedAs, allowance }: UnpackTarget,
   loss: HostError,
   signal: AbortSignal,
 ): Promise<void> {
   const { compression, isBare = false, path } = image;
-  const usual = { folder, owner: storedAs, ids, storedAs };
+  const usual = { directory: dir, owner: storedAs, ids, storedAs };
   const tree = equipFully(usual, allowance);
   if (tree === usual && !loss.message.includes('File name too long')) throw loss;
   const removal = ['-mindepth', '1', '-maxdepth', '1', '-exec', diskProgram, 'remove', '{}', ';'];
-  await files.run('find', [folder, ...removal], signal, unpackTimeoutMs);
+  await files.run('find', [dir, ...removal], signal, unpackTimeoutMs);
   // An archive may have set the owner and mode of the directory itself.
-  await files.run(diskProgram, ['give', folder, `${storedAs}`], signal);
-  const directory = isBare ? join(folder, 'rootfs') : folder;
+  await files.run(diskProgram, ['give', dir, `${storedAs}`], signal);
+  const directory = isBare ? join(dir, 'rootfs') : dir;
   if (compression === 'squashfs') {
     const command = limitMemory(asRootOf(tree, unsquash(directory, leftOutOf(image))));
     await commands
@@ -181,7 +187,7 @@ function unsquash(directory: string, leftOut: readonly string[]): readonly strin
   return reportingSquashfsLosses([
     'unsquashfs',
     ...['-no-progress', '-quiet', '-force', '-dest', directory],
-    // By itself it takes as many processors as there are, and half a gigabyte.
+    // By itself it takes as many CPUs as there are, and half a gigabyte.
     ...['-processors', '1', '-data-queue', '64', '-frag-queue', '64'],
     // Its messages decide whether it has failed.
     ...['-ignore-errors', '-no-exit-code'],

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { sayBytes } from '../../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { VolumeImage } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
-import { roomForDisk, type DiskRoom } from '../room-for-disk.ts';
+import { spaceForDisk, type DiskSpace } from '../space-for-disk.ts';
 
 /**
  * The origin of a disk that has a size, with a bound on what its image may unpack to. The margin lets the export of a
@@ -11,11 +11,11 @@ import { roomForDisk, type DiskRoom } from '../room-for-disk.ts';
  */
 export function withUnpackLimit<T extends { readonly kind: string; readonly image?: VolumeImage }>(
   origin: T,
-  size: DiskRoom | undefined,
+  size: DiskSpace | undefined,
 ): T {
   const { image } = origin;
   if (image === undefined || size === undefined || image.isOfOneHost === true) return origin;
-  return { ...origin, image: { ...image, mostBytes: roomForDisk(size) } };
+  return { ...origin, image: { ...image, mostBytes: spaceForDisk(size) } };
 }
 
 /** Runs `unpack` under the file system's own quota, where it has one. The disk of a VM is checked before it is converted. */
@@ -47,13 +47,13 @@ export async function findExcess(
   if (mostBytes === undefined) return undefined;
   const output = await files.run('sh', ['-c', measureScript, join(directory, 'rootfs')], signal, measureMs);
   const bytes = Math.max(...output.split('\n').map((line) => Number.parseInt(line, 10) || 0));
-  return bytes > mostBytes ? exceedsSize(mostBytes, `namely ${sayBytes(bytes)}`) : undefined;
+  return bytes > mostBytes ? exceedsSize(mostBytes, `namely ${humanizeBytes(bytes)}`) : undefined;
 }
 
 export function exceedsSize(mostBytes: number, detail: string, cause?: unknown): HostError {
   return new HostError(
     'NoSpace',
-    `unpacking an image: it needs more than the ${sayBytes(mostBytes)} that the size of the disk allows, ${detail}; give the disk a larger size`,
+    `unpacking an image: it needs more than the ${humanizeBytes(mostBytes)} that the size of the disk allows, ${detail}; give the disk a larger size`,
     { cause },
   );
 }

@@ -15,7 +15,7 @@ import { giveTo, readOwned, workerOf } from '../content/tree-owners.ts';
 import type { TreeDriverDeps, Trees } from '../content/trees.ts';
 
 interface DirDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
-  /** The member's own folder for pools. */
+  /** The member's own directory for pools. */
   readonly directory: string;
 }
 
@@ -25,80 +25,81 @@ const noQuotas =
 const noProject =
   'it was created without its own project quota; take a snapshot and restore it to add one. The pool itself must not be in a project';
 
-/** Plain folders: each volume and each snapshot is a full copy, stored with the ids of its container. */
+/** Plain directories: each volume and each snapshot is a full copy, stored with the ids of its container. */
 export function createDirDriver(deps: DirDriverDeps): StorageDriver {
-  const tools = { ...deps, trees: createFolders(deps) };
+  const tools = { ...deps, trees: createDirectories(deps) };
   const driver = createTreeDriver(tools);
   return {
     ...{ name: 'dir', defaultSource: join },
     ...driver,
-    async apply(pool, step, signal, tell) {
-      await driver.apply(pool, step, signal, tell);
-      // A removal that was cut off at its very end leaves an empty folder without a mark. Only here is that surely ours.
+    async apply(pool, step, signal, report) {
+      await driver.apply(pool, step, signal, report);
+      // A removal that was cut off at its very end leaves an empty directory without a mark. Only here is that surely ours.
       if (step.action === 'deletePool' && pool.source === join(deps.directory, pool.name))
         await deps.files.run('sh', ['-c', 'rmdir -- "$1" 2>/dev/null || :', 'remove', pool.source], signal);
     },
     send: (pool, sending, signal) => sendTree(tools, pool, sending, signal),
-    receive: (pool, reception, signal, tell) => receiveTree(tools, pool, reception, signal, tell),
+    receive: (pool, reception, signal, report) => receiveTree(tools, pool, reception, signal, report),
   };
 }
 
 interface Copy {
   readonly from: string;
-  readonly folder: string;
+  readonly directory: string;
   readonly own: IdMap;
   readonly replaced: string | undefined;
 }
 
 async function copyTree(
   deps: DirDriverDeps,
-  { from: origin, folder, own, replaced }: Copy,
+  { from: origin, directory, own, replaced }: Copy,
   signal: AbortSignal,
 ): Promise<void> {
   const { commands, files } = deps;
   const from = await readOwned(deps, origin, signal);
   const needs = await auditTree(files, from, signal);
-  const draft = { folder, owner: own.base, storedAs: own.base, ids: workerOf(own, deps.idMap) };
+  const draft = { directory, owner: own.base, storedAs: own.base, ids: workerOf(own, deps.idMap) };
   const to = equip(draft, needs, allowanceOf(own, own.base === 0));
-  await files.run(diskProgram, ['project', folder], signal);
-  if (replaced === undefined || needs.needsArchive) await giveTo(files, own, folder, signal);
-  else await files.run(diskProgram, ['reuse', origin, replaced, folder], signal, copyMs);
+  await files.run(diskProgram, ['project', directory], signal);
+  if (replaced === undefined || needs.needsArchive) await giveTo(files, own, directory, signal);
+  else await files.run(diskProgram, ['reuse', origin, replaced, directory], signal, copyMs);
   if (needs.needsArchive) {
     const source = equipReader(from, rightsFor(needs));
     await extractTree(deps.sessions, to, (until) => archiveTree(deps.sessions, source, until), signal);
     await copyState(commands, { from, to }, signal);
   } else await copyFiles(commands, { from, to }, signal);
-  await flushFiles(files, folder, signal);
+  await flushFiles(files, directory, signal);
 }
 
-function createFolders(deps: DirDriverDeps): Trees {
+function createDirectories(deps: DirDriverDeps): Trees {
   const { files } = deps;
-  const make: Trees['make'] = async (folder, signal) => {
-    await files.run(diskProgram, ['project', folder], signal);
+  const make: Trees['make'] = async (directory, signal) => {
+    await files.run(diskProgram, ['project', directory], signal);
   };
-  const limit: Trees['limit'] = async (folder, sizeBytes, signal) => {
+  const limit: Trees['limit'] = async (directory, sizeBytes, signal) => {
     // To the kernel 0 is no limit.
     const bytes = sizeBytes === undefined ? 0 : Math.max(1, sizeBytes);
-    const answer = (await files.run(diskProgram, ['limit', folder, `${bytes}`], signal)).trim();
+    const answer = (await files.run(diskProgram, ['limit', directory, `${bytes}`], signal)).trim();
     if (answer === '' || sizeBytes === undefined) return;
     throw new HostError(
       'NotSupported',
-      `limiting ${folder}: ${answer === 'no-project' ? noProject : noQuotas}`,
+      `limiting ${directory}: ${answer === 'no-project' ? noProject : noQuotas}`,
     );
   };
   return {
     areCopiedAtOnce: false,
     rootOf: ({ base }) => base,
     make,
-    copy: (from, folder, own, signal, replaced) => copyTree(deps, { from, folder, own, replaced }, signal),
+    copy: (from, directory, own, signal, replaced) =>
+      copyTree(deps, { from, directory, own, replaced }, signal),
     limit,
-    async tryLimit(folder, signal) {
-      await limit(folder, 1, signal);
-      await limit(folder, undefined, signal);
+    async tryLimit(directory, signal) {
+      await limit(directory, 1, signal);
+      await limit(directory, undefined, signal);
     },
-    async remove(folder, signal) {
+    async remove(directory, signal) {
       // What somebody mounted below it is theirs.
-      await files.run(diskProgram, ['remove', folder], signal, removalMs);
+      await files.run(diskProgram, ['remove', directory], signal, removalMs);
     },
   };
 }

@@ -6,24 +6,24 @@ import type { PoolHealth } from '../driver.ts';
 const counted = '/sys/fs/btrfs';
 
 /** Of the btrfs that has this device. Devices go by the kernel's names, such as `sda2`. */
-export async function readBtrfsHealth(device: string, folder: string): Promise<PoolHealth> {
+export async function readBtrfsHealth(device: string, directory: string): Promise<PoolHealth> {
   for (const uuid of await listDirectory(counted)) {
     const devices = await listDirectory(`${counted}/${uuid}/devices`);
     if (!devices.includes(device)) continue;
     const scrub = parseScrub(await readText(`/var/lib/btrfs/scrub.status.${uuid}`));
-    return { devices, faults: await listFaults(`${counted}/${uuid}/devinfo`, folder), ...scrub };
+    return { devices, faults: await listFaults(`${counted}/${uuid}/devinfo`, directory), ...scrub };
   }
   return {};
 }
 
-async function listFaults(devices: string, folder: string): Promise<readonly string[]> {
+async function listFaults(devices: string, directory: string): Promise<readonly string[]> {
   const faults: string[] = [];
   for (const id of await listDirectory(devices)) {
     if (Number(await readText(`${devices}/${id}/missing`)) === 1)
-      faults.push(`device ${id} of its btrfs is missing; see "btrfs filesystem show ${folder}"`);
+      faults.push(`device ${id} of its btrfs is missing; see "btrfs filesystem show ${directory}"`);
     else if (/ [1-9]/.test(await readText(`${devices}/${id}/error_stats`)))
       faults.push(
-        `device ${id} of its btrfs has had errors; see "btrfs device stats ${folder}", and clear this warning with its --reset`,
+        `device ${id} of its btrfs has had errors; see "btrfs device stats ${directory}", and clear this warning with its --reset`,
       );
   }
   return faults;

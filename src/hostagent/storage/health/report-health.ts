@@ -1,7 +1,7 @@
 import type { StoragePool } from '../../../api/generated/storage-pool.ts';
 import type { AgentTools } from '../../agent-tools.ts';
 import type { PoolUsage } from '../driver.ts';
-import { judgeHealth, type PartHealth } from './judge-health.ts';
+import { evaluateHealth, type PartHealth } from './evaluate-health.ts';
 import type { SmartCheck } from './smart-check.ts';
 
 export interface HealthDeps extends Pick<AgentTools, 'events' | 'memberName'> {
@@ -16,7 +16,7 @@ export async function reportHealth(
   signal: AbortSignal,
 ): Promise<PartHealth> {
   const told = stored.status?.members?.find(({ name }) => name === memberName);
-  const health = judgeHealth(usage, await checkSmart(usage.health?.devices ?? [], signal), told);
+  const health = evaluateHealth(usage, await checkSmart(usage.health?.devices ?? [], signal), told);
   const [before, now] = [told?.warnings ?? [], health.warnings ?? []];
   for (const { reason, message } of now) {
     if (!before.some((one) => one.message === message))

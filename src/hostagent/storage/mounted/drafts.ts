@@ -2,7 +2,7 @@ import { withRevert } from '../../exec/revert.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
 import { flush, unmount } from './mounts.ts';
-import { findDisk, folderOf, look, regardless, type PoolWork, type Turn } from './pool-work.ts';
+import { findDisk, directoryOf, look, regardless, type PoolWork, type Turn } from './pool-work.ts';
 
 /** One task at a time works on a volume or an image, and none finds it half replaced. */
 export function inTurn<T>(work: PoolWork, subject: string, task: (turn: Turn) => Promise<T>): Promise<T> {
@@ -20,7 +20,7 @@ export function inTurnAsFound<T>(
   subject: string,
   task: (turn: Turn) => Promise<T>,
 ): Promise<T> {
-  return work.turns.take(folderOf(work, subject), work.signal, async () => task(await look(work)));
+  return work.turns.take(directoryOf(work, subject), work.signal, async () => task(await look(work)));
 }
 
 /** Works under another name, so that what has this one is whole. What had it until then is replaced. */

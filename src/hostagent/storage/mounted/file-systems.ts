@@ -10,10 +10,10 @@ export interface FileSystems extends Omit<BlockDevices, 'create' | 'map' | 'resi
   mount(
     pool: PoolRef,
     disk: Disk,
-    how: { readonly folder: string; readonly isTakeover: boolean },
+    how: { readonly directory: string; readonly isTakeover: boolean },
     signal: AbortSignal,
   ): Promise<void>;
-  readonly room: FixedSizes | Quotas;
+  readonly capacity: FixedSizes | Quotas;
   /** Absent if the backend can send only files. */
   readonly streams?: DiskStreams;
 }

@@ -10,7 +10,7 @@ import type { VolumeImage, VolumeOrigin } from '../driver.ts';
 import { nameSuccessor } from './disk-names.ts';
 import { clone, inTurn, withDraft } from './drafts.ts';
 import { flushMs, mount } from './mounts.ts';
-import { findDisk, folderOf, look, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import { findDisk, directoryOf, look, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 
 /** See `VolumeSpec`. */
 export interface Shape {
@@ -42,9 +42,9 @@ export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, sha
 
 /** Of a volume, and so of its snapshots and their clones. False where only mounting it would tell. */
 async function isMarkedAs(work: PoolWork, volume: string, { isShared, idCount }: Shape): Promise<boolean> {
-  // Root also owns a folder on which nothing is mounted, so only another owner proves anything.
+  // Root also owns a directory on which nothing is mounted, so only another owner proves anything.
   if (isShared === true || idCount !== undefined) return false;
-  const { base } = await readIds(work, folderOf(work, volume), work.signal).catch(() => sharedIds);
+  const { base } = await readIds(work, directoryOf(work, volume), work.signal).catch(() => sharedIds);
   return base !== sharedIds.base;
 }
 
@@ -61,20 +61,20 @@ export async function createEmpty(
 
 /** Any owner but root says that it gets ids of its own where it is attached. */
 export async function markOwner(work: PoolWork, disk: Disk, shape: Shape): Promise<Disk> {
-  const folder = await mount(work, disk);
+  const directory = await mount(work, disk);
   // A clone with fewer ids than its origin would lose owners.
   const count = Math.max(
     roundIdCount(shape.idCount),
-    (await readMark(work.files, folder, work.signal)).count,
+    (await readMark(work.files, directory, work.signal)).count,
   );
   await giveTo(
     work.files,
     shape.isShared === true ? sharedIds : { ...work.idMap, count },
-    folder,
+    directory,
     work.signal,
   );
   // Unlike umount, it tells when what was written has found no room in a thin pool.
-  await work.files.run('sync', ['-f', '--', folder], work.signal, flushMs);
+  await work.files.run('sync', ['-f', '--', directory], work.signal, flushMs);
   return disk;
 }
 
@@ -88,18 +88,18 @@ async function unpack(
   image: VolumeImage | undefined,
   shape: Shape,
 ): Promise<Disk> {
-  const { files, idMap, signal, tell } = work;
+  const { files, idMap, signal, report } = work;
   const disk = await createEmpty(work, name, shape.sizeBytes);
-  const folder = folderOf(work, name);
-  if (image === undefined) await files.run('mkdir', ['--mode=755', '--', `${folder}/rootfs`], signal);
+  const directory = directoryOf(work, name);
+  if (image === undefined) await files.run('mkdir', ['--mode=755', '--', `${directory}/rootfs`], signal);
   else {
     const allowance = allowanceOfShape(shape, shape.isShared === true && image.isTrusted === true);
-    const { room } = work.fileSystems;
-    const target = { folder, ids: workerOf(sharedIds, idMap), storedAs: 0, allowance };
-    const fill = (): Promise<void> => unpackImage(work, image, target, tell, signal);
+    const { capacity } = work.fileSystems;
+    const target = { directory, ids: workerOf(sharedIds, idMap), storedAs: 0, allowance };
+    const fill = (): Promise<void> => unpackImage(work, image, target, report, signal);
     // A file system of a fixed size is a limit by itself.
-    if (room.kind === 'sizes') await fill();
-    else await unpackWithinLimit(image, (bytes) => room.limit(work.pool, disk, bytes, signal), fill);
+    if (capacity.kind === 'sizes') await fill();
+    else await unpackWithinLimit(image, (bytes) => capacity.limit(work.pool, disk, bytes, signal), fill);
   }
   return markOwner(work, disk, shape);
 }
@@ -108,8 +108,8 @@ async function unpack(
 async function findKept(turn: Turn, from: ImageOrigin, shape: Shape): Promise<Disk | undefined> {
   const { sizeBytes } = shape;
   const { fileSystems, pool } = turn;
-  const { room } = fileSystems;
-  const moreBytes = room.kind === 'sizes' ? room.choose(pool, sizeBytes) - room.choose(pool) : 0;
+  const { capacity } = fileSystems;
+  const moreBytes = capacity.kind === 'sizes' ? capacity.choose(pool, sizeBytes) - capacity.choose(pool) : 0;
   if (
     !fileSystems.areClonedAtOnce(pool) ||
     from.image.isData === true ||

@@ -1,54 +1,54 @@
 import { Readable } from 'node:stream';
 import { Turns } from '../../../base/turns.ts';
-import type { Tell } from '../../jobs.ts';
+import type { ReportProgress } from '../../jobs.ts';
 import { nameSnapshot } from '../content/tree-entries.ts';
 import type { PoolRef, StorageDriver, StorageStep } from '../driver.ts';
 import { inTurn } from './drafts.ts';
 import { closePool, deletePool, observePool, removeLeftovers } from './pool-steps.ts';
-import { folderOf, look, requireDisk, type MountedTools, type PoolWork } from './pool-work.ts';
+import { directoryOf, look, requireDisk, type MountedTools, type PoolWork } from './pool-work.ts';
 import { receiveDisk } from './receive-disk.ts';
 import { findPackingRights, packDisk, sendDisk } from './send-disk.ts';
-import { makeRoom } from './sizes.ts';
+import { ensureSpace } from './sizes.ts';
 import { applyVolumeStep } from './volume-steps.ts';
 
 export type MountedDriverDeps = MountedTools & Pick<StorageDriver, 'defaultSource' | 'name'>;
-export type MountedDriver = Required<Pick<StorageDriver, 'makeRoom' | 'pack'>> & StorageDriver;
+export type MountedDriver = Required<Pick<StorageDriver, 'ensureSpace' | 'pack'>> & StorageDriver;
 
-/** Each volume and each snapshot is a file system. Mounted, it looks as the folder of a volume on btrfs does. */
+/** Each volume and each snapshot is a file system. Mounted, it looks as the directory of a volume on btrfs does. */
 export function createMountedDriver({ name, defaultSource, ...tools }: MountedDriverDeps): MountedDriver {
   const known: Pick<PoolWork, 'attached' | 'readers' | 'turns'> = {
     attached: new Map(),
     readers: new Map(),
     turns: new Turns(),
   };
-  const begin = (pool: PoolRef, signal: AbortSignal, tell: Tell = () => undefined): PoolWork => ({
+  const begin = (pool: PoolRef, signal: AbortSignal, report: ReportProgress = () => undefined): PoolWork => ({
     ...tools,
     ...known,
     pool,
     signal,
-    tell,
+    report,
   });
   return {
     name,
     defaultSource,
     observe: (pool, signal) => observePool(begin(pool, signal)),
     measure: (pool, signal) => tools.fileSystems.measure(pool, signal),
-    apply: (pool, step, signal, tell) => applyStep(begin(pool, signal, tell), step),
+    apply: (pool, step, signal, report) => applyStep(begin(pool, signal, report), step),
     send: (pool, sending, signal) => sendDisk(begin(pool, signal), sending),
-    receive: (pool, reception, signal, tell) =>
-      inTurn(begin(pool, signal, tell), reception.volume, (turn) => receiveDisk(turn, reception)),
+    receive: (pool, reception, signal, report) =>
+      inTurn(begin(pool, signal, report), reception.volume, (turn) => receiveDisk(turn, reception)),
     async pack(pool, snapshot, signal) {
       const work = await look(begin(pool, signal));
       requireDisk(work, nameSnapshot(snapshot));
       const rights = await findPackingRights(work, snapshot);
       return Readable.from(packDisk(work, snapshot, rights), { objectMode: false });
     },
-    async makeRoom(pool, volume, wanted, signal) {
+    async ensureSpace(pool, volume, wanted, signal) {
       const work = begin(pool, signal);
-      const room = JSON.stringify(wanted);
-      if (known.attached.get(folderOf(work, volume))?.room === room) return;
+      const capacity = JSON.stringify(wanted);
+      if (known.attached.get(directoryOf(work, volume))?.capacity === capacity) return;
       await inTurn(work, volume, async (turn) =>
-        known.attached.set(await makeRoom(turn, volume, wanted), { room }),
+        known.attached.set(await ensureSpace(turn, volume, wanted), { capacity }),
       );
     },
   };

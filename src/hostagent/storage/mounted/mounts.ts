@@ -7,46 +7,46 @@ import type { Disk } from '../block/block-devices.ts';
 import { giveTo, readMark, sharedIds } from '../content/tree-owners.ts';
 import { readMounts } from '../read-mounts.ts';
 import { subjectOf } from './disk-names.ts';
-import { findDisk, folderOf, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import { findDisk, directoryOf, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 
 export const flushMs = 10 * 60_000;
 
 /** The names of those disks. */
 export async function listMounted(work: PoolWork): Promise<ReadonlySet<string>> {
-  const parent = join(await realpath(work.directory), relative(work.directory, folderOf(work)), '/');
-  const folders = (await readMounts()).map(({ folder }) => folder);
-  return new Set(folders.filter((one) => one.startsWith(parent)).map((one) => one.slice(parent.length)));
+  const parent = join(await realpath(work.directory), relative(work.directory, directoryOf(work)), '/');
+  const directories = (await readMounts()).map(({ directory }) => directory);
+  return new Set(directories.filter((one) => one.startsWith(parent)).map((one) => one.slice(parent.length)));
 }
 
-/** The names of disks that may be mapped here: each has its folder from before that until afterwards. */
+/** The names of disks that may be mapped here: each has its directory from before that until afterwards. */
 export function listHeld(work: PoolWork): Promise<readonly string[]> {
-  return listDirectory(folderOf(work));
+  return listDirectory(directoryOf(work));
 }
 
-/** Answers its folder. */
+/** Answers its directory. */
 export async function mount(work: PoolWork, disk: Disk, { isTakeover = false } = {}): Promise<string> {
-  const folder = folderOf(work, disk.name);
+  const directory = directoryOf(work, disk.name);
   if (disk.isSevered === true) await dropMount(work, disk.name);
-  if ((await listMounted(work)).has(disk.name)) return folder;
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+  if ((await listMounted(work)).has(disk.name)) return directory;
+  await mkdir(directory, { recursive: true, mode: 0o700 });
   // The root of each container has to pass.
-  for (const parent of [folderOf(work), dirname(folderOf(work))]) await chmod(parent, 0o711);
-  await work.fileSystems.mount(work.pool, disk, { folder, isTakeover }, work.signal);
-  return folder;
+  for (const parent of [directoryOf(work), dirname(directoryOf(work))]) await chmod(parent, 0o711);
+  await work.fileSystems.mount(work.pool, disk, { directory, isTakeover }, work.signal);
+  return directory;
 }
 
-/** Ids are each host's own, and a clone comes with those of its origin. Only the folder has them: files are stored as they are inside. */
+/** Ids are each host's own, and a clone comes with those of its origin. Only the directory has them: files are stored as they are inside. */
 export async function mountAsOwn(
   work: PoolWork,
   disk: Disk,
   how?: { readonly isTakeover?: boolean },
 ): Promise<string> {
   const { files, ids, signal } = work;
-  const folder = await mount(work, disk, how);
-  const { base, count } = await readMark(files, folder, signal);
+  const directory = await mount(work, disk, how);
+  const { base, count } = await readMark(files, directory, signal);
   const own = base === sharedIds.base ? sharedIds : await ids.take(subjectOf(disk.name), count);
-  if (own.base !== base) await giveTo(files, own, folder, signal);
-  return folder;
+  if (own.base !== base) await giveTo(files, own, directory, signal);
+  return directory;
 }
 
 export async function attach(
@@ -54,42 +54,42 @@ export async function attach(
   volume: string,
   how?: { readonly isTakeover?: boolean },
 ): Promise<string> {
-  const folder = await mountAsOwn(turn, requireDisk(turn, volume), how);
-  turn.attached.set(folder, {});
-  return folder;
+  const directory = await mountAsOwn(turn, requireDisk(turn, volume), how);
+  turn.attached.set(directory, {});
+  return directory;
 }
 
 /** Its disk then has all that was written to its files. */
 export async function flush(work: PoolWork, name: string): Promise<void> {
   if ((await listMounted(work)).has(name))
-    await work.files.run('sync', ['-f', '--', folderOf(work, name)], work.signal, flushMs);
+    await work.files.run('sync', ['-f', '--', directoryOf(work, name)], work.signal, flushMs);
 }
 
 /** Also of what is not mounted, or not in the pool any more. */
 export async function unmount(turn: Turn, name: string, disk = findDisk(turn, name)): Promise<void> {
   const { attached, fileSystems, pool, signal } = turn;
-  const folder = folderOf(turn, name);
+  const directory = directoryOf(turn, name);
   await dropMount(turn, name);
-  attached.delete(folder);
+  attached.delete(directory);
   if (disk !== undefined) await fileSystems.unmap(pool, disk, signal);
-  await removeFolder(folder);
+  await removeDirectory(directory);
 }
 
 async function dropMount(work: PoolWork, name: string): Promise<void> {
   const { files, signal } = work;
-  const folder = folderOf(work, name);
+  const directory = directoryOf(work, name);
   if (!(await listMounted(work)).has(name)) return;
-  await files.run('umount', ['--', folder], signal, flushMs).catch((cause: unknown) => {
+  await files.run('umount', ['--', directory], signal, flushMs).catch((cause: unknown) => {
     const isBusy = isHostError(cause) && cause.failed?.stderrTail.includes('busy') === true;
-    throw isBusy ? new HostError('Busy', `unmounting ${folder}: it is in use`, { cause }) : cause;
+    throw isBusy ? new HostError('Busy', `unmounting ${directory}: it is in use`, { cause }) : cause;
   });
-  // Mount namespaces that began meanwhile have a copy of the mount, which goes with its folder.
-  await rmdir(folder);
-  await mkdir(folder, { mode: 0o700 });
+  // Mount namespaces that began meanwhile have a copy of the mount, which goes with its directory.
+  await rmdir(directory);
+  await mkdir(directory, { mode: 0o700 });
 }
 
-export async function removeFolder(folder: string): Promise<void> {
-  await rmdir(folder).catch((error: unknown) => {
+export async function removeDirectory(directory: string): Promise<void> {
+  await rmdir(directory).catch((error: unknown) => {
     if (systemCodeOf(error) !== 'ENOENT') throw error;
   });
 }

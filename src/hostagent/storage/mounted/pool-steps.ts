@@ -4,8 +4,8 @@ import { describeEntries, draftPrefix, imagePrefix } from '../content/tree-entri
 import type { PoolObservation } from '../driver.ts';
 import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
 import { discard, inTurnAsFound } from './drafts.ts';
-import { listHeld, listMounted, removeFolder, unmount } from './mounts.ts';
-import { folderOf, type PoolWork, type Turn } from './pool-work.ts';
+import { listHeld, listMounted, removeDirectory, unmount } from './mounts.ts';
+import { directoryOf, type PoolWork, type Turn } from './pool-work.ts';
 
 export async function observePool(work: PoolWork): Promise<PoolObservation> {
   const { attached, fileSystems, pool, signal } = work;
@@ -23,8 +23,8 @@ export async function observePool(work: PoolWork): Promise<PoolObservation> {
     ...others,
     volumes: volumes.map((name) => ({
       name,
-      rootfs: join(folderOf(work, name), 'rootfs'),
-      ...(mounted.has(name) && attached.has(folderOf(work, name)) ? {} : { isDetached: true }),
+      rootfs: join(directoryOf(work, name), 'rootfs'),
+      ...(mounted.has(name) && attached.has(directoryOf(work, name)) ? {} : { isDetached: true }),
       ...(severed.includes(name) ? { isDetached: true, isSevered: true } : {}),
     })),
     hasLeftovers: hasLeftovers || (await findUntidy({ ...work, disks })).length > 0,
@@ -50,12 +50,12 @@ async function findUntidy(turn: Turn): Promise<readonly string[]> {
     .map(({ name }) => name)
     .filter((name) => name.startsWith(nameDraft(turn.pool, '')));
   const subjects = new Set([...drafts, ...(await listUnread(turn))].map(subjectOf));
-  return [...subjects].filter((subject) => !turn.turns.isTaken(folderOf(turn, subject)));
+  return [...subjects].filter((subject) => !turn.turns.isTaken(directoryOf(turn, subject)));
 }
 
 async function listUnread(work: PoolWork): Promise<readonly string[]> {
   return (await listHeld(work)).filter(
-    (name) => name !== subjectOf(name) && !work.readers.has(folderOf(work, name)),
+    (name) => name !== subjectOf(name) && !work.readers.has(directoryOf(work, name)),
   );
 }
 
@@ -85,7 +85,7 @@ async function listOwn({ fileSystems, pool, signal }: PoolWork): Promise<Turn['d
 
 async function letGo(turn: Turn): Promise<void> {
   for (const name of await listHeld(turn)) await unmount(turn, name);
-  await removeFolder(folderOf(turn));
+  await removeDirectory(directoryOf(turn));
   // The backend may keep something of its own there.
-  await removeFolder(dirname(folderOf(turn))).catch(() => undefined);
+  await removeDirectory(dirname(directoryOf(turn))).catch(() => undefined);
 }

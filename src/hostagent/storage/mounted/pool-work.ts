@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import type { Turns } from '../../../base/turns.ts';
 import { HostError } from '../../exec/host-error.ts';
-import type { Tell } from '../../jobs.ts';
+import type { ReportProgress } from '../../jobs.ts';
 import type { Disk } from '../block/block-devices.ts';
 import type { TreeDriverDeps } from '../content/trees.ts';
 import type { PoolRef } from '../driver.ts';
-import { volumesFolder } from '../pool-files.ts';
+import { volumesDirectory } from '../pool-files.ts';
 import type { FileSystems } from './file-systems.ts';
 
 export interface MountedTools extends Omit<TreeDriverDeps, 'trees'> {
@@ -18,10 +18,10 @@ export interface MountedTools extends Omit<TreeDriverDeps, 'trees'> {
 export interface PoolWork extends MountedTools {
   readonly pool: PoolRef;
   readonly signal: AbortSignal;
-  readonly tell: Tell;
+  readonly report: ReportProgress;
   readonly turns: Turns;
   /** The volumes whose owners have been set on this host, with the space ensured in each. */
-  readonly attached: Map<string, { room?: string }>;
+  readonly attached: Map<string, { capacity?: string }>;
   /** The number of readers of each temporary mount. */
   readonly readers: Map<string, number>;
 }
@@ -33,8 +33,8 @@ export interface Turn extends PoolWork {
 
 const tidyMs = 60_000;
 
-export function folderOf({ directory, pool }: PoolWork, name = ''): string {
-  return join(directory, pool.name, volumesFolder, name);
+export function directoryOf({ directory, pool }: PoolWork, name = ''): string {
+  return join(directory, pool.name, volumesDirectory, name);
 }
 
 /** For what has to be done also when the call was given up. */

@@ -19,9 +19,9 @@ export async function receiveDisk(turn: Turn, reception: Reception): Promise<voi
   const { volume, offer, isChanging } = reception;
   for (const [index, snapshot] of offer.snapshots.entries()) {
     if (findDisk(turn, nameSnapshot({ volume, snapshot })) !== undefined) continue;
-    const tell = (progress: string): void =>
-      turn.tell(`snapshot ${index + 1} of ${offer.snapshots.length}, ${progress}`);
-    await receivePart(await look({ ...turn, tell }), { ...reception, isChanging: false }, snapshot);
+    const report = (progress: string): void =>
+      turn.report(`snapshot ${index + 1} of ${offer.snapshots.length}, ${progress}`);
+    await receivePart(await look({ ...turn, report }), { ...reception, isChanging: false }, snapshot);
   }
   if (reception.isLeftOut !== true) await receivePart(await look(turn), reception, undefined);
   if (isChanging || reception.isRepeated === true) return;
@@ -42,11 +42,11 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
     return receiveByStream(turn, streams, name, { ...reception, snapshot });
   const begun = findDisk(turn, nameArriving(name));
   const disk = begun ?? (await begin(turn, name, sizeBytes));
-  const folder = await mount(turn, disk);
-  await giveTo(files, sharedIds, folder, signal);
+  const directory = await mount(turn, disk);
+  await giveTo(files, sharedIds, directory, signal);
   const pass = {
-    draft: { folder, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) },
-    source: counted(turn, reception.source, turn.tell),
+    draft: { directory, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) },
+    source: counted(turn, reception.source, turn.report),
     isFirst: (begun ?? findDisk(turn, name)) === undefined,
     allowance: allowanceOfShape(offer, true),
     offer,
@@ -61,7 +61,7 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
   }
   if (isChanging) return unmount(turn, disk.name, disk);
   if (offer.hasState) await receiveState(sessions, pass, signal);
-  await files.run('sh', ['-c', dropIndexScript, 'tidy', folder], signal);
+  await files.run('sh', ['-c', dropIndexScript, 'tidy', directory], signal);
   await place(turn, await markOwner(turn, disk, offer), name);
 }
 
@@ -78,15 +78,16 @@ export async function receiveForeignDisk(
   const shape = await readShape(turn, origin);
   await withDraft(turn, name, async (draft) => {
     const disk = await clone(turn, origin, draft);
-    if (fileSystems.room.kind === 'quotas') await fileSystems.room.limit(pool, disk, from.sizeBytes, signal);
-    const folder = await mount(turn, disk);
-    await giveTo(files, sharedIds, folder, signal);
-    const tree = { folder, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) };
+    if (fileSystems.capacity.kind === 'quotas')
+      await fileSystems.capacity.limit(pool, disk, from.sizeBytes, signal);
+    const directory = await mount(turn, disk);
+    await giveTo(files, sharedIds, directory, signal);
+    const tree = { directory, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) };
     const target = {
       draft: tree,
       allowance: allowanceOfShape(shape, shape.isShared && from.isTrusted === true),
     };
-    await receiveForeign(turn, target, { ...from, source: counted(turn, from.source, turn.tell) }, signal);
+    await receiveForeign(turn, target, { ...from, source: counted(turn, from.source, turn.report) }, signal);
     return markOwner(turn, disk, shape);
   });
 }
@@ -98,7 +99,7 @@ async function receiveByStream(
   part: Reception & StreamPart,
 ): Promise<void> {
   const arriving = nameArriving(name);
-  const source = counted(turn, part.source, turn.tell);
+  const source = counted(turn, part.source, turn.report);
   // What an earlier pass has brought is the base of this stream, and gone by the time that gets its name.
   const disks = turn.disks.filter((disk) => disk.name !== arriving);
   const isKept = part.isChanging || part.isRepeated === true;
@@ -127,12 +128,12 @@ async function begin(turn: Turn, name: string, sizeBytes: number | undefined): P
 /** A volume without a limit does not say how much it holds, and a file that has changed is here twice for a while. */
 async function enlarge(turn: Turn, disk: Disk): Promise<boolean> {
   const { fileSystems, pool, signal } = turn;
-  const { room } = fileSystems;
-  if (room.kind !== 'sizes') return false;
-  const had = await room.read(pool, disk, signal);
+  const { capacity } = fileSystems;
+  if (capacity.kind !== 'sizes') return false;
+  const had = await capacity.read(pool, disk, signal);
   const { totalBytes, usedBytes } = await fileSystems.measure(pool, signal);
   if (had > totalBytes - usedBytes) return false;
-  if (await room.grow(pool, disk, room.choose(pool, 2 * had), signal)) return true;
+  if (await capacity.grow(pool, disk, capacity.choose(pool, 2 * had), signal)) return true;
   await discard(await look(turn), disk.name);
   await withDraft(await look(turn), disk.name, (draft) => createEmpty(turn, draft, 2 * had));
   return true;

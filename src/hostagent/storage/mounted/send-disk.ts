@@ -15,7 +15,7 @@ import { subjectOf } from './disk-names.ts';
 import type { StreamCall } from './disk-streams.ts';
 import { discard, inTurn, inTurnAsFound } from './drafts.ts';
 import { flush, listMounted, mountAsOwn, unmount } from './mounts.ts';
-import { folderOf, regardless, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import { directoryOf, regardless, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 import { readShape } from './sizes.ts';
 
 /** As files, which every driver can receive, or as a stream of the backend. */
@@ -30,13 +30,15 @@ export async function* sendDisk(work: PoolWork, { volume, call, input }: Sending
   }
   await using read = await borrow(work, name);
   if (call.kind === 'offer') yield Buffer.from(JSON.stringify(await makeOffer(read.turn, volume)));
-  else yield* answerFilesCall(work, { folder: read.folder, call, input }, signal);
+  else yield* answerFilesCall(work, { directory: read.directory, call, input }, signal);
 }
 
 /** Separate from `packDisk`, because an error in the middle of a download reaches the client without its message. */
 export async function findPackingRights(work: PoolWork, snapshot: SnapshotRef): Promise<Rights> {
   await using read = await borrow(work, nameSnapshot(snapshot));
-  return rightsFor(await auditTree(work.files, await readOwned(work, read.folder, work.signal), work.signal));
+  return rightsFor(
+    await auditTree(work.files, await readOwned(work, read.directory, work.signal), work.signal),
+  );
 }
 
 export async function* packDisk(
@@ -45,7 +47,7 @@ export async function* packDisk(
   rights: Rights,
 ): AsyncGenerator<Buffer> {
   await using read = await borrow(work, nameSnapshot(snapshot));
-  const tree = equipReader(await readOwned(work, read.folder, work.signal), rights);
+  const tree = equipReader(await readOwned(work, read.directory, work.signal), rights);
   yield* await packTree(work.sessions, tree, work.signal);
 }
 
@@ -78,8 +80,11 @@ async function makeOffer(turn: Turn, volume: string): Promise<VolumeOffer> {
     snapshots: snapshots.map(({ snapshot }) => snapshot),
     hasState: true,
     hasDisk:
-      (await turn.files.run('sh', ['-c', findDiskScript, 'offer', folderOf(turn, volume)], turn.signal)) !==
-      '',
+      (await turn.files.run(
+        'sh',
+        ['-c', findDiskScript, 'offer', directoryOf(turn, volume)],
+        turn.signal,
+      )) !== '',
     format: turn.fileSystems.streams?.format,
   };
 }
@@ -88,22 +93,23 @@ async function makeOffer(turn: Turn, volume: string): Promise<VolumeOffer> {
 function borrow(
   work: PoolWork,
   name: string,
-): Promise<AsyncDisposable & { readonly folder: string; readonly turn: Turn }> {
+): Promise<AsyncDisposable & { readonly directory: string; readonly turn: Turn }> {
   const { attached, readers } = work;
-  const folder = folderOf(work, name);
+  const directory = directoryOf(work, name);
   async function giveBack(): Promise<void> {
-    const others = (readers.get(folder) ?? 1) - 1;
-    if (others > 0) readers.set(folder, others);
-    else readers.delete(folder);
+    const others = (readers.get(directory) ?? 1) - 1;
+    if (others > 0) readers.set(directory, others);
+    else readers.delete(directory);
     // All was read. A mount that stays goes as a leftover, or with its volume.
     await inTurnAsFound(regardless(work), subjectOf(name), async (turn) => {
-      if (!readers.has(folder) && !attached.has(folder)) await unmount(turn, name);
+      if (!readers.has(directory) && !attached.has(directory)) await unmount(turn, name);
     }).catch(() => undefined);
   }
   return inTurn(work, subjectOf(name), async (turn) => {
-    const isInUse = name === subjectOf(name) && !readers.has(folder) && (await listMounted(turn)).has(name);
+    const isInUse =
+      name === subjectOf(name) && !readers.has(directory) && (await listMounted(turn)).has(name);
     await mountAsOwn(turn, requireDisk(turn, name));
-    if (!isInUse) readers.set(folder, (readers.get(folder) ?? 0) + 1);
-    return { folder, turn, [Symbol.asyncDispose]: isInUse ? () => Promise.resolve() : giveBack };
+    if (!isInUse) readers.set(directory, (readers.get(directory) ?? 0) + 1);
+    return { directory, turn, [Symbol.asyncDispose]: isInUse ? () => Promise.resolve() : giveBack };
   });
 }

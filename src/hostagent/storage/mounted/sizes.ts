@@ -1,26 +1,26 @@
 import { join } from 'node:path';
-import { sayBytes } from '../../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
-import { roomForDisk, type DiskRoom } from '../room-for-disk.ts';
+import { spaceForDisk, type DiskSpace } from '../space-for-disk.ts';
 import { readMark, sharedIds } from '../content/tree-owners.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
 import { clone, withDraft } from './drafts.ts';
 import type { FixedSizes } from './file-systems.ts';
 import type { Shape } from './fill-disk.ts';
 import { attach, unmount } from './mounts.ts';
-import { findDisk, folderOf, look, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import { findDisk, directoryOf, look, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 import { nameSuccessor } from './disk-names.ts';
 
 /** Of one that is mounted. */
 export async function readShape(work: PoolWork, disk: Disk): Promise<Required<Shape>> {
   const {
-    fileSystems: { room },
+    fileSystems: { capacity },
     pool,
     signal,
   } = work;
-  const { base, count } = await readMark(work.files, folderOf(work, disk.name), signal);
-  const sizeBytes = room.kind === 'sizes' ? await room.read(pool, disk, signal) : undefined;
+  const { base, count } = await readMark(work.files, directoryOf(work, disk.name), signal);
+  const sizeBytes = capacity.kind === 'sizes' ? await capacity.read(pool, disk, signal) : undefined;
   return {
     isShared: base === sharedIds.base,
     idCount: count > sharedIds.count ? count : undefined,
@@ -31,39 +31,39 @@ export async function readShape(work: PoolWork, disk: Disk): Promise<Required<Sh
 /** One that cannot be without a size keeps what it has when none is asked for. */
 export async function limitVolume(turn: Turn, name: string, sizeBytes: number | undefined): Promise<void> {
   const {
-    fileSystems: { room },
+    fileSystems: { capacity },
     pool,
     signal,
   } = turn;
   const disk = requireDisk(turn, name);
-  if (room.kind === 'quotas') return room.limit(pool, disk, sizeBytes, signal);
+  if (capacity.kind === 'quotas') return capacity.limit(pool, disk, sizeBytes, signal);
   if (sizeBytes === undefined) return;
   await attach(turn, name);
-  await resize(turn, room, disk, () => room.choose(pool, sizeBytes));
+  await resize(turn, capacity, disk, () => capacity.choose(pool, sizeBytes));
 }
 
 /** Of one that is attached. What cannot be done in use is done to a copy, which then takes its place. */
 async function resize(
   turn: Turn,
-  room: FixedSizes,
+  capacity: FixedSizes,
   disk: Disk,
   choose: (hadBytes: number) => number,
 ): Promise<void> {
   const { pool, signal } = turn;
   const { name } = disk;
-  const had = await room.read(pool, disk, signal);
+  const had = await capacity.read(pool, disk, signal);
   const wanted = choose(had);
-  if (had === wanted || (had < wanted && (await room.grow(pool, disk, wanted, signal)))) return;
+  if (had === wanted || (had < wanted && (await capacity.grow(pool, disk, wanted, signal)))) return;
   try {
     await unmount(turn, name);
     await withDraft(turn, name, async (draft) => {
       const copy = await clone(turn, disk, draft);
-      await room.resize(pool, copy, wanted, signal);
+      await capacity.resize(pool, copy, wanted, signal);
       return copy;
     });
   } catch (error) {
     if (!isHostError(error, 'Busy')) throw error;
-    const doing = `resizing a volume from ${sayBytes(had)} to ${sayBytes(wanted)}`;
+    const doing = `resizing a volume from ${humanizeBytes(had)} to ${humanizeBytes(wanted)}`;
     throw new HostError(
       'Busy',
       `${doing}: in pool ${pool.name}, this waits until no running instance uses it`,
@@ -75,25 +75,25 @@ async function resize(
   }
 }
 
-/** Answers its folder. A larger disk than is asked for, as an image may bring, gets no room: nobody has counted that. */
-export async function makeRoom(turn: Turn, name: string, wanted: DiskRoom): Promise<string> {
+/** Answers its directory. A larger disk than is asked for, as an image may bring, gets no room: nobody has counted that. */
+export async function ensureSpace(turn: Turn, name: string, wanted: DiskSpace): Promise<string> {
   const {
     files,
-    fileSystems: { room },
+    fileSystems: { capacity },
     pool,
     signal,
   } = turn;
-  const folder = await attach(turn, name);
-  if (room.kind === 'quotas') return folder;
-  const search = [join(folder, 'rootfs'), '-maxdepth', '1', '-name', machineDiskFile, '-printf', '%s'];
+  const directory = await attach(turn, name);
+  if (capacity.kind === 'quotas') return directory;
+  const search = [join(directory, 'rootfs'), '-maxdepth', '1', '-name', machineDiskFile, '-printf', '%s'];
   const diskBytes = Number(await files.run('find', search, signal));
-  await resize(turn, room, requireDisk(turn, name), (had) => {
-    const sizeBytes = Math.max(had, room.choose(pool, roomForDisk(wanted)));
-    if (roomForDisk({ diskBytes }) <= sizeBytes) return sizeBytes;
+  await resize(turn, capacity, requireDisk(turn, name), (had) => {
+    const sizeBytes = Math.max(had, capacity.choose(pool, spaceForDisk(wanted)));
+    if (spaceForDisk({ diskBytes }) <= sizeBytes) return sizeBytes;
     throw new HostError(
       'NoSpace',
-      `resizing for a disk of ${sayBytes(wanted.diskBytes)}: it has ${sayBytes(diskBytes)} and cannot shrink; set at least that size`,
+      `resizing for a disk of ${humanizeBytes(wanted.diskBytes)}: it has ${humanizeBytes(diskBytes)} and cannot shrink; set at least that size`,
     );
   });
-  return folder;
+  return directory;
 }

@@ -1,7 +1,7 @@
 import { HostError } from '../../exec/host-error.ts';
 import type { PoolStep } from '../block/block-devices.ts';
 import { growDiskIn } from '../content/grow-disk.ts';
-import { nameImage, nameSnapshot, parseSnapshot, requireRoomToRename } from '../content/tree-entries.ts';
+import { nameImage, nameSnapshot, parseSnapshot, requireRenameFits } from '../content/tree-entries.ts';
 import type { StorageStep, VolumeOrigin } from '../driver.ts';
 import { subjectOf } from './disk-names.ts';
 import { clone, discard, inTurn, inTurnAsFound, withDraft } from './drafts.ts';
@@ -9,13 +9,17 @@ import { fillDisk } from './fill-disk.ts';
 import { attach, listHeld, unmount } from './mounts.ts';
 import { findDisk, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 import { receiveForeignDisk } from './receive-disk.ts';
-import { limitVolume, makeRoom, readShape } from './sizes.ts';
+import { limitVolume, ensureSpace, readShape } from './sizes.ts';
 
 type VolumeStep = Exclude<StorageStep, PoolStep>;
 
 export function applyVolumeStep(work: PoolWork, step: VolumeStep): Promise<void> {
   // It keeps its size, and a look into the pool is dear. Each restore and each copy comes by here.
-  if (step.action === 'limitVolume' && step.sizeBytes === undefined && work.fileSystems.room.kind === 'sizes')
+  if (
+    step.action === 'limitVolume' &&
+    step.sizeBytes === undefined &&
+    work.fileSystems.capacity.kind === 'sizes'
+  )
     return Promise.resolve();
   const subject = subjectOfStep(step);
   const take = step.action === 'detachVolume' ? inTurnAsFound : inTurn;
@@ -48,7 +52,7 @@ async function apply(turn: Turn, name: string, step: VolumeStep): Promise<void> 
     case 'growDisk':
       return growDiskIn(
         turn.files,
-        await makeRoom(turn, name, { diskBytes: step.sizeBytes }),
+        await ensureSpace(turn, name, { diskBytes: step.sizeBytes }),
         step.sizeBytes,
         turn.signal,
       );
@@ -101,7 +105,7 @@ async function rename(turn: Turn, volume: string, to: string): Promise<void> {
     throw new HostError('InUse', `renaming ${volume}: pool ${pool.name} already has ${to}`);
   const own = isNamed ? [] : [requireDisk(turn, volume)];
   const snapshots = disks.filter(({ name }) => parseSnapshot(name)?.volume === volume);
-  requireRoomToRename(
+  requireRenameFits(
     snapshots.map(({ name }) => name),
     volume,
     to,

@@ -2,7 +2,10 @@ import type { StoragePool } from '../../../api/generated/storage-pool.ts';
 import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
 
 /** `owner`: the member has a pool of its own. A shared one is made, tidied and deleted by its `keeper`, and only opened by a `guest`. */
-export function judgeDuty({ spec, status }: StoragePool, memberName: string): 'guest' | 'keeper' | 'owner' {
+export function evaluateDuty(
+  { spec, status }: StoragePool,
+  memberName: string,
+): 'guest' | 'keeper' | 'owner' {
   if (!isSharedDriver(spec.driver)) return 'owner';
   return status?.keeper === memberName ? 'keeper' : 'guest';
 }
@@ -10,7 +13,7 @@ export function judgeDuty({ spec, status }: StoragePool, memberName: string): 'g
 /** A keeper deletes nothing that others still have open. */
 export function waitsForGuests(pool: StoragePool, memberName: string): boolean {
   return (
-    judgeDuty(pool, memberName) === 'keeper' &&
+    evaluateDuty(pool, memberName) === 'keeper' &&
     (pool.status?.members ?? []).some(({ name }) => name !== memberName)
   );
 }

@@ -1,4 +1,4 @@
-import { sayBytes } from '../../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Turns } from '../../../base/turns.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
@@ -106,7 +106,7 @@ export async function limitDisk(work: ZfsWork, { id }: Disk, sizeBytes: number |
     if (sizeBytes === undefined || !hasSaid(error, /less than current used/)) throw error;
     throw new HostError(
       'NoSpace',
-      `limiting a volume to ${sayBytes(sizeBytes)}: it contains more than that; delete files first`,
+      `limiting a volume to ${humanizeBytes(sizeBytes)}: it contains more than that; delete files first`,
     );
   });
 }

@@ -41,11 +41,11 @@ export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
     send: (pool, ...rest) => of(pool).send(pool, ...rest),
     receive: (pool, ...rest) => of(pool).receive(pool, ...rest),
     pack: (pool, ...rest) => of(pool).pack(pool, ...rest),
-    makeRoom: (pool, ...rest) => of(pool).makeRoom(pool, ...rest),
+    ensureSpace: (pool, ...rest) => of(pool).ensureSpace(pool, ...rest),
     grow: (pool, sizeBytes, signal) => growPool({ files: deps.files, pool, signal }, sizeBytes),
-    apply: (pool, step, signal, tell) =>
+    apply: (pool, step, signal, report) =>
       of(pool)
-        .apply(pool, step, signal, tell)
+        .apply(pool, step, signal, report)
         .catch((error: unknown) => {
           // A member without ZFS has nothing that it could delete, and must not keep the object for ever.
           if (step.action !== 'deletePool' || !isHostError(error, 'NotSupported')) throw error;
@@ -58,16 +58,16 @@ function createDatasets(deps: ZfsDriverDeps): FileSystems {
   return {
     ...createCommon(deps, 'zfs'),
     create: (pool, name, _sizeBytes, signal) => createDisk({ files, pool, signal }, name),
-    async mount(_pool, { id }, { folder }, signal) {
+    async mount(_pool, { id }, { directory }, signal) {
       await files.run(
         'mount',
-        ['--internal-only', '--no-canonicalize', '-t', 'zfs', '--', id, folder],
+        ['--internal-only', '--no-canonicalize', '-t', 'zfs', '--', id, directory],
         signal,
         changeMs,
       );
     },
     unmap: (pool, disk, signal) => requireUnused({ files, pool, signal }, disk),
-    room: {
+    capacity: {
       kind: 'quotas',
       limit: (pool, disk, sizeBytes, signal) => limitDisk({ files, pool, signal }, disk, sizeBytes),
     },
@@ -89,7 +89,7 @@ function createZvols(deps: ZfsDriverDeps): BlockDevices & Pick<FileSystems, 'str
 function createCommon(
   { clock, files, sessions }: ZfsDriverDeps,
   format: string,
-): Omit<FileSystems, 'create' | 'mount' | 'room' | 'unmap'> {
+): Omit<FileSystems, 'create' | 'mount' | 'capacity' | 'unmap'> {
   const turns = new Turns();
   const on = (pool: PoolRef, signal: AbortSignal): DiskWork => ({ clock, files, turns, pool, signal });
   return {

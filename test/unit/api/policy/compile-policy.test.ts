@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { NetworkPort } from '../../../../src/api/generated/network-port.ts';
-import { cardOfPort } from '../../../../src/api/policy/card-of-port.ts';
+import { nicOfPort } from '../../../../src/api/policy/nic-of-port.ts';
 import { compilePolicy, isGuarded } from '../../../../src/api/policy/compile-policy.ts';
 import { flattenTiers, type CompiledPolicy } from '../../../../src/api/policy/compiled-policy.ts';
-import { judgePacket } from '../../../../src/api/policy/judge-packet.ts';
+import { evaluatePacket } from '../../../../src/api/policy/evaluate-packet.ts';
 import { mergeSubnets } from '../../../../src/base/net/address-ranges.ts';
 import { aclScenes } from '../../../support/policy/acl-cases.ts';
 import { addressOf, describeAclCases } from '../../../support/policy/acl-contract.ts';
@@ -17,8 +17,8 @@ describe('api/policy/compile-policy', () => {
       probe({ from, to, family, protocol, port }, destination) {
         const packet = { source: addressOf({ to: from, family }), destination, protocol, port };
         const rules = [
-          ...judgePacket(policy, from, 'egress', packet),
-          ...judgePacket(policy, to, 'ingress', packet),
+          ...evaluatePacket(policy, from, 'egress', packet),
+          ...evaluatePacket(policy, to, 'ingress', packet),
         ];
         const action = rules.find((rule) => rule.action !== 'Allow')?.action ?? 'Allow';
         return Promise.resolve(({ Allow: 'passes', Drop: 'dropped', Reject: 'rejected' } as const)[action]);
@@ -37,20 +37,24 @@ describe('api/policy/compile-policy', () => {
     const rules = [{ action: 'Drop' as const, from: [{ instanceSelector: {} }] }];
     const acls = [buildAcl('shop/a', { instanceSelector: {}, ingress: { rules, defaultAction: 'Allow' } })];
     const sources = castSources({ acls });
-    const cards = [...sources.cards, cardOfPort(port, { status: { ipv6Address: 'fd77::1/64' } })];
-    const judge = (source: string) =>
-      judgePacket(compilePolicy({ ...sources, cards }), 'db', 'ingress', {
+    const nics = [...sources.nics, nicOfPort(port, { status: { ipv6Address: 'fd77::1/64' } })];
+    const evaluate = (source: string) =>
+      evaluatePacket(compilePolicy({ ...sources, nics }), 'db', 'ingress', {
         source,
         destination: 'fd77::12',
         protocol: 'ping',
       })[0]?.action;
-    assert.deepEqual(['fd77::7', 'fd77::216:3eff:fe00:7', 'fd77::8'].map(judge), ['Drop', 'Drop', 'Allow']);
+    assert.deepEqual(['fd77::7', 'fd77::216:3eff:fe00:7', 'fd77::8'].map(evaluate), [
+      'Drop',
+      'Drop',
+      'Allow',
+    ]);
   });
 
   it('knows cheaply which cards are guarded', () => {
     for (const sources of aclScenes.map(castSources)) {
-      const grouped = compilePolicy(sources).groups.flatMap(({ cards }) => cards);
-      const guarded = sources.cards.filter((card) => isGuarded(card, sources)).map(({ id }) => id);
+      const grouped = compilePolicy(sources).groups.flatMap(({ nics }) => nics);
+      const guarded = sources.nics.filter((nic) => isGuarded(nic, sources)).map(({ id }) => id);
       assert.deepEqual(guarded.toSorted(), grouped.toSorted());
     }
   });
@@ -60,7 +64,7 @@ describe('api/policy/compile-policy', () => {
       buildAcl('shop/a', { ingress: { rules: [{ action: 'Drop', from: [{ addressSet: 'bad' }] }] } }),
     ];
     const addressSets = [buildAddressSet('shop/bad', ['10.0.0.1', '10.0.0.256'])];
-    const sources = castSources({ acls, addressSets, networkAcls: ['base'], cardAcls: { db: ['a'] } });
+    const sources = castSources({ acls, addressSets, networkAcls: ['base'], nicAcls: { db: ['a'] } });
     assert.deepEqual(compilePolicy(sources).problems, [
       'NetworkACL muster-system/base does not exist, so the NICs that use it drop all traffic',
       'NetworkAddressSet shop/bad is missing or not ready, so rule shop/a ingress 1 stops everybody',
@@ -79,7 +83,7 @@ describe('api/policy/compile-policy', () => {
   describe('with a tenant that wants too much', () => {
     const modest = buildAcl('shop/a', { instanceSelector: {}, ingress: { defaultAction: 'Allow' } });
     const listClosed = ({ groups }: CompiledPolicy) =>
-      groups.flatMap(({ cards, ingress }) => (ingress.at(-1)?.[0]?.origin === 'too many rules' ? cards : []));
+      groups.flatMap(({ nics, ingress }) => (ingress.at(-1)?.[0]?.origin === 'too many rules' ? nics : []));
     const times = <T>(length: number, build: (index: number) => T) =>
       Array.from({ length }, (_, index) => build(index));
 
@@ -104,11 +108,11 @@ describe('api/policy/compile-policy', () => {
       const own = times(99, (index) => buildAcl(`other/c${index}`, { ingress: {} }));
       const large = buildAcl('other/all', { instanceSelector: {}, ingress: { rules } });
       const sources = castSources({ acls: [modest, large, ...own] });
-      const cards = own.map(({ metadata: { name } }) => ({
+      const nics = own.map(({ metadata: { name } }) => ({
         ...{ id: name, instance: 'many', namespace: 'other', labels: {}, acls: [name] },
         ...{ addresses: [], otherAddresses: [] },
       }));
-      const closed = listClosed(compilePolicy(sources, [...cards, ...sources.cards]));
+      const closed = listClosed(compilePolicy(sources, [...nics, ...sources.nics]));
       assert.deepEqual([closed.length, closed.includes('web')], [90, false]);
     });
   });

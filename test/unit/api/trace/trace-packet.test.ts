@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { NetworkForward } from '../../../../src/api/generated/network-forward.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
 import { tracePacket, type Trace } from '../../../../src/api/trace/trace-packet.ts';
-import { listTraceCards, type TraceCard, type TraceWorld } from '../../../../src/api/trace/trace-world.ts';
+import { listTraceNics, type TraceNic, type TraceWorld } from '../../../../src/api/trace/trace-world.ts';
 import { buildCondition, buildInstance, buildNetwork, buildProfile } from '../../../support/build-objects.ts';
 import { addressOf, describeAclCases } from '../../../support/policy/acl-contract.ts';
 import {
@@ -22,13 +22,13 @@ interface Setting extends Partial<PolicyObjects> {
   /** Takes rival and watcher onto a network of their own. */
   readonly far?: Spec;
   readonly forwards?: readonly NetworkForward[];
-  readonly cards?: Partial<TraceCard>;
+  readonly nics?: Partial<TraceNic>;
 }
 
 const vxlan: Spec = { bridge: { mode: 'vxlan' } };
 const ovn: Spec = { type: 'ovn', ovn: { uplink: 'up' } };
 
-function buildWorld({ lan = vxlan, far, forwards = [], cards, ...objects }: Setting): TraceWorld {
+function buildWorld({ lan = vxlan, far, forwards = [], nics, ...objects }: Setting): TraceWorld {
   const status = {
     ...{ ipv4Address: castNetwork.ipv4, ipv6Address: castNetwork.ipv6 },
     nodes: [{ name: 'n1', hwaddr: '', ipv4Address: '10.77.0.201' }],
@@ -43,9 +43,9 @@ function buildWorld({ lan = vxlan, far, forwards = [], cards, ...objects }: Sett
   const sources = castSources({ acls: [], ...objects });
   return {
     ...{ ...sources, forwards, networks: [own, other] },
-    cards: sources.cards.map((card) => ({
-      ...{ ...card, device: 'eth0', network: card.namespace === 'shop' ? own : other },
-      ...{ member: `n${cast[card.id as Player].member}`, isRunning: true, isIsolated: false, ...cards },
+    nics: sources.nics.map((nic) => ({
+      ...{ ...nic, device: 'eth0', network: nic.namespace === 'shop' ? own : other },
+      ...{ member: `n${cast[nic.id as Player].member}`, isRunning: true, isIsolated: false, ...nics },
     })),
   };
 }
@@ -116,14 +116,14 @@ describe('api/trace/trace-packet', () => {
     ],
     [
       'stops between isolated cards',
-      { lan: {}, cards: { isIsolated: true } },
+      { lan: {}, nics: { isIsolated: true } },
       'web',
       db,
       /isolated NICs \[dropped]$/,
     ],
     [
       'stops at one that does not run',
-      { cards: { isRunning: false } },
+      { nics: { isRunning: false } },
       'web',
       db,
       /is not running \[unreachable]$/,
@@ -262,14 +262,14 @@ describe('api/trace/trace-packet', () => {
       buildInstance('web', { status: { member: 'n1', addresses } }),
       buildInstance('waiting'),
     ];
-    const cards = listTraceCards({
+    const nics = listTraceNics({
       instances,
       profiles: [profile],
       networks: [buildNetwork('lan')],
       ports: [],
     });
     assert.deepEqual(
-      cards.map((card) => [card.instance, card.acls, card.addresses]),
+      nics.map((nic) => [nic.instance, nic.acls, nic.addresses]),
       [['web', ['a'], ['10.0.0.0']]],
     );
   });

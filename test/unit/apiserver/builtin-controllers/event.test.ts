@@ -20,10 +20,10 @@ describe('apiserver/builtin-controllers/event', () => {
     store.close();
   });
 
-  async function tell(...names: readonly string[]): Promise<void> {
-    await tellIn(prefix, names);
+  async function report(...names: readonly string[]): Promise<void> {
+    await recordIn(prefix, names);
   }
-  async function tellIn(prefix: string, names: readonly string[]): Promise<void> {
+  async function recordIn(prefix: string, names: readonly string[]): Promise<void> {
     for (const name of names) {
       const event = { metadata: { name, creationTimestamp: new Date(clock.now()).toISOString() } };
       const put = { kind: 'put', key: prefix + name, value: Buffer.from(JSON.stringify(event)) } as const;
@@ -47,34 +47,34 @@ describe('apiserver/builtin-controllers/event', () => {
   }
 
   it('keeps as many as there may be', async () => {
-    await tell('a', 'b', 'c');
+    await report('a', 'b', 'c');
     assert.deepEqual(await expire(), ['a', 'b', 'c']);
   });
 
   it('lets go of those that were told longest ago when there are too many', async () => {
-    await tell('z', 'y', 'b', 'a', 'z');
+    await report('z', 'y', 'b', 'a', 'z');
     assert.deepEqual(await expire(), ['a', 'b', 'z']);
   });
 
   it('lets a namespace that tells much drive out nothing of others', async () => {
-    await tell('first');
-    await tellIn(`${allEvents}loud/`, ['a', 'b', 'c', 'd']);
+    await report('first');
+    await recordIn(`${allEvents}loud/`, ['a', 'b', 'c', 'd']);
     assert.deepEqual(await expire(), ['first']);
     assert.equal(store.range(`${allEvents}loud/`).entries.length, 2);
   });
 
   it('follows what is told after it has started', async () => {
     const expiry = createEventExpiry(store, limits);
-    await tell('d', 'c', 'b', 'd', 'a');
+    await report('d', 'c', 'b', 'd', 'a');
     await expiry.expireEvents(context());
     expiry.close();
     assert.deepEqual(await expire(), ['a', 'b', 'd']);
   });
 
   it('lets go of those that nobody has repeated for long', async () => {
-    await tell('old');
+    await report('old');
     await clock.advance(limits.keptMs + 1);
-    await tell('new');
+    await report('new');
     assert.deepEqual(await expire(), ['new']);
   });
 });

@@ -3,7 +3,7 @@ import { isApiError } from '../../../../src/api/api-error.ts';
 import {
   type BodyHold,
   type BodySender,
-  bodyRooms,
+  bodyQuotas,
   createBodyBudget,
 } from '../../../../src/apiserver/flow/body-budget.ts';
 
@@ -29,7 +29,7 @@ describe('apiserver/flow/body-budget', () => {
   };
 
   for (const sender of ['strangers', 'users'] as const) {
-    const { perAddressBytes, totalBytes } = bodyRooms[sender];
+    const { perAddressBytes, totalBytes } = bodyQuotas[sender];
 
     it(`holds so much of ${sender} for one address, and gives it back`, () => {
       const budget = createBodyBudget();

@@ -45,9 +45,9 @@ describe('apiserver/flow/flow-control', () => {
       while (!isRejected(() => flow.enter(user(name), configMaps, false))) count += 1;
       return count;
     };
-    const room = flowLimits.users.requests;
-    assert.equal(fill('a'), room / 2);
-    assert.equal(fill('b'), room / 4);
+    const capacity = flowLimits.users.requests;
+    assert.equal(fill('a'), capacity / 2);
+    assert.equal(fill('b'), capacity / 4);
     assert.equal(
       isRejected(() => flow.enter(user('m', 'system:members'), configMaps, false)),
       false,

@@ -118,7 +118,7 @@ describe('apiserver/managed-fields ownership', function () {
       const bench = createApplyBench(schema);
       for (const step of made) {
         if (!run(bench, step) || !step.isApply) continue;
-        // Empty lists claim nothing; an object that nobody owns begins anew with each apply.
+        // Empty lists claim nothing; an object that nobody owns begins again with each apply.
         if (bench.managedFields.length === 0) continue;
         const before = snapshot(bench);
         assert.ok(run(bench, step), 'the second time is no conflict');

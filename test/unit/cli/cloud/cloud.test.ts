@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type { HostDisk } from '../../../../src/api/cluster/host-resources.ts';
-import { checkWish } from '../../../../src/cli/cloud/check-wish.ts';
+import { validateSetup } from '../../../../src/cli/cloud/validate-setup.ts';
 import { interview } from '../../../../src/cli/cloud/interview.ts';
 import { formatPlan, planCloud } from '../../../../src/cli/cloud/plan.ts';
 import { parseCloudPreseed } from '../../../../src/cli/cloud/preseed.ts';
 import type { CloudHost, Survey } from '../../../../src/cli/cloud/survey.ts';
-import { wishOfPreseed } from '../../../../src/cli/cloud/wish-of-preseed.ts';
-import type { CloudWish } from '../../../../src/cli/cloud/wish.ts';
+import { setupFromPreseed } from '../../../../src/cli/cloud/setup-from-preseed.ts';
+import type { CloudSetup } from '../../../../src/cli/cloud/setup.ts';
 import type { Asker } from '../../../../src/cli/init/asker.ts';
 import {
   buildCeph,
@@ -73,8 +73,11 @@ function surveyOf(differences: Partial<Survey> = {}): Survey {
 }
 
 /** The plan, or what is wrong. */
-function judge(wish: CloudWish, survey: Survey): string {
-  return checkWish(wish, survey).join('\n') || formatPlan(planCloud(wish, survey)).replaceAll(/^ +/gm, '');
+function evaluate(desired: CloudSetup, survey: Survey): string {
+  return (
+    validateSetup(desired, survey).join('\n') ||
+    formatPlan(planCloud(desired, survey)).replaceAll(/^ +/gm, '')
+  );
 }
 
 /** Takes the default where it is told nothing. */
@@ -91,19 +94,19 @@ function answering(answers: Readonly<Record<string, string>>, asked: string[] = 
     },
     yesNo: (question, byDefault) => Promise.resolve((find(question) ?? (byDefault ? 'yes' : 'no')) === 'yes'),
     secret: () => assert.fail(),
-    tell: () => undefined,
+    report: () => undefined,
   };
 }
 
 describe('cli/cloud: the questions', () => {
   it('suggest the empty, whole disks that are built in, and the free interface', async () => {
     const survey = surveyOf();
-    const wish = await interview(
+    const desired = await interview(
       answering({ 'IPv4 gateway': '192.0.2.1/24', 'Free uplink addresses': '192.0.2.9-192.0.2.20' }),
       survey,
       true,
     );
-    assert.deepEqual(judge(wish, survey).trimEnd().split('\n'), [
+    assert.deepEqual(evaluate(desired, survey).trimEnd().split('\n'), [
       'format /dev/disk/by-id/sdc of a (200.0GiB) for pool local-disk (btrfs)',
       'format /dev/disk/by-id/sdb of a (900.0GiB) for Ceph',
       'make StoragePool local-disk: btrfs on a',
@@ -146,7 +149,7 @@ describe('cli/cloud: the questions', () => {
         buildNetwork('default', { spec: { type: 'ovn' } }),
       ],
     });
-    const plan = judge(await interview(answering({}, asked), survey, false), survey);
+    const plan = evaluate(await interview(answering({}, asked), survey, false), survey);
     assert.deepEqual(
       asked.map((question) => / of b\b/.test(question)),
       [true, true, true],
@@ -161,7 +164,7 @@ describe('cli/cloud: the questions', () => {
 describe('cli/cloud: a preseed', () => {
   const run = (text: string, survey = surveyOf()): string => {
     try {
-      return judge(wishOfPreseed(parseCloudPreseed(text), survey), survey);
+      return evaluate(setupFromPreseed(parseCloudPreseed(text), survey), survey);
     } catch (error) {
       return String(error);
     }

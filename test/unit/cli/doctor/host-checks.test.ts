@@ -8,7 +8,7 @@ import {
   checkHostSettings,
   type HostSettings,
 } from '../../../../src/base/host-checks/check-host-settings.ts';
-import { judgeHostChecks } from '../../../../src/cli/doctor/judge-host-checks.ts';
+import { evaluateHostChecks } from '../../../../src/cli/doctor/evaluate-host-checks.ts';
 import { buildCondition, buildMember } from '../../../support/build-objects.ts';
 
 const sound: HostSettings = {
@@ -26,7 +26,7 @@ function listProblems(
   instanceCount = 0,
 ): string {
   const local = checkHostSettings({ ...sound, ...change }, instanceCount);
-  return judgeHostChecks({ local, ownName: 'n1', members })
+  return evaluateHostChecks({ local, ownName: 'n1', members })
     .filter(({ state }) => state !== 'good')
     .map(({ state, subject, message }) => `${state} ${subject}: ${message}`)
     .join('\n');

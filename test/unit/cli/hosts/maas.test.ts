@@ -6,7 +6,7 @@ import { describeError } from '../../../../src/base/describe-error.ts';
 import { bringUp, type Goal } from '../../../../src/cli/hosts/bring-up.ts';
 import type { HostRecord } from '../../../../src/cli/hosts/host-record.ts';
 import { askMaas } from '../../../../src/cli/hosts/maas/ask-maas.ts';
-import { openMaasSource, type MaasWishes } from '../../../../src/cli/hosts/maas/maas-source.ts';
+import { openMaasSource, type MaasOptions } from '../../../../src/cli/hosts/maas/maas-source.ts';
 import { maasKey, startMaas, type MaasMachine, type TestMaas } from '../../../support/servers/maas-server.ts';
 
 const token = randomBytes(120).toString('base64');
@@ -48,14 +48,14 @@ describe('cli/hosts: machines of MAAS', () => {
       assert(!world.told.join().includes(secret), world.told.join('\n'));
   });
 
-  const open = (wishes?: MaasWishes) => openMaasSource({ url: maas.url, key: maasKey }, wishes);
+  const open = (requests?: MaasOptions) => openMaasSource({ url: maas.url, key: maasKey }, requests);
 
   /** With a clock that does not wait. */
   async function make({
-    wishes,
+    requests,
     keepsFailed = false,
     joins = true,
-  }: { wishes?: MaasWishes; keepsFailed?: boolean; joins?: boolean } = {}) {
+  }: { requests?: MaasOptions; keepsFailed?: boolean; joins?: boolean } = {}) {
     let nowMs = 0;
     const clock = {
       ...systemClock,
@@ -68,8 +68,8 @@ describe('cli/hosts: machines of MAAS', () => {
       isUnderway: () => Promise.resolve(world.isMember),
       forget: () => Promise.resolve(void (world.isForgotten = true)),
     };
-    const tell = (line: string) => void world.told.push(line);
-    return bringUp(host, goal, { source: await open(wishes), clock, tell, endMs: 150_000, keepsFailed });
+    const report = (line: string) => void world.told.push(line);
+    return bringUp(host, goal, { source: await open(requests), clock, report, endMs: 150_000, keepsFailed });
   }
 
   /** The next so many answers to that operation are spoilt, after it has taken effect. */
@@ -90,7 +90,7 @@ describe('cli/hosts: machines of MAAS', () => {
 
   it('deploys one that fits, knows its zone, and releases that alone', async () => {
     const state = await make({
-      wishes: {
+      requests: {
         constraints: [
           ['tags', 'fast'],
           ['tags', 'big'],
@@ -147,7 +147,7 @@ describe('cli/hosts: machines of MAAS', () => {
   });
 
   it('says that no machine fits', async () => {
-    await make({ wishes: { constraints: [['zone', 'north']] } });
+    await make({ requests: { constraints: [['zone', 'north']] } });
     assert.match(world.told.join(), /returned 409: No available machine/);
     assert.deepEqual([maas.changes, world.isForgotten], [[], true]);
   });

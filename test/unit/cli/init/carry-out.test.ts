@@ -31,7 +31,7 @@ describe('cli/init: where a member cannot be made', () => {
     });
     const joining = carryOut(
       { kind: 'join', by: { token }, address: '192.0.2.7:8443', memberConfig: [] },
-      { daemon: { run: unused, start: unused }, dataDir, tell: () => undefined },
+      { daemon: { run: unused, start: unused }, dataDir, report: () => undefined },
     );
     await assert.rejects(joining, /this host is already the member n6 \(.* cannot also be n7; to make it /);
   });
@@ -47,7 +47,7 @@ describe('cli/init: where a member cannot be made', () => {
   ];
   for (const [address, message] of unreachable) {
     it(`makes no member that nobody could reach at ${address}`, async () => {
-      const deps = { daemon: unstarted, dataDir, tell: () => undefined };
+      const deps = { daemon: unstarted, dataDir, report: () => undefined };
       await assert.rejects(carryOut({ ...founding, address }, deps), message);
     });
   }
@@ -56,7 +56,7 @@ describe('cli/init: where a member cannot be made', () => {
     await using other = createServer().listen(0, '127.0.0.1');
     await once(other, 'listening');
     const { port } = other.address() as AddressInfo; // of a TCP server
-    const deps = { daemon: unstarted, dataDir, tell: () => undefined };
+    const deps = { daemon: unstarted, dataDir, report: () => undefined };
     const carried = carryOut({ ...founding, address: `127.0.0.1:${port}` }, deps);
     await assert.rejects(carried, /port \d+ is already/);
   });

@@ -14,7 +14,7 @@ const host = { name: 'here', address: '192.0.2.9', addresses: ['10.20.3.7'] };
 const bareHost: HostSurvey = {
   ...{
     drivers: ['dir'],
-    btrfsFolder: undefined,
+    btrfsDirectory: undefined,
     hasRootZpool: false,
     hasThinTools: true,
     hasFanKernel: false,
@@ -50,7 +50,7 @@ function scriptedAsker(answers: Readonly<Record<string, string>>) {
     },
     yesNo: (question, byDefault) => Promise.resolve((find(question) ?? (byDefault ? 'yes' : 'no')) === 'yes'),
     secret: (question) => Promise.resolve(find(question) ?? ''),
-    tell: (line) => told.push(line),
+    report: (line) => told.push(line),
   };
   return { asker, problems, told };
 }
@@ -120,7 +120,7 @@ describe('cli/init/interview', () => {
   const profile = (devices: object) => ({
     'Profile default': { description: 'A root disk and a NIC', devices },
   });
-  const card = (network: string) => profile({ eth0: { type: 'nic', nic: { name: 'eth0', network } } });
+  const nic = (network: string) => profile({ eth0: { type: 'nic', nic: { name: 'eth0', network } } });
   const remote = { 'local storage': 'no', 'remote storage': 'yes' };
   const configFile = '/etc/ceph/ceph.conf';
   const fan = { type: 'bridge', bridge: { mode: 'fan' } };
@@ -140,7 +140,7 @@ describe('cli/init/interview', () => {
     ['30 GiB at most', { ...allDrivers, freeBytes: 2 ** 50 }, {}, local({ driver: 'zfs', size: '30GiB' })],
     [
       'a subvolume on btrfs',
-      { ...allDrivers, btrfsFolder: '/srv/m' },
+      { ...allDrivers, btrfsDirectory: '/srv/m' },
       {},
       local({ driver: 'btrfs', ...on('/srv/m') }),
     ],
@@ -201,19 +201,19 @@ describe('cli/init/interview', () => {
       'cards on a bridge',
       {},
       { 'use an existing bridge': 'yes', 'Name of the existing bridge': 'br0' },
-      { 'Network bridged-br0': { type: 'host-bridge', parent: 'br0' }, ...card('bridged-br0') },
+      { 'Network bridged-br0': { type: 'host-bridge', parent: 'br0' }, ...nic('bridged-br0') },
     ],
     [
       'macvlan on another interface',
       {},
       { 'use an existing bridge': 'yes', 'Name of the existing bridge': 'eth0' },
-      { 'Network macvlan-eth0': { type: 'macvlan', parent: 'eth0' }, ...card('macvlan-eth0') },
+      { 'Network macvlan-eth0': { type: 'macvlan', parent: 'eth0' }, ...nic('macvlan-eth0') },
     ],
     [
       'a fan on a kernel of Ubuntu',
       { hasFanKernel: true },
       {},
-      { 'Network musterfan0': fan, ...card('musterfan0') },
+      { 'Network musterfan0': fan, ...nic('musterfan0') },
     ],
     [
       'a fan over a second network',

@@ -32,7 +32,7 @@ profiles:
     );
     const instances = ['default/*'];
     const specs = objects.slice(2).map((object) => [object.metadata.name, 'spec' in object && object.spec]);
-    const card = (network: string, more = {}) => ({ type: 'nic', nic: { network, ...more } });
+    const nic = (network: string, more = {}) => ({ type: 'nic', nic: { network, ...more } });
     const long = String(specs[2]?.[0]);
     assert.match(long, /^macvlan-[0-9a-f]{6}$/);
     assert.deepEqual(Object.fromEntries(specs), {
@@ -47,10 +47,10 @@ profiles:
       routed: { type: 'routed', grants: [{ instances, routes: ['192.0.2.5/32'], vlans: [] }] },
       default: {
         devices: {
-          a: card('lxdbr0'),
-          b: card('bridged-br0', { taggedVlans: [5, 7, 8] }),
-          c: card(long),
-          d: card('routed', { ipv4Address: '192.0.2.5' }),
+          a: nic('lxdbr0'),
+          b: nic('bridged-br0', { taggedVlans: [5, 7, 8] }),
+          c: nic(long),
+          d: nic('routed', { ipv4Address: '192.0.2.5' }),
         },
       },
     });

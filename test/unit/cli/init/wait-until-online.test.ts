@@ -5,7 +5,7 @@ import { FakeClock } from '../../../support/fake-clock.ts';
 async function wait(probeAt: (seconds: number) => StartupProbe): Promise<string | undefined> {
   const clock = new FakeClock(0);
   const probe = (): Promise<StartupProbe> => Promise.resolve(probeAt(Math.floor(clock.now() / 1_000)));
-  const result = waitUntilOnline({ probe, clock, tell: () => undefined });
+  const result = waitUntilOnline({ probe, clock, report: () => undefined });
   await new Promise((resolve) => setImmediate(resolve));
   await clock.advance(11 * 60_000);
   return result;

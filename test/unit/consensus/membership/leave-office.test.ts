@@ -45,7 +45,7 @@ function start({ isLeading, candidateTakesMs }: { isLeading: boolean; candidateT
     isLeading: () => state.leader === 'n1',
     followers: () => ['n2'],
     announce: (limitMs) => departures.announce('n1', limitMs),
-    tellLeader: (isElecting) => {
+    reportLeader: (isElecting) => {
       steps.push(`tell ${state.leader}${isElecting ? ', which is being elected' : ''}`);
       return Promise.resolve(true);
     },

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 
-import { describeDisk, judgeDisk, type DiskLevel } from '../../../../src/consensus/space/disk-level.ts';
+import { describeDisk, evaluateDisk, type DiskLevel } from '../../../../src/consensus/space/disk-level.ts';
 
 const mebibyte = 1024 * 1024;
-const judge = (free: number, before: DiskLevel, snapshot = 0): DiskLevel =>
-  judgeDisk({ freeBytes: free * mebibyte, snapshotBytes: snapshot * mebibyte, reserveBytes: 0 }, before)
+const evaluate = (free: number, before: DiskLevel, snapshot = 0): DiskLevel =>
+  evaluateDisk({ freeBytes: free * mebibyte, snapshotBytes: snapshot * mebibyte, reserveBytes: 0 }, before)
     .level;
 
 describe('consensus/space/disk-level', () => {
@@ -31,17 +31,17 @@ describe('consensus/space/disk-level', () => {
   ];
   for (const [free, before, level, snapshot] of cases) {
     it(`is ${level} with ${free} MiB free, after ${before}, with a snapshot of ${snapshot ?? 0} MiB`, () => {
-      assert.equal(judge(free, before, snapshot), level);
+      assert.equal(evaluate(free, before, snapshot), level);
     });
   }
 
   it('is told in round figures', () => {
-    const tell = (free: number, reserve: number): string => {
+    const report = (free: number, reserve: number): string => {
       const bytes = { freeBytes: free * mebibyte, reserveBytes: reserve * mebibyte };
-      return describeDisk(judgeDisk({ ...bytes, snapshotBytes: 0 }, 'ok'));
+      return describeDisk(evaluateDisk({ ...bytes, snapshotBytes: 0 }, 'ok'));
     };
-    assert.equal(tell(30.7, 32), '30 MiB left where the database needs 64 MiB');
+    assert.equal(report(30.7, 32), '30 MiB left where the database needs 64 MiB');
     const full = '12 MiB left where the database needs 64 MiB, and 8 MiB reserved for deletions';
-    assert.equal(tell(12.7, 8), full);
+    assert.equal(report(12.7, 8), full);
   });
 });

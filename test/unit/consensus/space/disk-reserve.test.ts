@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { silentLogger } from '../../../../src/base/logger.ts';
-import { judgeDisk, type DiskLevel, type DiskReport } from '../../../../src/consensus/space/disk-level.ts';
+import { evaluateDisk, type DiskLevel, type DiskReport } from '../../../../src/consensus/space/disk-level.ts';
 import { DiskReserve, planReserve } from '../../../../src/consensus/space/disk-reserve.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
@@ -8,7 +8,7 @@ const mebibyte = 1024 * 1024;
 
 function report(free: number, reserve: number, snapshot = 0, before: DiskLevel = 'ok'): DiskReport {
   const bytes = { freeBytes: free * mebibyte, snapshotBytes: snapshot * mebibyte };
-  return judgeDisk({ ...bytes, reserveBytes: reserve * mebibyte }, before);
+  return evaluateDisk({ ...bytes, reserveBytes: reserve * mebibyte }, before);
 }
 
 describe('consensus/space/disk-reserve', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 
 import { silentLogger } from '../../../../src/base/logger.ts';
 import { isConsensusError } from '../../../../src/consensus/consensus-error.ts';
-import { judgeDisk, type DiskLevel, type DiskReport } from '../../../../src/consensus/space/disk-level.ts';
+import { evaluateDisk, type DiskLevel, type DiskReport } from '../../../../src/consensus/space/disk-level.ts';
 import { SpaceGuard } from '../../../../src/consensus/space/space-guard.ts';
 import type { StoredEntry, Transaction, WriteOperation } from '../../../../src/consensus/store/store.ts';
 import { settle } from '../../../support/consensus/scripted-term-log.ts';
@@ -69,7 +69,7 @@ class Bench {
   }
 
   #reportOf(level: DiskLevel): DiskReport {
-    return judgeDisk(
+    return evaluateDisk(
       { freeBytes: freeMebibytes[level] * 1024 * 1024, snapshotBytes: 0, reserveBytes: 0 },
       'ok',
     );
@@ -114,7 +114,7 @@ describe('consensus/space/space-guard', () => {
 
   it('does not wait for others to refuse when the own disk is full', async () => {
     const bench = new Bench();
-    bench.report = judgeDisk({ freeBytes: 0, snapshotBytes: 0, reserveBytes: 0 }, 'ok');
+    bench.report = evaluateDisk({ freeBytes: 0, snapshotBytes: 0, reserveBytes: 0 }, 'ok');
     assert.equal(bench.refuses(create), true);
     await bench.guard.close();
   });

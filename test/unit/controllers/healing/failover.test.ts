@@ -8,8 +8,8 @@ import { failoverCondition, heirAnnotation, readEstate } from '../../../../src/a
 import * as replica from '../../../../src/api/link/replica.ts';
 import { carryOutFailover } from '../../../../src/controllers/healing/take-over.ts';
 import { createHeirCheck } from '../../../../src/hostagent/instance/start/heirs.ts';
-import { tellStarts } from '../../../../src/membership/links/tell-estate.ts';
-import { judgeFailover, type FailoverFacts } from '../../../../src/reconcilers/clusterlink/failover.ts';
+import { reportStarts } from '../../../../src/membership/links/report-estate.ts';
+import { evaluateFailover, type FailoverFacts } from '../../../../src/reconcilers/clusterlink/failover.ts';
 import { confirmed } from '../../../../src/reconcilers/healing/fence-device.ts';
 import { buildCondition, buildInstance, neverAborted, runStep } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
@@ -112,14 +112,14 @@ describe('failover: the verdict', () => {
   ];
   for (const [what, want, facts, link = buildLink()] of cases) {
     it(`is ${want} for ${what}`, () => {
-      const verdict = judgeFailover(link, { ...due, ...facts });
+      const verdict = evaluateFailover(link, { ...due, ...facts });
       assert.deepEqual([verdict?.saying.reason, verdict?.takeover !== undefined], [want, want === 'Fencing']);
     });
   }
 
   it('does not call old what has only not been replicated since the demotion', () => {
     const restored = buildInstance('web', { annotations: { [replica.replicatedAtAnnotation]: since } });
-    const verdict = judgeFailover(buildLink(), { ...due, instancesIn: () => [restored] });
+    const verdict = evaluateFailover(buildLink(), { ...due, instancesIn: () => [restored] });
     assert.match(verdict?.saying.message ?? '', /shop\/web has not been replicated since .* a standby/);
   });
 });
@@ -138,13 +138,13 @@ describe('failover: taking over', () => {
       },
       async switchOff({ metadata }: FenceDevice) {
         // A host that is switched on again at once must get no yes.
-        assert.deepEqual((await tellStarts(clusterApi, 'paris', neverAborted)).namespaces, []);
+        assert.deepEqual((await reportStarts(clusterApi, 'paris', neverAborted)).namespaces, []);
         await cut?.(metadata.name, clusterApi);
         off.push(metadata.name);
       },
     };
-    assert.deepEqual(await tellStarts(clusterApi, 'paris', neverAborted), estate);
-    await carryOutFailover(tools, link, judgeFailover(link, facts), neverAborted);
+    assert.deepEqual(await reportStarts(clusterApi, 'paris', neverAborted), estate);
+    await carryOutFailover(tools, link, evaluateFailover(link, facts), neverAborted);
     const { status } = (await clusterApi.get(clusterLinks, { name: 'paris' })) ?? {};
     const shop = await clusterApi.get(namespaces, { name: 'shop' });
     const heir = shop?.metadata.annotations?.[heirAnnotation] ?? '-';

@@ -159,7 +159,7 @@ describe('controllers/healing: a group of fence devices', () => {
   for (const [name, devices, want] of cases) it(name, async () => assert.match(await cut(devices), want));
 
   it('is confirmed only with a partner on the same member', async () => {
-    const judge = (member: string): Promise<string> => {
+    const evaluate = (member: string): Promise<string> => {
       const partner = { ...inGroup('b'), spec: { ...inGroup('b').spec, member } };
       const world = {
         getMember: () => lost,
@@ -168,7 +168,7 @@ describe('controllers/healing: a group of fence devices', () => {
       };
       return runStep(confirmed, inGroup('good'), { ...openHost(), ...unlinked, ...world });
     };
-    assert.match(await judge('a'), /Confirmed/);
-    assert.match(await judge('z'), /GroupIncomplete/);
+    assert.match(await evaluate('a'), /Confirmed/);
+    assert.match(await evaluate('z'), /GroupIncomplete/);
   });
 });

@@ -33,7 +33,7 @@ function openCluster(differences: Partial<HealerDeps> = {}, more: Instance['stat
     listBeingHealed: () => cached.filter((one) => isBeingHealed(one, clock.now())),
     listHealed: () => cached.filter((one) => one.status?.healed !== undefined),
     bootOf: () => bootSettings({}),
-    judgeHealable: () => ({ status: 'True', reason: 'Recreatable', message: '' }),
+    evaluateHealable: () => ({ status: 'True', reason: 'Recreatable', message: '' }),
     findPlace: () => ({ kind: 'found', member: 'b', message: '' }),
     ...differences,
   };

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { nicHwaddr } from '../../../../src/api/instance/device-names.ts';
-import type { LiveReport, LiveWish } from '../../../../src/api/link/live-transfer.ts';
+import type { LiveReport, LiveRequest } from '../../../../src/api/link/live-transfer.ts';
 import { describeError } from '../../../../src/base/describe-error.ts';
 import { moveLive } from '../../../../src/controllers/transfer/move-live.ts';
 import type { Passage } from '../../../../src/controllers/transfer/passage.ts';
 import { Side } from '../../../../src/controllers/transfer/side.ts';
-import { judgeLive, withHwaddrs } from '../../../../src/reconcilers/transfer/live.ts';
+import { evaluateLive, withHwaddrs } from '../../../../src/reconcilers/transfer/live.ts';
 import { buildInstance, buildProfile, neverAborted } from '../../../support/build-objects.ts';
 import { answerWith } from '../../../support/controllers/answer-with.ts';
 
@@ -19,7 +19,7 @@ const buildMachine = (spec: Instance['spec'] = {}, status: Instance['status'] = 
   });
 
 describe('controllers/transfer/move-live', () => {
-  const at = (step: LiveWish['step'], state?: LiveReport['state'], of = run) =>
+  const at = (step: LiveRequest['step'], state?: LiveReport['state'], of = run) =>
     buildMachine({ hold: run, live: { step } }, { live: state && { run: of, state, message: state } });
 
   async function look(original: Instance, copy: Instance): Promise<string> {
@@ -69,19 +69,19 @@ describe('reconcilers/transfer/live', () => {
     ['one with a volume', buildMachine({ devices }), /its volumes \(data\)/],
   ] as const;
   for (const [what, one, want] of cases)
-    it(`judges ${what}`, () => assert.match(judgeLive(one, () => undefined) ?? '', want));
+    it(`judges ${what}`, () => assert.match(evaluateLive(one, () => undefined) ?? '', want));
 
   it('keeps the MAC addresses, on the networks that the profiles there name', () => {
-    const card = (network: string, more = {}) => ({ type: 'nic', nic: { network, ...more } }) as const;
+    const nic = (network: string, more = {}) => ({ type: 'nic', nic: { network, ...more } }) as const;
     const profile = (network: string) => () =>
-      buildProfile('default', { spec: { devices: { eth0: card(network) } } });
-    const own = { ...devices, eth1: card('lan', { hwaddr: '02:00:00:00:00:01' }) };
+      buildProfile('default', { spec: { devices: { eth0: nic(network) } } });
+    const own = { ...devices, eth1: nic('lan', { hwaddr: '02:00:00:00:00:01' }) };
     const original = buildMachine({ devices: own });
     assert.deepEqual(
       withHwaddrs(original.spec, original, { here: profile('paris'), there: profile('rome') }).devices,
       {
         ...own,
-        eth0: card('rome', { hwaddr: nicHwaddr('original', 'eth0') }),
+        eth0: nic('rome', { hwaddr: nicHwaddr('original', 'eth0') }),
       },
     );
   });

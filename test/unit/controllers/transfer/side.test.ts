@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Side } from '../../../../src/controllers/transfer/side.ts';
-import type { Disk } from '../../../../src/reconcilers/transfer/judge-plan.ts';
+import type { Disk } from '../../../../src/reconcilers/transfer/evaluate-plan.ts';
 import { buildInstance, buildVolume, neverAborted } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 

@@ -9,7 +9,7 @@ const peer = { address: '192.0.2.1', asn: 65_001 };
 const bgp = { asn: 65_000, peers: [peer] };
 const grants = [{ instances: ['*'], listenAddresses: ['198.51.100.0/24'] }];
 const subnets = { ipv4Address: '10.5.0.1/24', ipv6Address: '2001:db8::1/64' };
-const card = {
+const nic = {
   id: 'c',
   hwaddr: '',
   isUnfiltered: false,
@@ -38,7 +38,7 @@ function worldWith(changes: Partial<BgpWorld> = {}): BgpWorld {
     isEvacuated: false,
     networks: [],
     forwards: [],
-    listCards: () => [card],
+    listNics: () => [nic],
     ...changes,
   };
 }
@@ -66,7 +66,7 @@ describe('hostagent/bgp: what a member announces', () => {
     ['no subnet that is not routed', lan({ ipv6: { routing: false } }), {}, ''],
     ['its instances, where the network spans members', lan(vxlan), {}, '2001:db8::/64, 2001:db8::7/128'],
     ['only those, when it is evacuated', lan(vxlan), { isEvacuated: true, forwards }, '2001:db8::7/128'],
-    ['none that is barred', lan(vxlan), { listCards: () => [{ ...card, isBarred: true }] }, '2001:db8::/64'],
+    ['none that is barred', lan(vxlan), { listNics: () => [{ ...nic, isBarred: true }] }, '2001:db8::/64'],
     [
       'routes within bgp.routes',
       lan({ ...closed, bgp: { ...bgp, routes: ['10.6.0.0/24'] } }),
@@ -96,7 +96,7 @@ describe('hostagent/bgp: what a member announces', () => {
     [
       'none of them when it is evacuated',
       uplink,
-      { networks: [ovn], isEvacuated: true, listCards: () => [] },
+      { networks: [ovn], isEvacuated: true, listNics: () => [] },
       '',
     ],
   ];

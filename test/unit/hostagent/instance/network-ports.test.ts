@@ -5,7 +5,7 @@ import type { NetworkPort } from '../../../../src/api/generated/network-port.ts'
 import type { Network } from '../../../../src/api/generated/network.ts';
 import type { Informer } from '../../../../src/runtime/informer.ts';
 import { concernsNetworks, listNetworkHosts } from '../../../../src/hostagent/instance/spec/network-ports.ts';
-import { isWithdrawn } from '../../../../src/hostagent/instance/spec/withdrawn-cards.ts';
+import { isWithdrawn } from '../../../../src/hostagent/instance/spec/removed-nics.ts';
 import { buildCondition, buildInstance, buildNetwork } from '../../../support/build-objects.ts';
 
 describe('hostagent/instance/network-ports concernsNetworks', () => {
@@ -66,10 +66,10 @@ describe('hostagent/instance/network-ports of an instance that names a missing p
   ] as const;
   for (const [name, instance, network, held, isLost] of cases) {
     it(name, () => {
-      const card = { type: 'nic', id, name: 'eth0', hwaddr: '', bridge: 'lan' } as const;
+      const nic = { type: 'nic', id, name: 'eth0', hwaddr: '', bridge: 'lan' } as const;
       const world = { getNetwork: () => network, getPort: () => held, getProfile: () => undefined };
       assert.equal(
-        isWithdrawn(card, instance, world, () => [network]),
+        isWithdrawn(nic, instance, world, () => [network]),
         isLost,
       );
     });

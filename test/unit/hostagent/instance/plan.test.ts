@@ -145,8 +145,14 @@ describe('hostagent/instance/plan planInstance', () => {
     const { name, isRunning = true, isFrozen = false, startNotBeforeMs = 0, devices = [] } = given;
     const { observed, want } = given;
     it(name, () => {
-      const wish = { spec: { ...spec, devices }, isRunning, isFrozen, stopGraceMs: 30_000, startNotBeforeMs };
-      assert.deepEqual(planInstance(wish, observed, nowMs), want);
+      const desired = {
+        spec: { ...spec, devices },
+        isRunning,
+        isFrozen,
+        stopGraceMs: 30_000,
+        startNotBeforeMs,
+      };
+      assert.deepEqual(planInstance(desired, observed, nowMs), want);
     });
   }
 });

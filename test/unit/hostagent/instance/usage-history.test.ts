@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { UsageHistory } from '../../../../src/hostagent/instance/usage/usage-history.ts';
 
-/** What has run for so many minutes, with half a processor and 10 bytes read in a second. */
+/** What has run for so many minutes, with half a CPU and 10 bytes read in a second. */
 function usedIn(minutes: number) {
   const disk = { readBytes: minutes * 600, writtenBytes: 0 };
   const steady = {

@@ -9,7 +9,7 @@ const space = { usedBytes: 1, availableBytes: 2, sizeBytes: 3 };
 const runsWith = { rootfs: '/pool/instances/web/rootfs' } as InstanceSpec; // all that is read of it
 
 describe('hostagent/instance/usage-meter', () => {
-  /** One instance that takes half a processor since the clock stood at 0, one that is off, and one that cannot be read. */
+  /** One instance that takes half a CPU since the clock stood at 0, one that is off, and one that cannot be read. */
   const open = () => {
     const clock = new FakeClock(0);
     const looks: number[] = [];

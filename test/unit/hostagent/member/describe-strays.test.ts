@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createStrayList } from '../../../../src/hostagent/instance/strays/stray-list.ts';
-import { sayStrays } from '../../../../src/hostagent/member/describe-strays.ts';
+import { describeStrays } from '../../../../src/hostagent/member/describe-strays.ts';
 import { buildCondition } from '../../../support/build-objects.ts';
 
 describe('hostagent/member: the condition Strays after a recovery', () => {
@@ -8,7 +8,7 @@ describe('hostagent/member: the condition Strays after a recovery', () => {
 
   it('stays Unknown until every name on the host has been checked', () => {
     const strays = createStrayList([]);
-    const say = () => sayStrays(strays.list(), recovered, strays.isComplete())?.reason;
+    const say = () => describeStrays(strays.list(), recovered, strays.isComplete())?.reason;
     assert.equal(say(), 'NotReported');
     strays.expect(['default_a', 'default_b']);
     strays.set('default_a', [
@@ -23,6 +23,6 @@ describe('hostagent/member: the condition Strays after a recovery', () => {
   });
 
   it('does not become Unknown at an ordinary start', () => {
-    assert.equal(sayStrays([], { status: {} }, false), undefined);
+    assert.equal(describeStrays([], { status: {} }, false), undefined);
   });
 });

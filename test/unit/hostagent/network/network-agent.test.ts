@@ -44,7 +44,7 @@ function build(differences: Partial<NetworkAgentDeps> = {}) {
       list: () => [],
       subscribe: () => () => undefined,
     },
-    keepPolicies: ({ spec }) => Promise.resolve(void guardedBy.push(spec.acls)),
+    reconcilePolicies: ({ spec }) => Promise.resolve(void guardedBy.push(spec.acls)),
     listHosts: () => [],
     hasPortsOn: () => Promise.resolve(false),
     portsSynced: Promise.resolve(),

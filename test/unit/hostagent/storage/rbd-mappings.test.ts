@@ -10,8 +10,8 @@ import { neverAborted } from '../../../support/build-objects.ts';
 
 describe('hostagent/storage/ceph/rbd-mappings', () => {
   it('lets a record that cannot be read cost its own disk only', async () => {
-    await using folder = await mkdtempDisposable(join(tmpdir(), 'muster-mappings-'));
-    const mappings = new RbdMappings(folder.path);
+    await using directory = await mkdtempDisposable(join(tmpdir(), 'muster-mappings-'));
+    const mappings = new RbdMappings(directory.path);
     // No client is started, so each counts as ended.
     const files = createPoolFiles({ run: () => Promise.resolve('/dev/loop999\n') });
     const settings = { ceph: { client: 'Userspace' } } as const;
@@ -24,7 +24,7 @@ describe('hostagent/storage/ceph/rbd-mappings', () => {
     const spoilt = { name: `${draftPrefix}spoilt`, id: 'spoilt' };
     const other = { name: `${draftPrefix}other`, id: 'other' };
     await mappings.map(tools, spoilt, false);
-    for (const name of await readdir(folder.path)) await writeFile(join(folder.path, name), '{');
+    for (const name of await readdir(directory.path)) await writeFile(join(directory.path, name), '{');
     await mappings.map(tools, other, false);
 
     assert.deepEqual(await mappings.markSevered(tools, [spoilt, other]), [

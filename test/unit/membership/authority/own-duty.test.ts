@@ -1,9 +1,6 @@
 import assert from 'node:assert/strict';
-import type { ExchangeStep } from '../../../../src/api/cluster/authority.ts';
-import type {
-  AuthorityExchange,
-  OpenExchange,
-} from '../../../../src/membership/authority/exchange-record.ts';
+import type { RotationStep } from '../../../../src/api/cluster/authority.ts';
+import type { CaRotation, OpenRotation } from '../../../../src/membership/authority/rotation-record.ts';
 import { holdAuthority, stateIn } from '../../../../src/membership/authority/held-authority.ts';
 import { planOwnDuty } from '../../../../src/membership/authority/own-duty.ts';
 import { createAuthority, type KeyedCertificate } from '../../../../src/membership/pki/certificates.ts';
@@ -18,7 +15,7 @@ async function found(keyPem = createPrivateKeyPem()): Promise<KeyedCertificate> 
 describe('daemon/authority: a member in an exchange', () => {
   let former: KeyedCertificate;
   let next: KeyedCertificate;
-  let open: (step: ExchangeStep) => OpenExchange;
+  let open: (step: RotationStep) => OpenRotation;
 
   before(async () => {
     [former, next] = [await found(), await found()];
@@ -32,14 +29,14 @@ describe('daemon/authority: a member in an exchange', () => {
     });
   });
 
-  function finished(step: ExchangeStep): AuthorityExchange {
+  function finished(step: RotationStep): CaRotation {
     const { keys: _keys, ...rest } = open(step);
     return { ...rest, finishedAt: '2026-02-02T00:00:00Z' };
   }
 
   function kindOf(
-    stored: AuthorityExchange | undefined,
-    begun: OpenExchange | undefined,
+    stored: CaRotation | undefined,
+    begun: OpenRotation | undefined,
     signing: KeyedCertificate,
   ): string {
     const duty = planOwnDuty(stored, begun, signing.certPem);
@@ -73,7 +70,7 @@ describe('daemon/authority: a member in an exchange', () => {
     assert.match(duty.problem, /remove this member, and join its host again/);
   });
 
-  const states: readonly (readonly [ExchangeStep, string, string, string])[] = [
+  const states: readonly (readonly [RotationStep, string, string, string])[] = [
     ['Trusted', 'former', 'former', 'former,new'],
     ['Signing', 'new', 'former', 'new,former'],
     ['Ended', 'new', 'new', 'new'],

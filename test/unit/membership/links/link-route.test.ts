@@ -18,7 +18,7 @@ describe('membership/links/link-route', () => {
     const links = { answering: () => ({ link: { metadata: { name: 'rome' } }, record }) };
     const route = createLinkRoute({ links } as unknown as LinkRouteDeps); // it answers nothing here
     const flow = createFlowControl();
-    for (let count = 0; count < 400; count += 1) flow.enterAsStranger(`address-${count}`);
+    for (let count = 0; count < 400; count += 1) flow.enterUnauthenticated(`address-${count}`);
     const deps = { flow, extraRoutes: [{ ...route, handle: () => Promise.resolve(undefined) }] };
     const ask = (certificate: X509Certificate) => {
       const socket = { getPeerCertificate: () => certificate };

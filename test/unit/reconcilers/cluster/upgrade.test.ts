@@ -35,7 +35,7 @@ const told = (
   );
 
 interface Case {
-  readonly wish?: Partial<ClusterUpgrade>;
+  readonly desired?: Partial<ClusterUpgrade>;
   readonly before?: Partial<ClusterStatusUpgrade>;
   readonly members?: readonly Member[];
   readonly storage?: readonly Storage[];
@@ -79,12 +79,12 @@ const cases: readonly (readonly [string, Case, RegExp])[] = [
   ['refuses the only member', { members: [leader] }, /^Paused .*allowDowntime/],
   [
     'evacuates the only member when it may',
-    on('Evacuating', leader, { members: [member('b')], wish: { allowDowntime: true } }),
+    on('Evacuating', leader, { members: [member('b')], desired: { allowDowntime: true } }),
     /"ignoreQuorum":true/,
   ],
   [
     'never ignores the quorum of several',
-    on('Evacuating', member('b'), { wish: { allowDowntime: true } }),
+    on('Evacuating', member('b'), { desired: { allowDowntime: true } }),
     /"evacuated":true.*"ignoreQuorum":null/,
   ],
   [
@@ -155,13 +155,16 @@ const cases: readonly (readonly [string, Case, RegExp])[] = [
   ],
 ];
 
-function buildCluster(wish: ClusterUpgrade | undefined, before: Partial<ClusterStatusUpgrade> = {}): Cluster {
+function buildCluster(
+  desired: ClusterUpgrade | undefined,
+  before: Partial<ClusterStatusUpgrade> = {},
+): Cluster {
   const upgrade = { request: 'r', state: 'Running' as const, since, message: '', ...before };
   return {
     apiVersion: 'muster.dev/v1alpha1',
     kind: 'Cluster',
     metadata: { name: 'cluster' },
-    spec: { upgrade: wish },
+    spec: { upgrade: desired },
     status: { upgrade },
   };
 }
@@ -169,12 +172,12 @@ function buildCluster(wish: ClusterUpgrade | undefined, before: Partial<ClusterS
 describe('reconcilers: an upgrade of the hosts', () => {
   for (const [
     what,
-    { wish, before, members = [leader, member('b'), member('c')], storage = [], seconds = 60 },
+    { desired, before, members = [leader, member('b'), member('c')], storage = [], seconds = 60 },
     want,
   ] of cases)
     it(what, () => {
       const { status, order } = planUpgrade(
-        buildCluster({ request: 'r', ...wish }, before),
+        buildCluster({ request: 'r', ...desired }, before),
         { members, storage },
         Date.parse(since) + seconds * 1_000,
       );

@@ -23,7 +23,7 @@ function buildHealable(name: string, heldBy: 'Guard' | 'Watchdog' = 'Guard'): In
   return buildRunning(name, { status: { conditions, runLease: { epoch: 1, heldBy } } });
 }
 
-const roomForOne: FailureDeps['findPlace'] = (_instance, { planned }) =>
+const capacityForOne: FailureDeps['findPlace'] = (_instance, { planned }) =>
   planned?.size === 0
     ? { kind: 'found', member: 'b', message: '' }
     : { kind: 'none', reason: '', message: 'full' };
@@ -60,7 +60,7 @@ describe('reconcilers/healing/foresee-failure', () => {
     [
       'gives room away once',
       [buildHealable('x'), buildHealable('y')],
-      { findPlace: roomForOne },
+      { findPlace: capacityForOne },
       /^Heal b anew;Down .*full$/,
     ],
     [

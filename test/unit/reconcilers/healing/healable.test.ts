@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { InstanceDevice, InstanceSpec, InstanceStatus } from '../../../../src/api/generated/instance.ts';
-import { judgeHealable, type HealableFacts } from '../../../../src/reconcilers/healing/healable.ts';
+import { evaluateHealable, type HealableFacts } from '../../../../src/reconcilers/healing/healable.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
 describe('reconcilers/healing/healable', () => {
@@ -74,7 +74,7 @@ describe('reconcilers/healing/healable', () => {
         lastHeardMs: 0,
       };
       const instance = buildInstance('web', { spec: { healing: 'recreate', ...spec }, status });
-      assert.equal(judgeHealable(instance, { ...usual, ...facts })?.reason, want);
+      assert.equal(evaluateHealable(instance, { ...usual, ...facts })?.reason, want);
     });
   }
 });

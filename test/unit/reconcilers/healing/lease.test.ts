@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { decideLease, judgeTakeover } from '../../../../src/reconcilers/healing/lease.ts';
+import { decideLease, evaluateTakeover } from '../../../../src/reconcilers/healing/lease.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
 describe('reconcilers/healing/lease', () => {
@@ -42,7 +42,7 @@ describe('reconcilers/healing/lease', () => {
   for (const [heldBy, seconds, trusts, isOff, want] of takeovers) {
     it(`held by ${heldBy ?? 'nobody'}, after ${seconds} s, trusting ${trusts}${isOff ? ', host off' : ''}: ${want}`, () => {
       assert.equal(
-        judgeTakeover({ ...revoked, heldBy }, { revokedMs: seconds * 1_000, trusts, isOff }),
+        evaluateTakeover({ ...revoked, heldBy }, { revokedMs: seconds * 1_000, trusts, isOff }),
         want,
       );
     });

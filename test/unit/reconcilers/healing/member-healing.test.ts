@@ -3,7 +3,7 @@ import { healingSettings } from '../../../../src/api/defaults.ts';
 import type { Member } from '../../../../src/api/generated/member.ts';
 import { fencedAnnotation } from '../../../../src/api/names.ts';
 import {
-  judgeMember,
+  evaluateMember,
   type Healing,
   type MemberFacts,
 } from '../../../../src/reconcilers/healing/member-healing.ts';
@@ -69,7 +69,7 @@ describe('reconcilers/healing/member-healing', () => {
   ];
   for (const [name, member, facts, want] of cases) {
     it(name, () => {
-      const { state = '', message = '' } = judgeMember(member, { ...usual, ...facts }) ?? {};
+      const { state = '', message = '' } = evaluateMember(member, { ...usual, ...facts }) ?? {};
       assert.match(`${state}: ${message}`, want);
     });
   }
@@ -77,7 +77,7 @@ describe('reconcilers/healing/member-healing', () => {
   it('counts a watchdog into the bound', () => {
     const both = [undefined, '/dev/watchdog'].map((watchdog) => buildMember('a', { spec: { watchdog } }));
     assert.deepEqual(
-      both.map((member) => judgeMember(member, usual)?.boundSeconds),
+      both.map((member) => evaluateMember(member, usual)?.boundSeconds),
       [118, 158],
     );
   });

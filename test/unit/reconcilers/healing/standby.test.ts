@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { formatTimestamp } from '../../../../src/api/formats/timestamp.ts';
 import type { InstanceStandby, InstanceStatus } from '../../../../src/api/generated/instance.ts';
-import { planStandby, sayStandby } from '../../../../src/reconcilers/healing/standby.ts';
+import { planStandby, describeStandby } from '../../../../src/reconcilers/healing/standby.ts';
 import { buildCondition, buildInstance } from '../../../support/build-objects.ts';
 import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
@@ -85,16 +85,16 @@ describe('reconcilers/healing/standby', () => {
         'b,,1,NoCopy',
       ],
     ];
-  for (const [name, wish, status, want] of cases) {
+  for (const [name, desired, status, want] of cases) {
     it(name, () => {
       const { findPlace, members } = createPlacementWorld(hosts);
       const web = buildInstance('web', {
-        spec: { standby: wish && { everySeconds: 60, ...wish } },
+        spec: { standby: desired && { everySeconds: 60, ...desired } },
         status: { member: 'a', epoch: 1, imageDigest: 'd', ...status },
       });
       const facts = { findPlace, nowMs, localPool: 'local', volumes: [], listMembers: () => hosts };
       const { standby, problem } = planStandby(web, { ...facts, getMember: (one) => members.get(one) });
-      const said = sayStandby({ ...web, status: { ...web.status, standby } }, problem, facts);
+      const said = describeStandby({ ...web, status: { ...web.status, standby } }, problem, facts);
       const copy = [standby?.copy?.serial, standby?.former?.member].filter(Boolean).join('@');
       assert.equal([standby?.member, copy, standby?.next?.serial, said?.reason].join(), want);
     });

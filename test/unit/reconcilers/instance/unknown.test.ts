@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { findCondition } from '../../../../src/api/conditions.ts';
-import { looksKnown, sayUnknown } from '../../../../src/reconcilers/instance/unknown.ts';
+import { looksKnown, reportUnknown } from '../../../../src/reconcilers/instance/unknown.ts';
 import { buildCondition, buildInstance, buildMember } from '../../../support/build-objects.ts';
 
 const offline = buildMember('b', { status: { conditions: [buildCondition('Online', { status: 'False' })] } });
@@ -40,7 +40,7 @@ describe('reconcilers/instance/unknown', () => {
         conditions: [buildCondition('Prepared')],
       },
     });
-    sayUnknown(draft, 0);
+    reportUnknown(draft, 0);
     const { state, addresses } = draft.status;
     const told = ['Prepared', 'Running', 'Ready'].map((type) => findCondition(draft.status, type)?.status);
     assert.deepEqual([state, addresses, told], ['Unknown', [address], ['True', 'Unknown', 'Unknown']]);

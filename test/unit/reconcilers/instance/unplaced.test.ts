@@ -1,11 +1,17 @@
 import assert from 'node:assert/strict';
 import { summarizeUnplaced } from '../../../../src/reconcilers/instance/placement.ts';
-import type { Saying } from '../../../../src/api/conditions.ts';
+import type { ConditionText } from '../../../../src/api/conditions.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
 describe('reconcilers/instance/unplaced', () => {
-  const trouble: Saying = { status: 'Unknown', reason: 'ImageNotFound', message: 'no image' };
-  const cases: { name: string; before?: string; after?: string; unsettled?: Saying; want?: Saying }[] = [
+  const trouble: ConditionText = { status: 'Unknown', reason: 'ImageNotFound', message: 'no image' };
+  const cases: {
+    name: string;
+    before?: string;
+    after?: string;
+    unsettled?: ConditionText;
+    want?: ConditionText;
+  }[] = [
     {
       name: 'repeats what keeps it from being placed',
       unsettled: trouble,

@@ -4,7 +4,7 @@ import { rebalancingSettings } from '../../../../src/api/defaults.ts';
 import type { ClusterRebalancing } from '../../../../src/api/generated/cluster.ts';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import {
-  judgeHold,
+  evaluateHold,
   planRebalance,
   type RebalanceDeps,
 } from '../../../../src/reconcilers/maintenance/rebalance.ts';
@@ -104,10 +104,10 @@ describe('reconcilers/maintenance/rebalance', () => {
   });
 
   it('waits for the hold time, which a break and a round begin anew', () => {
-    assert.deepEqual(judgeHold(undefined, true, 5_000, 10), { isDue: false, sinceMs: 5_000 });
-    assert.deepEqual(judgeHold(5_000, true, 14_000, 10), { isDue: false, sinceMs: 5_000 });
-    assert.deepEqual(judgeHold(5_000, false, 15_000, 10), { isDue: false });
-    assert.deepEqual(judgeHold(5_000, true, 15_000, 10), { isDue: true });
+    assert.deepEqual(evaluateHold(undefined, true, 5_000, 10), { isDue: false, sinceMs: 5_000 });
+    assert.deepEqual(evaluateHold(5_000, true, 14_000, 10), { isDue: false, sinceMs: 5_000 });
+    assert.deepEqual(evaluateHold(5_000, false, 15_000, 10), { isDue: false });
+    assert.deepEqual(evaluateHold(5_000, true, 15_000, 10), { isDue: true });
   });
 
   it('looks past a member with hundreds that are too small to gain', () => {

@@ -5,18 +5,18 @@ import { buildMember, runStep } from '../../../support/build-objects.ts';
 
 describe('reconcilers/member/discards', () => {
   const cases = [
-    { name: 'keeps the wish while the host has the stray', strays: ['a', 'b'], wish: 'a,b', want: 'a,b' },
-    { name: 'takes back what is done, and no more', strays: ['b'], wish: 'a,b', want: 'b' },
-    { name: 'leaves nothing when all is done', strays: [], wish: 'a', want: undefined },
-    { name: 'adds nothing', strays: ['a'], wish: undefined, want: undefined },
+    { name: 'keeps the wish while the host has the stray', strays: ['a', 'b'], desired: 'a,b', want: 'a,b' },
+    { name: 'takes back what is done, and no more', strays: ['b'], desired: 'a,b', want: 'b' },
+    { name: 'leaves nothing when all is done', strays: [], desired: 'a', want: undefined },
+    { name: 'adds nothing', strays: ['a'], desired: undefined, want: undefined },
   ];
-  for (const { name, strays, wish, want } of cases) {
+  for (const { name, strays, desired, want } of cases) {
     it(name, async () => {
       const draft = buildMember('n1');
       const others = { note: 'mine' };
       draft.metadata.annotations = {
         ...others,
-        ...(wish === undefined ? {} : { [discardAnnotation]: wish }),
+        ...(desired === undefined ? {} : { [discardAnnotation]: desired }),
       };
       draft.status.strays = strays.map((id) => ({
         ...{ id, namespace: 'default', name: 'web' },

@@ -116,7 +116,7 @@ describe('reconcilers/member/removal', () => {
         },
         countMembers: () => members,
         countOtherVoters: () => otherVoters,
-        voidJoinTokens: (member: string) => {
+        revokeJoinTokens: (member: string) => {
           seen.push(`tokens of ${member}`);
           return Promise.resolve();
         },
@@ -142,7 +142,7 @@ describe('reconcilers/member/removal', () => {
         countMembers: () => 3,
       },
       countOtherVoters: () => ({ all: 2, online: 2 }),
-      ...{ voidJoinTokens: () => Promise.resolve(), removeFromDatabase: () => Promise.resolve() },
+      ...{ revokeJoinTokens: () => Promise.resolve(), removeFromDatabase: () => Promise.resolve() },
       async deleteInstance(key: string) {
         atOnce.now += 1;
         atOnce.most = Math.max(atOnce.most, atOnce.now);

@@ -5,7 +5,7 @@ import type { Network } from '../../../../src/api/generated/network.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
 import { Claims, claimsOfNetwork, claimsOfPort } from '../../../../src/reconcilers/network/claims.ts';
 import { portAllocation } from '../../../../src/reconcilers/network/port-allocation.ts';
-import { listPortWishes } from '../../../../src/reconcilers/network/port-wishes.ts';
+import { listDesiredPorts } from '../../../../src/reconcilers/network/desired-ports.ts';
 import { buildInstance, buildNetwork, runStep } from '../../../support/build-objects.ts';
 
 const node = { name: 'a', hwaddr: '0e:00:00:00:00:01', ipv4Address: '10.9.0.6', tunnelAddress: '10.20.3.7' };
@@ -18,14 +18,14 @@ function buildFabric(spec: Partial<Network['spec']> = {}, ipv4Address = '10.9.0.
   });
 }
 
-function wish(
+function desired(
   name: string,
   network: Network,
   nic: Partial<InstanceDeviceNic> = {},
   status: object = { member: 'a' },
 ) {
   const devices = new Map([['eth0', { type: 'nic', nic: { network: 'lan', ...nic } } as const]]);
-  return listPortWishes(
+  return listDesiredPorts(
     buildInstance(name, { uid: name, labels: { app: name }, status }),
     devices,
     () => network,
@@ -43,15 +43,15 @@ function openWorld(network = buildFabric()) {
       listSeenAddresses: () => seen,
     });
   const build = (name: string, nic: Partial<InstanceDeviceNic> = {}): Draft<NetworkPort> => ({
-    ...(wish(name, network, nic)[0] ?? assert.fail()),
+    ...(desired(name, network, nic)[0] ?? assert.fail()),
     status: {},
   });
   return { claims, allocate, build };
 }
 
-describe('reconcilers/network/port-wishes', () => {
+describe('reconcilers/network/desired-ports', () => {
   it('asks for a port with the labels of the instance, and the routes that are granted', () => {
-    const [port] = wish('web', buildFabric(), { ipv4Routes: ['198.18.0.1/24', '192.0.2.0/24'] });
+    const [port] = desired('web', buildFabric(), { ipv4Routes: ['198.18.0.1/24', '192.0.2.0/24'] });
     assert.deepEqual(
       [port?.metadata.labels, port?.spec.member, port?.spec.routes],
       [{ app: 'web' }, 'a', ['198.18.0.0/24']],
@@ -59,18 +59,18 @@ describe('reconcilers/network/port-wishes', () => {
   });
 
   const without = {
-    'on a bridge that each member has by itself': () => wish('web', buildNetwork('lan')),
-    'on a network of other namespaces': () => wish('web', buildFabric({ namespaces: ['red'] })),
-    'before it is placed': () => wish('web', buildFabric(), {}, {}),
+    'on a bridge that each member has by itself': () => desired('web', buildNetwork('lan')),
+    'on a network of other namespaces': () => desired('web', buildFabric({ namespaces: ['red'] })),
+    'before it is placed': () => desired('web', buildFabric(), {}, {}),
     'once it is being renamed': () =>
-      wish('web', buildFabric(), {}, { member: 'a', renamedTo: { name: 'www', uid: 'u' } }),
+      desired('web', buildFabric(), {}, { member: 'a', renamedTo: { name: 'www', uid: 'u' } }),
   };
   for (const [name, list] of Object.entries(without))
     it(`asks for none ${name}`, () => assert.deepEqual(list(), []));
 
   it('keeps it for one that is being renamed and still runs', () => {
     const status = { member: 'a', state: 'Stopping' as const, renamedTo: { name: 'www', uid: 'u' } };
-    assert.equal(wish('web', buildFabric(), {}, status).length, 1);
+    assert.equal(desired('web', buildFabric(), {}, status).length, 1);
   });
 });
 

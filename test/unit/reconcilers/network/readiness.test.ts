@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { NetworkStatusMember } from '../../../../src/api/generated/network.ts';
-import { judgeNetworks } from '../../../../src/cli/doctor/judge-networks.ts';
+import { evaluateNetworks } from '../../../../src/cli/doctor/evaluate-networks.ts';
 import { readiness } from '../../../../src/reconcilers/network/readiness.ts';
 import { neverAborted } from '../../../support/build-objects.ts';
 import { buildNetwork } from '../../../support/host/parent-lab.ts';
@@ -44,7 +44,7 @@ describe('reconcilers/network/readiness', () => {
       { address: '192.0.2.1', state: 'Established' as const },
       { address: '192.0.2.2', state: 'Failed' as const, message: 'it takes frr' },
     ];
-    const findings = judgeNetworks([lanWith([walled('m1'), { ...walled('m2'), bgpPeers }]), lanWith()]);
+    const findings = evaluateNetworks([lanWith([walled('m1'), { ...walled('m2'), bgpPeers }]), lanWith()]);
     assert.deepEqual(
       findings.map(({ message, help }) => [message, help]),
       [

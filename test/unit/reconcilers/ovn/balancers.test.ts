@@ -7,7 +7,7 @@ import { buildNetwork } from '../../../support/build-objects.ts';
 describe('reconcilers/ovn/balancers', () => {
   it('leaves out what one namespace has too much of, and nothing of another', () => {
     const targets = Array.from({ length: 100 }, (_, index) => ({
-      card: `${index}`,
+      nic: `${index}`,
       address: `10.1.0.${index}`,
     }));
     const forwards = ['a/1', 'a/2', 'a/3', 'a/4', 'a/5', 'a/6', 'b/1'].map((key): CompiledForward => ({

@@ -44,13 +44,13 @@ function render(
     }),
     buildNetwork('out', { spec: { type: 'physical', vlan: 7, uplink } }),
   ];
-  const card: NetworkPort = {
+  const nic: NetworkPort = {
     ...{ apiVersion: '', kind: '', metadata: { name: 'mv1', namespace: 'shop' } },
     spec: { network: 'net', instance: 'web', device: 'eth0', member: 'a', hwaddr, ...port },
     status: { hwaddr, ipv4Address: '10.1.0.5', ipv6Address: 'fd01::5', ...held },
   };
   const policy = {
-    groups: [{ name: 'g', cards: ['mv1', 'gone'], ingress, egress, problems: [] }],
+    groups: [{ name: 'g', nics: ['mv1', 'gone'], ingress, egress, problems: [] }],
     sets: new Map([['s', ['10.0.0.0/8', 'fd00::/8']]]),
     problems: [],
   };
@@ -59,7 +59,7 @@ function render(
         {
           key: 'shop/f',
           listenAddress: '192.0.2.80',
-          targets: [{ card: 'mv1', address: '10.1.0.5' }],
+          targets: [{ nic: 'mv1', address: '10.1.0.5' }],
           ...forward,
         },
       ]
@@ -69,7 +69,7 @@ function render(
       clusterId: 'c',
       listenAddresses: new Set<string>(),
       networks,
-      ports: [card],
+      ports: [nic],
       findLiveTarget: () => liveTarget,
       compileRules: () => ({ policy, forwards }),
     },
@@ -284,7 +284,7 @@ describe('reconcilers/ovn/render-cluster', () => {
         forward: {
           listenAddress: '2001:db8::80',
           ports: [tcp(80)],
-          targets: [{ card: 'mv1', address: 'fd01::5' }],
+          targets: [{ nic: 'mv1', address: 'fd01::5' }],
           healthCheck,
         },
       },

@@ -4,7 +4,7 @@ import type { Instance, InstancePlacement, InstanceSpec } from '../../../../src/
 import type { Member } from '../../../../src/api/generated/member.ts';
 import type { PlacementGroup } from '../../../../src/api/generated/placement-group.ts';
 import { hostnameLabel, zoneLabel } from '../../../../src/api/label-selector.ts';
-import type { PlaceWish } from '../../../../src/reconcilers/placement/place.ts';
+import type { PlacementRequest } from '../../../../src/reconcilers/placement/place.ts';
 import { buildImage, buildInstance, type Differences } from '../../../support/build-objects.ts';
 import { buildGroup, buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
@@ -20,7 +20,7 @@ interface Case {
   readonly settings?: ClusterPlacement;
   readonly image?: string;
   /** For any reason but `new` it is on a. */
-  readonly wish?: PlaceWish;
+  readonly desired?: PlacementRequest;
 }
 
 /** Between whom lots were drawn, and the message. */
@@ -33,7 +33,7 @@ function decide({
   group,
   settings,
   image,
-  wish = { reason: 'new' },
+  desired = { reason: 'new' },
 }: Case): readonly [string, string] {
   const world = createPlacementWorld(
     [
@@ -58,9 +58,12 @@ function decide({
   };
   for (const [index, member] of on.split('').entries())
     world.instances.put(buildInstance(`i${index}`, { ...alike, ...others, status: { member } }));
-  const instance = buildInstance('web', { ...alike, status: wish.reason === 'new' ? {} : { member: 'a' } });
+  const instance = buildInstance('web', {
+    ...alike,
+    status: desired.reason === 'new' ? {} : { member: 'a' },
+  });
   world.instances.put(instance);
-  const place = world.findPlace(instance, wish);
+  const place = world.findPlace(instance, desired);
   if (place.kind === 'none') return ['', `${place.reason}: ${place.message}`];
   const equals = place.passedOver?.find(({ reason }) => reason.includes('same score'))?.members ?? [];
   return [[place.member, ...equals].toSorted().join(''), place.message];
@@ -165,15 +168,15 @@ const cases: Record<string, readonly (readonly [name: string, given: Case, best:
     ['a score that fails', { on: 'cc', settings: { scores: rule('-9 / member.instanceCount') } }, 'c'],
   ],
   'somewhere else': [
-    ['than it is, or was sent', { to: { member: 'a' }, wish: evacuation }, 'bc', 'a is the source of the move'],
-    ['for balance, not at the cost of a permissive spread', { group: { policy: 'spread', rigor: 'permissive' }, on: 'b', wish: { reason: 'rebalance', among: ['b'] } }, '', 'b has more instances of placement group'],
-    ['nor of a permissive compact group', { group: { policy: 'compact', rigor: 'permissive' }, on: 'a', wish: { reason: 'rebalance' } }, ''],
-    ['but where it is spread as well', { group: { policy: 'spread', rigor: 'permissive' }, on: 'ab', wish: { reason: 'rebalance', among: ['b'] } }, 'b'],
-    ['among some', { wish: { reason: 'rebalance', among: ['a', 'c'] } }, 'c'],
-    ['not in its own way', { to: { antiAffinity: [byZone] }, on: 'c', wish: evacuation }, 'b'],
-    ['a compact group leaves together', { group: compact, on: 'aaa', wish: { ...evacuation, planned: new Map([['default/i0', 'c']]) } }, 'c'],
-    ['not beside one that is only planned to leave', { group: { policy: 'spread', rigor: 'strict' }, on: 'b', wish: { ...evacuation, planned: new Map([['default/i0', 'c']]) } }, ''],
-    ['a compact group is not torn apart', { group: compact, on: 'a', wish: { reason: 'rebalance' } }, ''],
+    ['than it is, or was sent', { to: { member: 'a' }, desired: evacuation }, 'bc', 'a is the source of the move'],
+    ['for balance, not at the cost of a permissive spread', { group: { policy: 'spread', rigor: 'permissive' }, on: 'b', desired: { reason: 'rebalance', among: ['b'] } }, '', 'b has more instances of placement group'],
+    ['nor of a permissive compact group', { group: { policy: 'compact', rigor: 'permissive' }, on: 'a', desired: { reason: 'rebalance' } }, ''],
+    ['but where it is spread as well', { group: { policy: 'spread', rigor: 'permissive' }, on: 'ab', desired: { reason: 'rebalance', among: ['b'] } }, 'b'],
+    ['among some', { desired: { reason: 'rebalance', among: ['a', 'c'] } }, 'c'],
+    ['not in its own way', { to: { antiAffinity: [byZone] }, on: 'c', desired: evacuation }, 'b'],
+    ['a compact group leaves together', { group: compact, on: 'aaa', desired: { ...evacuation, planned: new Map([['default/i0', 'c']]) } }, 'c'],
+    ['not beside one that is only planned to leave', { group: { policy: 'spread', rigor: 'strict' }, on: 'b', desired: { ...evacuation, planned: new Map([['default/i0', 'c']]) } }, ''],
+    ['a compact group is not torn apart', { group: compact, on: 'a', desired: { reason: 'rebalance' } }, ''],
   ],
 };
 

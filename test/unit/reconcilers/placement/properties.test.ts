@@ -66,7 +66,7 @@ function choose(scene: Scene, placed: Placed, guest: Guest): Host | undefined {
 }
 
 /** The rules once more, in the slow and obvious way. */
-function judge({ group }: Scene, placed: Placed, guest: Guest, host: Host) {
+function evaluate({ group }: Scene, placed: Placed, guest: Guest, host: Host) {
   const neighbours = placed.filter(([, other]) => other === host).map(([one]) => one);
   const placeOf = ({ name, domain }: Host): string => (group.scope === 'member' ? name : domain);
   const fellows = placed
@@ -105,7 +105,7 @@ describe('reconcilers/placement: properties', function () {
 
   it('never breaks what is strict, and refuses only when every member would', () => {
     checkEachDecision((scene, placed, guest, chosen) => {
-      const allowed = scene.hosts.filter((host) => judge(scene, placed, guest, host).isAllowed);
+      const allowed = scene.hosts.filter((host) => evaluate(scene, placed, guest, host).isAllowed);
       assert.ok(chosen === undefined ? allowed.length === 0 : allowed.includes(chosen));
     });
   });
@@ -114,10 +114,10 @@ describe('reconcilers/placement: properties', function () {
     checkEachDecision((scene, placed, guest, chosen) => {
       if (chosen === undefined) return;
       const allowed = scene.hosts
-        .map((host) => judge(scene, placed, guest, host))
+        .map((host) => evaluate(scene, placed, guest, host))
         .filter(({ isAllowed }) => isAllowed);
       assert.equal(
-        judge(scene, placed, guest, chosen).breach,
+        evaluate(scene, placed, guest, chosen).breach,
         Math.min(...allowed.map(({ breach }) => breach)),
       );
     });
@@ -130,7 +130,9 @@ describe('reconcilers/placement: properties', function () {
       const other = choose({ ...scene, hosts: [added, ...scene.hosts] }, placed, guest);
       if (other === chosen) return;
       assert.equal(other, added);
-      assert.ok(judge(scene, placed, guest, added).breach <= judge(scene, placed, guest, chosen).breach);
+      assert.ok(
+        evaluate(scene, placed, guest, added).breach <= evaluate(scene, placed, guest, chosen).breach,
+      );
     });
   });
 

@@ -11,7 +11,7 @@ import {
   neverAborted,
   runStep,
 } from '../../../support/build-objects.ts';
-import { buildForward, castCards } from '../../../support/policy/cast.ts';
+import { buildForward, castNics } from '../../../support/policy/cast.ts';
 
 type Spec = Partial<NetworkForward['spec']>;
 const grants = [
@@ -186,9 +186,9 @@ describe('reconcilers/policy/targets', () => {
       { instance: 'rival', address: '10.77.0.21', member: 'n1' },
     ];
     const one = forward('shop/m', { targets: [{ instanceSelector: {} }] }, { ...accepted, targets: told });
-    assert.deepEqual(compileForwards(net('lan'), [one], castCards())[0]?.targets, [
-      { card: 'web', address: '10.77.0.11' },
+    assert.deepEqual(compileForwards(net('lan'), [one], castNics())[0]?.targets, [
+      { nic: 'web', address: '10.77.0.11' },
     ]);
-    assert.deepEqual(compileForwards(net('lan', { grants: [] }), [one], castCards()), []);
+    assert.deepEqual(compileForwards(net('lan', { grants: [] }), [one], castNics()), []);
   });
 });

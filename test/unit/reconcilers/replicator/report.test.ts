@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { findDueMs, parseSchedule } from '../../../../src/api/formats/schedule.ts';
 import type { Replicator, ReplicatorStatus } from '../../../../src/api/generated/replicator.ts';
 import type { Transfer, TransferStatus } from '../../../../src/api/generated/transfer.ts';
-import { findOldestCopy, judgeLag, reportRun } from '../../../../src/reconcilers/replicator/report.ts';
+import { findOldestCopy, evaluateLag, reportRun } from '../../../../src/reconcilers/replicator/report.ts';
 import { buildCondition } from '../../../support/build-objects.ts';
 
 const at = (time: string): string => `2026-01-02T${time}:00Z`;
@@ -86,7 +86,7 @@ describe('reconcilers/replicator/report', () => {
     it(`says ${want} when ${name}`, () => {
       const replicator: Replicator = { ...done, spec: { cluster: 'b', ...spec }, status: {} };
       const transfers = times.map((time) => build({ copiedAt: time && at(time) }));
-      assert.equal(judgeLag(replicator, transfers, { nowMs: ms('09:30'), earlierDueMs }).reason, want);
+      assert.equal(evaluateLag(replicator, transfers, { nowMs: ms('09:30'), earlierDueMs }).reason, want);
     });
   }
 });

@@ -3,7 +3,7 @@ import type { Restriction } from '../../../../src/api/generated/restriction.ts';
 import { musterApiVersion as apiVersion } from '../../../../src/api/meta.ts';
 import { findRescue } from '../../../../src/reconcilers/healing/rescue.ts';
 import { planStandby } from '../../../../src/reconcilers/healing/standby.ts';
-import type { PlaceWish } from '../../../../src/reconcilers/placement/place.ts';
+import type { PlacementRequest } from '../../../../src/reconcilers/placement/place.ts';
 import { compliance } from '../../../../src/reconcilers/restriction/compliance.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
@@ -30,7 +30,7 @@ describe('reconcilers/restriction: cluster groups', () => {
     'evacuation',
     'healing',
     'rebalance',
-  ] satisfies PlaceWish['reason'][]) {
+  ] satisfies PlacementRequest['reason'][]) {
     it(`hold for ${reason}, also where a member is named`, () => {
       const web = buildInstance('web', reason === 'new' ? {} : { status });
       const chosen = findPlace(web, { reason });

@@ -5,11 +5,11 @@ import type { TransferSpec } from '../../../../src/api/generated/transfer.ts';
 import { carryInstance, carryMarks, carryVolume } from '../../../../src/reconcilers/transfer/carry-over.ts';
 import {
   isAtRest,
-  judgeExisting,
-  judgeOriginal,
+  evaluateExisting,
+  evaluateOriginal,
   listVolumesAlong,
   type Disk,
-} from '../../../../src/reconcilers/transfer/judge-plan.ts';
+} from '../../../../src/reconcilers/transfer/evaluate-plan.ts';
 import {
   createCopyNames,
   digestOf,
@@ -134,7 +134,7 @@ describe('reconcilers/transfer', () => {
   ];
   for (const [mode, original, want] of originals) {
     it(`judges the original ${original.metadata.name} of a ${mode ?? ''}: ${want.source}`, () => {
-      assert.match(judgeOriginal({ of, mode }, original, origin) ?? '', want);
+      assert.match(evaluateOriginal({ of, mode }, original, origin) ?? '', want);
     });
   }
 
@@ -153,7 +153,7 @@ describe('reconcilers/transfer', () => {
   ];
   for (const [mode, copy, want] of existing) {
     it(`judges what a ${mode ?? 'Copy'} finds there: ${want.source}`, () => {
-      assert.match(judgeExisting({ of, mode }, web(), copy) ?? '', want);
+      assert.match(evaluateExisting({ of, mode }, web(), copy) ?? '', want);
     });
   }
 

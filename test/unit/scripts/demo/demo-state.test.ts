@@ -33,8 +33,8 @@ const created = { members: [{ name: 'n1', state: 'Created' as const }] };
 
 describe('scripts/demo', () => {
   it('knows the objects of the demo by their manifests', async () => {
-    const folder = path.join(import.meta.dirname, '../../../../manifests/demo');
-    const { images, instances } = await readDemoObjects(folder);
+    const directory = path.join(import.meta.dirname, '../../../../manifests/demo');
+    const { images, instances } = await readDemoObjects(directory);
     assert.deepEqual([images, instances.toSorted()], [['busybox'], ['hello', 'web-1', 'web-2', 'web-3']]);
   });
 

@@ -9,11 +9,11 @@ import { findStaleModules, readKinds } from '../../../../scripts/generate/build-
 import { buildSchemas } from '../../../../scripts/generate/build-schemas.ts';
 import { root } from '../../../../scripts/root.ts';
 
-const folder = join(root, 'clients/schemas');
+const directory = join(root, 'clients/schemas');
 
 describe('clients/schemas', () => {
   const ajv = new Ajv({ strict: false, validateFormats: false });
-  for (const file of readdirSync(folder)) ajv.addSchema(read(join(folder, file)), file);
+  for (const file of readdirSync(directory)) ajv.addSchema(read(join(directory, file)), file);
 
   /** The problems that an editor underlines. */
   function findProblems(document: unknown): string[] {
@@ -25,7 +25,7 @@ describe('clients/schemas', () => {
 
   it('are what the definitions give', async () => {
     const schemas = buildSchemas(await readKinds(join(root, 'crds')));
-    assert.deepEqual(await findStaleModules(schemas, folder), []);
+    assert.deepEqual(await findStaleModules(schemas, directory), []);
   });
 
   for (const name of ['default', 'demo']) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { findFailures, judge } from '../../../../scripts/test/run-mocha.ts';
+import { findFailures, evaluate } from '../../../../scripts/test/run-mocha.ts';
 
 describe('scripts/test/run-mocha', () => {
   const cases = [
@@ -13,7 +13,7 @@ describe('scripts/test/run-mocha', () => {
   ];
   for (const { name, code, counts, want } of cases) {
     it(name, () => {
-      const { passed, failed } = judge(code, counts === undefined ? null : ['', ...counts.map(String)]);
+      const { passed, failed } = evaluate(code, counts === undefined ? null : ['', ...counts.map(String)]);
       assert.deepEqual([passed, failed], want);
     });
   }

@@ -1,12 +1,12 @@
 /** Where an application container has what its member lends it. Its /dev is new at each boot, and no part of its disk. */
-export const lentFolder = '/dev/.muster';
+export const lentDirectory = '/dev/.muster';
 
 /**
- * Runs inside the container: with `start` and its cards, with `plug` and one that comes later, and whenever the DHCP client of a card has news. That client
- * stays, so a lease is renewed without musterd. The first card that is told of a router or of name servers decides.
+ * Runs inside the container: with `start` and its NICs, with `plug` and one that comes later, and whenever the DHCP client of a NIC has news. That client
+ * stays, so a lease is renewed without musterd. The first NIC that is told of a router or of name servers decides.
  */
-export const networkScript = `#!${lentFolder}/busybox sh
-b=${lentFolder}/busybox
+export const networkScript = `#!${lentDirectory}/busybox sh
+b=${lentDirectory}/busybox
 
 # In an image the file may be a link to anywhere.
 put() { $b cat >"/etc/.$1.new" && $b mv -f "/etc/.$1.new" "/etc/$1"; }
@@ -19,16 +19,16 @@ put_hosts() {
 }
 
 is_first() {
-  $b ip link show dev "$($b cat "${lentFolder}/$1")" >/dev/null || echo "$interface" >"${lentFolder}/$1"
-  [ "$($b cat "${lentFolder}/$1")" = "$interface" ]
+  $b ip link show dev "$($b cat "${lentDirectory}/$1")" >/dev/null || echo "$interface" >"${lentDirectory}/$1"
+  [ "$($b cat "${lentDirectory}/$1")" = "$interface" ]
 }
 
 set_up() {
   # A routed card has been given its address.
   [ -z "$($b ip -4 -o addr show dev "$1")" ] || return 0
   # That of an earlier card with this name.
-  [ ! -e "${lentFolder}/dhcp-$1" ] || kill -9 "$($b cat "${lentFolder}/dhcp-$1")"
-  $b udhcpc -i "$1" -s "$0" -p "${lentFolder}/dhcp-$1" -b -t 5 -T 1 -A 5 -O search -O mtu </dev/null >/dev/null 2>&1
+  [ ! -e "${lentDirectory}/dhcp-$1" ] || kill -9 "$($b cat "${lentDirectory}/dhcp-$1")"
+  $b udhcpc -i "$1" -s "$0" -p "${lentDirectory}/dhcp-$1" -b -t 5 -T 1 -A 5 -O search -O mtu </dev/null >/dev/null 2>&1
   [ -n "$($b ip -4 -o addr show dev "$1")" ] || echo "muster: $1 has no address from DHCP yet"
 }
 

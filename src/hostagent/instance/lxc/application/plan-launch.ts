@@ -57,14 +57,14 @@ function refuse(problem: string): HostError {
 }
 
 /** What `native/muster-launch.c` reads. */
-export function formatOrders(launch: Launch, cards: readonly string[], volumes: readonly string[]): string {
+export function formatOrders(launch: Launch, nics: readonly string[], volumes: readonly string[]): string {
   const orders = [
     `u${launch.user}`,
     ...(launch.group === undefined ? [] : [`g${launch.group}`]),
     `d${launch.directory}`,
     ...Object.entries(launch.environment).map(([name, value]) => `e${name}=${value}`),
     ...launch.words.map((word) => `a${word}`),
-    ...cards.map((card) => `n${card}`),
+    ...nics.map((nic) => `n${nic}`),
     ...volumes.map((volume) => `v${volume}`),
   ];
   if (orders.some((order) => order.includes('\0'))) throw refuse('an argument contains a NUL character');

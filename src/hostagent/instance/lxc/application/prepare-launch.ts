@@ -11,7 +11,7 @@ import type { Attachment, Attachments } from '../../../device/driver.ts';
 import type { CommandRunner } from '../../../exec/command.ts';
 import { HostError, isHostError } from '../../../exec/host-error.ts';
 import type { InstanceSpec } from '../../driver.ts';
-import { lentFolder, networkScript } from './network-script.ts';
+import { lentDirectory, networkScript } from './network-script.ts';
 import { formatOrders, planLaunch, type Launch } from './plan-launch.ts';
 
 const launchProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-launch');
@@ -52,7 +52,7 @@ export async function prepareLaunch(
   { devices }: InstanceSpec,
   owner: number,
 ): Promise<Attachments> {
-  const cards = devices.flatMap((device) => (device.type === 'nic' ? device.name : []));
+  const nics = devices.flatMap((device) => (device.type === 'nic' ? device.name : []));
   const volumes = devices.flatMap((device) =>
     device.type === 'directory' && device.source === '.' && device.isShifted === true && !device.isReadOnly
       ? device.path
@@ -61,7 +61,7 @@ export async function prepareLaunch(
   const orders = join(directory, 'orders');
   await rm(orders, { recursive: true, force: true });
   await mkdir(orders);
-  const files = { launch: formatOrders(launch, cards, volumes), network: networkScript };
+  const files = { launch: formatOrders(launch, nics, volumes), network: networkScript };
   for (const [name, text] of Object.entries(files)) await writeFile(join(orders, name), text);
   for (const name of ['.', ...Object.keys(files)]) {
     await chmod(join(orders, name), 0o700);
@@ -72,7 +72,7 @@ export async function prepareLaunch(
     throw new HostError('NotSupported', `starting an application: this member has no busybox; ${advice}`);
   });
   const lend = (path: string, name: string): Attachment => ({
-    ...{ kind: 'directory', base: dirname(path), source: basename(path), target: join(lentFolder, name) },
+    ...{ kind: 'directory', base: dirname(path), source: basename(path), target: join(lentDirectory, name) },
     ...{ isReadOnly: true, isShifted: false },
   });
   return { application: [lend(launchProgram, 'launch'), lend(busybox, 'busybox'), lend(orders, 'orders')] };

@@ -7,7 +7,7 @@ import type { MachineStart } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { assignBays, portOf, usbController, type Bays } from './bays.ts';
 import { plugDrive, unplugDrive } from './plug-drive.ts';
-import { plugFolder, unplugFolder } from './plug-folder.ts';
+import { plugDirectory, unplugDirectory } from './plug-directory.ts';
 import { endHelper, isPlugged, removeDevice, startHelper, toQemuId, type Plugging } from './plugging.ts';
 
 /** Something of the member that a machine has. It is plugged in the same way before the first instruction and after it. */
@@ -47,7 +47,7 @@ export function unplugMemberDevice(
   signal: AbortSignal,
 ): Promise<void> {
   if (device.type === 'proxy') return endHelper(tools, device.id, signal);
-  if (device.type === 'directory') return unplugFolder(tools, device, signal);
+  if (device.type === 'directory') return unplugDirectory(tools, device, signal);
   return unplugDrive(tools, toQemuId(device.id), signal);
 }
 
@@ -65,7 +65,7 @@ function plug(tools: Plugging, device: MemberDevice, signal: AbortSignal): Promi
     case 'drive':
       return plugDrive(tools, { ...device, file: join(device.base, machineDiskFile) }, signal);
     case 'directory':
-      return plugFolder(tools, device, signal);
+      return plugDirectory(tools, device, signal);
     case 'node':
       if (device.kind === 'char') return plugUsb(tools, device, signal);
       return plugDrive(

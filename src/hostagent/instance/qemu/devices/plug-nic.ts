@@ -64,7 +64,7 @@ export async function replugCable(
   await monitor.ask('set_link', { name, up: true }, signal);
 }
 
-/** The guest has to let go of the card. It loses the network at once, whether it does or not. */
+/** The guest has to let go of the NIC. It loses the network at once, whether it does or not. */
 export async function unplugNic(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
   await dropTap(tools.monitor, id, signal);
   await tools.commands.run(portUndoCommand(tools.portsDirectory, id), signal);

@@ -39,7 +39,7 @@ export function describeMounts(devices: readonly DeviceSpec[], tries: number): s
 ${calls.join('')}`;
 }
 
-/** Has the agent mount and unmount folders. A guest that cannot or will not holds up nothing for long, and tells its console. */
+/** Has the agent mount and unmount directories. A guest that cannot or will not holds up nothing for long, and tells its console. */
 export class GuestMounts {
   readonly #clock: Clock;
   readonly #agent: GuestAgent;

@@ -35,7 +35,7 @@ export function toAddressLines(answer: unknown): string | undefined {
   return lines.slice(0, mostLines).join('\n');
 }
 
-/** What DHCP has lent to these cards, as lines of its file. A line changes each time that the guest asks. */
+/** What DHCP has lent to these NICs, as lines of its file. A line changes each time that the guest asks. */
 export async function readLeaseLines(
   networksDirectory: string,
   nics: readonly NicSpec[],

@@ -44,19 +44,19 @@ export async function writeConfigDrive(
   spec: InstanceSpec,
   signal: AbortSignal,
 ): Promise<string> {
-  const [folder, drive] = [join(home, 'config'), join(home, configDriveFile)];
+  const [directory, drive] = [join(home, 'config'), join(home, configDriveFile)];
   // A machine has no other way to learn its name.
   const cloudInit = spec.cloudInit ?? buildCloudSeed({ name: spec.hostname, uid: spec.uid }, {});
   const vendorData = joinParts([boothook, cloudInit['vendor-data']].filter((part) => part !== undefined));
-  await rm(folder, { recursive: true, force: true });
-  await mkdir(folder);
+  await rm(directory, { recursive: true, force: true });
+  await mkdir(directory);
   for (const [name, text] of Object.entries({
     ...cloudInit,
     'vendor-data': vendorData,
     'start-agent': startAgent,
     'mount-folders': describeMounts(spec.devices, 1),
   }))
-    await writeFile(join(folder, name), text);
+    await writeFile(join(directory, name), text);
   const args = [
     '-quiet',
     '-volid',
@@ -66,12 +66,12 @@ export async function writeConfigDrive(
     '-graft-points',
     '-output',
     drive,
-    folder,
+    directory,
     `agent=${agentProgram}`,
   ];
   await commands.run({ program: 'genisoimage', args }, signal);
-  await rm(folder, { recursive: true });
-  // For QEMU, in its jail. Nobody else gets into the folder.
+  await rm(directory, { recursive: true });
+  // For QEMU, in its jail. Nobody else gets into the directory.
   await chmod(drive, 0o644);
   return drive;
 }

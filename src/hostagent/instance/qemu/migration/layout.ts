@@ -4,7 +4,7 @@ import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import { mebibyte } from '../../../../base/sizes.ts';
 import { readText } from '../../../exec/read-text.ts';
 import type { InstanceSpec } from '../../driver.ts';
-import { liveRoom } from '../../backend/machine-changes.ts';
+import { hotplugLimits } from '../../backend/machine-changes.ts';
 import { readDiskBytes } from '../change-machine.ts';
 import { nicsOf, sizeOf, type Slots } from '../machine-shape.ts';
 import type { MachineState } from '../machine-state.ts';
@@ -94,7 +94,7 @@ export function parseLayout(text: string): Layout | undefined {
     (cpuModel === undefined || isWord(cpuModel)) &&
     isList(features, 1_000, isWord) &&
     isList(slots, mostMachineNics, isWord) &&
-    isList(addedMib, liveRoom.memorySlots, isCount) &&
+    isList(addedMib, hotplugLimits.memorySlots, isCount) &&
     isCount(diskBytes);
   return isWhole
     ? { uid, hardware, features, slots, addedMib, diskBytes, ...(cpuModel === undefined ? {} : { cpuModel }) }

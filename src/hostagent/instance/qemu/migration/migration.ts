@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { sayBytes } from '../../../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../../../api/formats/quantity.ts';
 import { isJsonObject } from '../../../../base/json-object.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import type { MachineTools } from '../machine-tools.ts';
@@ -57,7 +57,7 @@ export async function readMigration(
   if (status === 'failed' || status === 'cancelled')
     throw new HostError('CommandFailed', `copying the memory: ${String(why).slice(0, 500)}`);
   if (!isJsonObject(ram)) return { status, progress: 'starting the memory copy' };
-  const left = `${sayBytes(Number(ram['remaining']))} of memory left in round ${Number(ram['dirty-sync-count'])}`;
+  const left = `${humanizeBytes(Number(ram['remaining']))} of memory left in round ${Number(ram['dirty-sync-count'])}`;
   return {
     status,
     progress: slowed === undefined ? left : `${left}, guest throttled by ${Number(slowed)}%`,

@@ -19,7 +19,7 @@ const lastMs = 30_000;
 export async function receiveMachine(
   tools: MachineTools,
   spec: InstanceSpec,
-  { open, tell, foreignIds }: LiveSource,
+  { open, report, foreignIds }: LiveSource,
   parent: AbortSignal,
 ): Promise<Required<MachineState>> {
   const { clock, commands, monitor } = tools;
@@ -39,7 +39,7 @@ export async function receiveMachine(
   streams.disk.pipe(answers);
   for await (const { kind, bytes } of frames) {
     if (kind === 'disk' || kind === 'memory') await write(streams[kind], kind, bytes);
-    else tell(bytes.toString());
+    else report(bytes.toString());
   }
   streams.memory.end();
   using deadline = createDeadline(clock, lastMs, 'loading the memory', signal);
@@ -58,16 +58,16 @@ async function checkLayout(
   foreignIds: ReadonlyMap<string, string> | undefined,
 ): Promise<Layout> {
   const layout = parseLayout(first?.bytes.toString() ?? '');
-  // The guest sees no id, only the slot in which a card is.
+  // The guest sees no id, only the slot in which a NIC is.
   const devices = spec.devices.map((one) => ({ ...one, id: foreignIds?.get(one.id) ?? one.id }));
   const ownIds = new Map([...(foreignIds ?? [])].map(([own, foreign]) => [foreign, own]));
   const misfit = layout && findMisfit(layout, { ...spec, devices }, await readFeatures(tools));
   if (layout !== undefined && misfit === undefined)
     return { ...layout, slots: layout.slots.map((id) => ownIds.get(id) ?? id) };
-  const wish = foreignIds === undefined ? 'migration.stateful' : '--live';
+  const desired = foreignIds === undefined ? 'migration.stateful' : '--live';
   throw new HostError(
     'NotSupported',
-    `${misfit ?? 'the source has not described the VM'}; without ${wish} it moves by a restart`,
+    `${misfit ?? 'the source has not described the VM'}; without ${desired} it moves by a restart`,
   );
 }
 

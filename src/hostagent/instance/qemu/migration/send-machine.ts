@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
-import { sayBytes } from '../../../../api/formats/quantity.ts';
+import { humanizeBytes } from '../../../../api/formats/quantity.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import { orAborted } from '../../../../base/or-aborted.ts';
 import { HostError } from '../../../exec/host-error.ts';
-import type { Tell } from '../../../jobs.ts';
+import type { ReportProgress } from '../../../jobs.ts';
 import type { LiveTarget } from '../../driver.ts';
 import { ignoreRefusal } from '../change-machine.ts';
 import type { MachineState } from '../machine-state.ts';
@@ -17,7 +17,7 @@ import { SpeedLimit } from './speed-limit.ts';
 
 const longestMs = 12 * 3_600_000;
 const tidyMs = 30_000;
-const tellEveryMs = 1_000;
+const reportEveryMs = 1_000;
 // What the mirror may have under way. A pause begins by waiting for it.
 const mirrorBytes = 4 * 1024 ** 2;
 const pausing = 'it was paused, as migration.maxPauseMilliseconds requires';
@@ -76,8 +76,8 @@ async function send(
     }
   };
   let toldMs = -Infinity;
-  const tell: Tell = (text) => {
-    if (clock.monotonicMs() - toldMs < tellEveryMs || frames.writableNeedDrain) return;
+  const report: ReportProgress = (text) => {
+    if (clock.monotonicMs() - toldMs < reportEveryMs || frames.writableNeedDrain) return;
     toldMs = clock.monotonicMs();
     say('progress', text);
   };
@@ -114,7 +114,7 @@ async function send(
     },
     signal,
   );
-  await awaitMirror(tools, 'ready', signal, tell);
+  await awaitMirror(tools, 'ready', signal, report);
 
   // Modules and huge pages cannot have the size that `sizeMainMemory` needs.
   const isEven = layout.addedMib.length > 0 || run.start.spec.machine?.hasHugePages === true;
@@ -126,7 +126,7 @@ async function send(
   const memory = await beginSending(tools, true, signal);
   const passed = pass('memory', memory);
   passed.catch(() => undefined); // heard below
-  const dueMs = (await awaitPause(tools, limits.pauseMs, tell, signal)) + limits.pauseMs;
+  const dueMs = (await awaitPause(tools, limits.pauseMs, report, signal)) + limits.pauseMs;
   speed.lift();
   using pause = createDeadline(clock, Math.max(0, Math.round(dueMs - clock.monotonicMs())), pausing, signal);
   await orAborted(Promise.all([passed, switchOver(tools, pause.signal)]), pause.signal);
@@ -137,7 +137,7 @@ async function send(
 async function awaitPause(
   tools: MachineTools,
   mostMs: number,
-  tell: Tell,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<number> {
   for (;;) {
@@ -147,7 +147,7 @@ async function awaitPause(
     await tools.clock.sleep(lookMs, signal);
     const { status, progress } = await readMigration(tools, deadline.signal);
     if (status === 'pre-switchover') return ranMs;
-    tell(progress);
+    report(progress);
   }
 }
 
@@ -166,7 +166,7 @@ async function awaitMirror(
   { clock, monitor }: MachineTools,
   wanted: 'concluded' | 'ready',
   signal: AbortSignal,
-  tell?: Tell,
+  report?: ReportProgress,
 ): Promise<void> {
   for (;;) {
     const [{ status, error, len, offset } = { error: 'the job is gone' }] = await monitor.list(
@@ -177,7 +177,7 @@ async function awaitMirror(
     if (typeof error === 'string')
       throw new HostError('CommandFailed', `copying the disk: ${error.slice(0, 500)}`);
     if (status === wanted) return;
-    tell?.(`${sayBytes(Number(len) - Number(offset))} of the disk left`);
+    report?.(`${humanizeBytes(Number(len) - Number(offset))} of the disk left`);
     await clock.sleep(lookMs, signal);
   }
 }

@@ -7,7 +7,7 @@ import type { CommandRunner } from '../../../exec/command.ts';
 import { readText } from '../../../exec/read-text.ts';
 import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
 import type { NetworkRef, NetworkSpec } from '../../driver.ts';
-import type { CardOwner, LocalCard, NetworkPolicies, PlanPolicies } from '../../policies.ts';
+import type { NicOwner, LocalNic, NetworkPolicies, PlanPolicies } from '../../policies.ts';
 import type { AddressBook } from '../address-book.ts';
 import { loadRules } from '../../nft-table.ts';
 import { allowHairpins, forgetFlows, hideBridged, showBridged, type Flow } from './bridge-switches.ts';
@@ -20,21 +20,21 @@ import {
   type PolicyTables,
 } from './policy-tables.ts';
 
-type NotedCard = CardOwner & Pick<LocalCard, 'routes'>;
+type NotedNic = NicOwner & Pick<LocalNic, 'routes'>;
 
 interface Memory {
-  readonly cards: Readonly<Record<string, NotedCard>>;
+  readonly cards: Readonly<Record<string, NotedNic>>;
   readonly flows: readonly Flow[];
 }
 
 /**
  * The ACLs and forwards of one bridge. A file is there as long as rules may be: a bridge without it costs no program. It
- * says whose each card is, so that one stays guarded while it has its interface, whatever the API or this process knows.
+ * says whose each NIC is, so that one stays guarded while it has its interface, whatever the API or this process knows.
  */
 export class BridgePolicies {
   readonly #commands: CommandRunner;
   readonly #path: string;
-  readonly #cards = new Map<string, NotedCard>();
+  readonly #nics = new Map<string, NotedNic>();
   readonly #turns = new Turns();
   #last: ((signal: AbortSignal) => Promise<void>) | undefined;
   #written = '';
@@ -45,12 +45,12 @@ export class BridgePolicies {
     this.#path = join(directory, 'policies.json');
   }
 
-  note(id: string, owner: CardOwner | undefined, routes = this.#cards.get(id)?.routes ?? []): void {
-    if (owner !== undefined) this.#cards.set(id, { ...owner, routes });
+  note(id: string, owner: NicOwner | undefined, routes = this.#nics.get(id)?.routes ?? []): void {
+    if (owner !== undefined) this.#nics.set(id, { ...owner, routes });
   }
 
   forget(id: string): void {
-    this.#cards.delete(id);
+    this.#nics.delete(id);
   }
 
   /** Asks for the plan when it is its turn: a later call never puts older rules. */
@@ -63,15 +63,15 @@ export class BridgePolicies {
     this.#last = (later) => this.put(network, book, plan, later);
     return this.#turns.take('', signal, async () => {
       await this.#recall();
-      const cards = this.#listCards(book);
-      const policies = plan(cards);
+      const nics = this.#listNics(book);
+      const policies = plan(nics);
       await (policies === undefined
         ? this.#clear(network, signal)
-        : this.#enforce(network, cards, policies, signal));
+        : this.#enforce(network, nics, policies, signal));
     });
   }
 
-  /** For the cards of now. Before the first `put` the network's pass is still to come. */
+  /** For the NICs of now. Before the first `put` the network's pass is still to come. */
   async putAgain(signal: AbortSignal): Promise<void> {
     await this.#last?.(signal);
   }
@@ -81,30 +81,30 @@ export class BridgePolicies {
     return this.#turns.take('', signal, async () => {
       await this.#recall();
       await this.#clear(network, signal);
-      this.#cards.clear();
+      this.#nics.clear();
     });
   }
 
   readonly #recall = readOnce(async () => {
     this.#written = await readText(this.#path);
-    const { cards = {}, flows = [] } = parseMemory(this.#written);
-    for (const [id, card] of Object.entries(cards)) if (!this.#cards.has(id)) this.#cards.set(id, card);
+    const { cards: nics = {}, flows = [] } = parseMemory(this.#written);
+    for (const [id, nic] of Object.entries(nics)) if (!this.#nics.has(id)) this.#nics.set(id, nic);
     this.#flows = flows;
   });
 
-  #listCards(book: Pick<AddressBook, 'get'>): readonly LocalCard[] {
-    return [...this.#cards.keys()].toSorted().flatMap((id) => {
-      const [card, seat] = [this.#cards.get(id), book.get(id)];
-      if (card === undefined || seat === undefined) return [];
+  #listNics(book: Pick<AddressBook, 'get'>): readonly LocalNic[] {
+    return [...this.#nics.keys()].toSorted().flatMap((id) => {
+      const [nic, seat] = [this.#nics.get(id), book.get(id)];
+      if (nic === undefined || seat === undefined) return [];
       const { hwaddr, ipv4Address, ipv6Addresses } = seat;
       const addresses = [...(ipv4Address === undefined ? [] : [ipv4Address]), ...ipv6Addresses];
-      return { ...card, id, hwaddr, addresses, otherAddresses: [linkLocalAddress(hwaddr), ...card.routes] };
+      return { ...nic, id, hwaddr, addresses, otherAddresses: [linkLocalAddress(hwaddr), ...nic.routes] };
     });
   }
 
   async #enforce(
     network: NetworkSpec,
-    cards: readonly LocalCard[],
+    nics: readonly LocalNic[],
     policies: NetworkPolicies,
     signal: AbortSignal,
   ): Promise<void> {
@@ -112,9 +112,9 @@ export class BridgePolicies {
     const flows = forwards.flatMap(({ listenAddress: listen, targets }) =>
       targets.map(({ address }) => ({ listen, target: address })),
     );
-    const seated = new Set(cards.map(({ id }) => id));
+    const seated = new Set(nics.map(({ id }) => id));
     const text = JSON.stringify({
-      cards: Object.fromEntries([...this.#cards].filter(([id]) => seated.has(id))),
+      cards: Object.fromEntries([...this.#nics].filter(([id]) => seated.has(id))),
       flows,
     } satisfies Memory);
     // The first has to be there before any rule is. Later a full disk must not keep a rule from coming into force.
@@ -123,8 +123,8 @@ export class BridgePolicies {
     const [shown] = await Promise.allSettled(
       acls.groups.length === 0 ? [] : [showBridged(this.#commands, network.interface, signal)],
     );
-    await this.#load(network, renderPolicyTables(network, cards, policies), signal);
-    const targets = new Set(forwards.flatMap((forward) => forward.targets.map(({ card }) => card)));
+    await this.#load(network, renderPolicyTables(network, nics, policies), signal);
+    const targets = new Set(forwards.flatMap((forward) => forward.targets.map(({ nic }) => nic)));
     await allowHairpins(
       this.#commands,
       [...seated].filter((id) => targets.has(id)),
@@ -163,6 +163,6 @@ function parseMemory(text: string): Partial<Memory> {
   try {
     return (JSON.parse(text) as Memory | null) ?? {}; // written above
   } catch {
-    return {}; // none, or damaged: the network's next pass tells of all cards that the API knows
+    return {}; // none, or damaged: the network's next pass tells of all NICs that the API knows
   }
 }

@@ -1,6 +1,6 @@
 import type { NetworkSpec } from '../../driver.ts';
 import { digestChainPrefix } from '../../nft-table.ts';
-import type { LocalCard, NetworkPolicies } from '../../policies.ts';
+import type { LocalNic, NetworkPolicies } from '../../policies.ts';
 import { firewallTable } from '../firewall.ts';
 import { digestOf } from '../render-bridge.ts';
 import type { Chains } from '../../nft-words.ts';
@@ -33,14 +33,14 @@ function policyTable(networkInterface: string): string {
 
 export function renderPolicyTables(
   network: NetworkSpec,
-  cards: readonly LocalCard[],
+  nics: readonly LocalNic[],
   policies: NetworkPolicies,
 ): PolicyTables {
   const forwards = renderForwards(network, policies);
   if (policies.acls.groups.length === 0)
     return { ...noTables, inet: sign({ chains: forwards, sets: new Map() }) };
   const { chains, sets } = renderTiers(network, policies.acls);
-  const { bridge, inet } = renderAclHooks(network, cards, policies);
+  const { bridge, inet } = renderAclHooks(network, nics, policies);
   return {
     bridge: sign({ chains: bridge, sets: new Map() }),
     inet: sign({ chains: { ...chains, ...inet, ...forwards }, sets }),

@@ -1,11 +1,11 @@
-import type { CardGroup, Direction } from '../../../../api/policy/compiled-policy.ts';
+import type { NicGroup, Direction } from '../../../../api/policy/compiled-policy.ts';
 import { canonicalSubnet } from '../../../../base/net/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
-import type { LocalCard, NetworkPolicies } from '../../policies.ts';
+import type { LocalNic, NetworkPolicies } from '../../policies.ts';
 import { families, familyOf, hook, matchPorts, ofFamily, ruleFor, type Chains } from '../../nft-words.ts';
 import { groupChain } from './render-tiers.ts';
 
-interface Guarded extends LocalCard {
+interface Guarded extends LocalNic {
   readonly chain: string;
   readonly mark: number;
 }
@@ -31,22 +31,22 @@ const answers = ['ct state related', 'ct state established ct direction reply'];
  */
 export function renderAclHooks(
   bridge: Bridge,
-  cards: readonly LocalCard[],
+  nics: readonly LocalNic[],
   policies: NetworkPolicies,
 ): Readonly<Record<'bridge' | 'inet', Chains>> {
   const [receivers, senders] = [
-    listGuarded(cards, policies.acls.groups, 'ingress'),
-    listGuarded(cards, policies.acls.groups, 'egress'),
+    listGuarded(nics, policies.acls.groups, 'ingress'),
+    listGuarded(nics, policies.acls.groups, 'egress'),
   ];
   return {
     bridge: renderPorts(receivers, senders),
-    inet: { ...renderEntries(bridge, senders), ...renderReceivers(cards, receivers, policies) },
+    inet: { ...renderEntries(bridge, senders), ...renderReceivers(nics, receivers, policies) },
   };
 }
 
-function listGuarded(cards: readonly LocalCard[], groups: readonly CardGroup[], direction: Direction) {
+function listGuarded(nics: readonly LocalNic[], groups: readonly NicGroup[], direction: Direction) {
   const marks = new Set([unjudged]);
-  const byId = new Map(cards.map((card) => [card.id, card]));
+  const byId = new Map(nics.map((nic) => [nic.id, nic]));
   return groups.flatMap((group): readonly Guarded[] => {
     if (group[direction].length === 0) return [];
     // By its name, so that a frame that is on its way during an update is not taken for another group's.
@@ -54,12 +54,12 @@ function listGuarded(cards: readonly LocalCard[], groups: readonly CardGroup[], 
     while (marks.has(mark)) mark = unjudged + ((mark + 1) % 0x1_00_00_00);
     marks.add(mark);
     const chain = groupChain(group.name, direction);
-    return group.cards.flatMap((id) => byId.get(id) ?? []).map((card) => ({ ...card, chain, mark }));
+    return group.nics.flatMap((id) => byId.get(id) ?? []).map((nic) => ({ ...nic, chain, mark }));
   });
 }
 
 function renderPorts(receivers: readonly Guarded[], senders: readonly Guarded[]): Chains {
-  const ids = (some: readonly LocalCard[]) => some.map(({ id }) => `"${id}"`);
+  const ids = (some: readonly LocalNic[]) => some.map(({ id }) => `"${id}"`);
   const hwaddrs = (some: readonly Guarded[]) => some.map(({ id, hwaddr }) => `"${id}" . ${hwaddr}`);
   const plain = 'ether type { ip, ip6 }';
   return {
@@ -88,7 +88,7 @@ function renderPorts(receivers: readonly Guarded[], senders: readonly Guarded[])
         (map) => `meta mark set oifname map ${map}`,
       ),
       'ether daddr & 01:00:00:00:00:00 == 01:00:00:00:00:00 accept',
-      // What is flooded in search of another card must not be rejected in that one's name.
+      // What is flooded in search of another NIC must not be rejected in that one's name.
       ...ruleFor(hwaddrs(receivers), (set) => `oifname . ether daddr ${set} accept`),
       'drop',
     ],
@@ -96,7 +96,7 @@ function renderPorts(receivers: readonly Guarded[], senders: readonly Guarded[])
       hook('filter', 'output', -150),
       ...ruleFor(ids(receivers), (set) => `oifname ${set} goto routed`),
     ],
-    // The host judges what it sends by the address: so that has to be the card's.
+    // The host judges what it sends by the address: so that has to be the NIC's.
     routed: [...renderRouted(receivers), 'drop'],
     // Nobody has judged it, as when br_netfilter was switched off.
     postrouting: [hook('filter', 'postrouting', -150), `${isUnjudged} drop`],
@@ -108,8 +108,8 @@ function renderRouted(receivers: readonly Guarded[]): readonly string[] {
     ...['ether type arp', ...ofTheLink, ...leaseOffers].map((match) => `${match} accept`),
     ...families.flatMap((family) =>
       ruleFor(
-        receivers.flatMap((card) =>
-          ofFamily(family, singleAddresses(card)).map((one) => `"${card.id}" . ${one}`),
+        receivers.flatMap((nic) =>
+          ofFamily(family, singleAddresses(nic)).map((one) => `"${nic.id}" . ${one}`),
         ),
         (set) => `oifname . ${family} daddr ${set} accept`,
       ),
@@ -165,28 +165,28 @@ function renderEntries({ interface: name, ipv4, ipv6 }: Bridge, senders: readonl
 }
 
 /**
- * The member that forwards a connection to another's card gives it its own address. So it judges it too, while it still
- * knows the client, and the card's member takes its word.
+ * The member that forwards a connection to another's NIC gives it its own address. So it judges it too, while it still
+ * knows the client, and the NIC's member takes its word.
  */
 function renderReceivers(
-  cards: readonly LocalCard[],
+  nics: readonly LocalNic[],
   receivers: readonly Guarded[],
   { acls, forwards, memberAddresses }: NetworkPolicies,
 ): Chains {
-  const local = new Set(cards.map(({ id }) => id));
+  const local = new Set(nics.map(({ id }) => id));
   const guarding = acls.groups.filter(({ ingress }) => ingress.length > 0);
   const chainOf = new Map(
-    guarding.flatMap(({ name, cards: ids }) => ids.map((id) => [id, groupChain(name, 'ingress')])),
+    guarding.flatMap(({ name, nics: ids }) => ids.map((id) => [id, groupChain(name, 'ingress')])),
   );
   const targets = forwards.flatMap(({ targets: all, ports }) =>
-    all.filter(({ card }) => chainOf.has(card)).map((target) => ({ ...target, ports })),
+    all.filter(({ nic }) => chainOf.has(nic)).map((target) => ({ ...target, ports })),
   );
   const chainAt = new Map([
-    ...targets.map(({ address, card }) => [address, chainOf.get(card) ?? ''] as const),
-    ...receivers.flatMap((card) => singleAddresses(card).map((address) => [address, card.chain] as const)),
+    ...targets.map(({ address, nic }) => [address, chainOf.get(nic) ?? ''] as const),
+    ...receivers.flatMap((nic) => singleAddresses(nic).map((address) => [address, nic.chain] as const)),
   ]);
   const judged = targets
-    .filter(({ card }) => local.has(card))
+    .filter(({ nic }) => local.has(nic))
     .flatMap(({ address, ports }) => {
       const family = familyOf(address);
       const services = ports?.map(({ protocol, first, last, targetPort }) =>
@@ -226,6 +226,6 @@ function renderReceivers(
   };
 }
 
-function singleAddresses({ addresses, otherAddresses, routes }: LocalCard): readonly string[] {
+function singleAddresses({ addresses, otherAddresses, routes }: LocalNic): readonly string[] {
   return [...addresses, ...otherAddresses.filter((address) => !routes.includes(address))];
 }

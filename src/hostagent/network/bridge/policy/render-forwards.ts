@@ -7,14 +7,14 @@ import { familyOf, hook, matchPorts, ruleFor, type Chains } from '../../nft-word
 /** A target sees its client's address, unless the answer would then not come back by this member. */
 export function renderForwards(
   { ipv4, ipv6 }: Pick<NetworkSpec, 'ipv4' | 'ipv6'>,
-  { farCards, forwards }: NetworkPolicies,
+  { farNics, forwards }: NetworkPolicies,
 ): Chains {
   if (forwards.length === 0) return {};
   const masquerades = forwards.flatMap(({ listenAddress, targets }) => {
     const family = familyOf(listenAddress);
     const subnet = (family === 'ip' ? ipv4 : ipv6)?.address;
     const ours = `meta protocol ${family} ct original ${family} daddr ${listenAddress}`;
-    const far = targets.filter(({ card }) => farCards.has(card)).map(({ address }) => address);
+    const far = targets.filter(({ nic }) => farNics.has(nic)).map(({ address }) => address);
     return [
       ...(subnet === undefined ? [] : [`${ours} ${family} saddr ${canonicalSubnet(subnet)} masquerade`]),
       ...ruleFor(far, (set) => `${ours} ${family} daddr ${set} masquerade`),

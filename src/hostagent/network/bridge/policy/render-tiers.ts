@@ -17,7 +17,7 @@ export interface RenderedTiers {
 const verdicts = { Allow: 'return', Drop: 'drop', Reject: 'goto refuse' } as const;
 const longestLogPrefix = 125;
 
-/** The chain that returns if the cards of the group may have the packet. */
+/** The chain that returns if the NICs of the group may have the packet. */
 export function groupChain(group: string, direction: Direction): string {
   return `${direction}_${group}`;
 }

@@ -8,7 +8,7 @@ export function locateInCephfs(name: string, settings: Settings): string {
   return settings?.path ?? `/${name}`;
 }
 
-/** The program that serves this folder of the file system, with all arguments but the place where it is mounted. */
+/** The program that serves this directory of the file system, with all arguments but the place where it is mounted. */
 function describeClient(settings: Settings, root: string): readonly string[] {
   return [
     ...[
@@ -25,7 +25,7 @@ function describeClient(settings: Settings, root: string): readonly string[] {
   ];
 }
 
-/** The same, with snapshots in a folder whose name nobody can say: those of a tenant would escape its quota. */
+/** The same, with snapshots in a directory whose name nobody can say: those of a tenant would escape its quota. */
 export function describeCephFuse(settings: Settings, root: string): readonly string[] {
   return [...describeClient(settings, root), '--client_snapdir=/'];
 }

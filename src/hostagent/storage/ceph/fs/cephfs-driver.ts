@@ -14,7 +14,7 @@ import { createPoolMounts } from './pool-mounts.ts';
 const brokenMount = /[Tt]ransport endpoint|connection abort/;
 const missing = { exists: false, volumes: [], snapshots: [], images: [], hasLeftovers: false };
 
-/** A pool of folders that every member has mounted. That is for managing them: each instance has a mount of its own. */
+/** A pool of directories that every member has mounted. That is for managing them: each instance has a mount of its own. */
 export function createCephfsDriver({ directory, ...deps }: Omit<MountedTools, 'fileSystems'>): StorageDriver {
   const files = adaptFiles(deps.files);
   const tools = { ...deps, files, trees: createCephfsTrees(files) };
@@ -41,12 +41,13 @@ export function createCephfsDriver({ directory, ...deps }: Omit<MountedTools, 'f
         );
       return sendTree(tools, mounted(pool), sending, signal);
     },
-    receive: (pool, reception, signal, tell) => receiveTree(tools, mounted(pool), reception, signal, tell),
-    async apply(pool, step, signal, tell) {
+    receive: (pool, reception, signal, report) =>
+      receiveTree(tools, mounted(pool), reception, signal, report),
+    async apply(pool, step, signal, report) {
       if (['createPool', 'deletePool', 'openPool'].includes(step.action)) await mount(pool, signal);
       await withRevert((revert) => {
         if (step.action === 'createPool') revert.add(() => unmount(pool, signal));
-        return volumes.apply(mounted(pool), step, signal, tell);
+        return volumes.apply(mounted(pool), step, signal, report);
       });
       if (step.action === 'renameVolume')
         await relinkSnapshots(files, volumesOf(mounted(pool)), step.to, signal);

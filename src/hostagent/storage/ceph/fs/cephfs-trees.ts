@@ -10,7 +10,7 @@ const answerMs = 90_000;
 const pageBytes = 4096;
 const objectBytes = 4 * 1024 ** 2;
 
-// CephFS keeps a snapshot inside its folder. A link beside the volume stands for it, and comes first, so that none is forgotten.
+// CephFS keeps a snapshot inside its directory. A link beside the volume stands for it, and comes first, so that none is forgotten.
 const snapshotScript = `
 cd -- "$1" && ln -sT -- "$3" "$2" && chown -h -- "$4:$4" "$2" && exec mkdir -- "$3"
 `;
@@ -35,7 +35,7 @@ fi
 exec rm -rf --one-file-system -- "$1"
 `;
 
-// The volume's own folder stays, with the snapshots in it. Nothing is renamed across the edge of a quota, which is set again later.
+// The volume's own directory stays, with the snapshots in it. Nothing is renamed across the edge of a quota, which is set again later.
 const exchangeScript = `
 setfattr -n ceph.quota.max_bytes -v 0 -- "$2" || exit
 # A draft is deleted after a failure, so the former files go there last.
@@ -66,31 +66,32 @@ export function createCephfsTrees(files: PoolFiles): Trees {
     areCopiedAtOnce: false,
     areShared: true,
     rootOf: () => 0,
-    async make(folder, signal) {
-      await files.run('mkdir', ['--mode=700', '--', folder], signal);
+    async make(directory, signal) {
+      await files.run('mkdir', ['--mode=700', '--', directory], signal);
     },
-    copy(from, folder, { base }, signal) {
-      const snapshot = parseSnapshot(basename(folder))?.snapshot;
+    copy(from, directory, { base }, signal) {
+      const snapshot = parseSnapshot(basename(directory))?.snapshot;
       if (snapshot === undefined)
-        return run(copyScript, [from, folder, locateWithSnapshots(dirname(from))], signal);
+        return run(copyScript, [from, directory, locateWithSnapshots(dirname(from))], signal);
       return run(
         snapshotScript,
         [
-          dirname(folder),
-          folder,
+          dirname(directory),
+          directory,
           join(findWayToSnapshots(dirname(from)), basename(from), `.snap/at-${snapshot}`),
           `${base}`,
         ],
         signal,
       );
     },
-    async limit(folder, sizeBytes, signal) {
+    async limit(directory, sizeBytes, signal) {
       // To Ceph 0 is no limit, and it takes only whole pages, or from 4 MiB on whole objects.
       const stepBytes = (sizeBytes ?? 0) < objectBytes ? pageBytes : objectBytes;
       const bytes = sizeBytes === undefined ? 0 : Math.max(1, Math.ceil(sizeBytes / stepBytes)) * stepBytes;
-      await files.run('setfattr', ['-n', 'ceph.quota.max_bytes', '-v', `${bytes}`, '--', folder], signal);
+      await files.run('setfattr', ['-n', 'ceph.quota.max_bytes', '-v', `${bytes}`, '--', directory], signal);
     },
-    remove: (folder, signal) => run(removalScript, [folder, locateWithSnapshots(dirname(folder))], signal),
+    remove: (directory, signal) =>
+      run(removalScript, [directory, locateWithSnapshots(dirname(directory))], signal),
   };
 }
 

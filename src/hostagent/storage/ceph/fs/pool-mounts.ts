@@ -48,7 +48,7 @@ export function createPoolMounts(files: PoolFiles, directory: string) {
   };
 }
 
-/** From the folder of a pool's volumes to itself in the other mount. It is the same on every member. */
+/** From the directory of a pool's volumes to itself in the other mount. It is the same on every member. */
 export function findWayToSnapshots(volumes: string): string {
   return join('../../..', snapshotsMount, relative(join(volumes, '../..'), volumes));
 }

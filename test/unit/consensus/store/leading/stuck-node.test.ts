@@ -14,7 +14,7 @@ const spare: NodeSight = { ...deaf, isSpare: () => true };
 const full: NodeSight = { ...alone, isDiskFull: true };
 
 /** What is said at the end of the sights, each of which lasts 12 s in looks of one. */
-async function judge(sights: readonly NodeSight[]): Promise<boolean> {
+async function evaluate(sights: readonly NodeSight[]): Promise<boolean> {
   const clock = new FakeClock();
   const node = new StuckNode(clock);
   let isStuck = false;
@@ -73,7 +73,7 @@ describe('consensus/store/leading/stuck-node', () => {
     { name: 'sees a leader that takes no write', sights: [led, failing], want: true },
   ];
   for (const { name, sights, want } of cases) {
-    it(name, async () => assert.equal(await judge(sights), want));
+    it(name, async () => assert.equal(await evaluate(sights), want));
   }
 
   it('says it once, and looks anew', async () => {

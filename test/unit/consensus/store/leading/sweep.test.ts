@@ -13,7 +13,7 @@ import { FakeClock } from '../../../../support/fake-clock.ts';
 
 const stepRows = 512;
 
-/** A leader with its table, and what a member that starts anew would read from it. */
+/** A leader with its table, and what a member that restarts would read from it. */
 class Bench {
   readonly database = new SqliteDatabase();
   readonly state = new StoreState(() => 0);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { judgeEdit, type EditableMember } from '../../../../../src/daemon/commands/cluster/member-edit.ts';
+import { evaluateEdit, type EditableMember } from '../../../../../src/daemon/commands/cluster/member-edit.ts';
 
 const member = (index: number, role: string): EditableMember => ({
   id: String(index),
@@ -70,24 +70,24 @@ describe('daemon/commands/cluster/member-edit', () => {
   ];
   for (const { name, members, want } of refusals) {
     it(`refuses ${name}`, () => {
-      assert.deepEqual(judgeEdit(before, { members }), { kind: 'refused', problem: want });
+      assert.deepEqual(evaluateEdit(before, { members }), { kind: 'refused', problem: want });
     });
   }
 
   it('sees no change', () => {
-    assert.deepEqual(judgeEdit(before, { members: before }), { kind: 'unchanged' });
+    assert.deepEqual(evaluateEdit(before, { members: before }), { kind: 'unchanged' });
   });
 
   it('tells a change of addresses from one of roles', () => {
     const moved = change(3, { address: '198.51.100.4:8443' });
-    assert.deepEqual(judgeEdit(before, { members: moved }), {
+    assert.deepEqual(evaluateEdit(before, { members: moved }), {
       ...{ kind: 'edited', members: moved, areAddressesChanged: true, areRolesChanged: false },
     });
     // As one member writes it for the others.
-    const followed = judgeEdit(before, { members: moved.map(({ role: _, ...rest }) => rest) });
-    assert.deepEqual(followed, judgeEdit(before, { members: moved }));
+    const followed = evaluateEdit(before, { members: moved.map(({ role: _, ...rest }) => rest) });
+    assert.deepEqual(followed, evaluateEdit(before, { members: moved }));
     const promoted = change(2, { role: 'voter' });
-    assert.deepEqual(judgeEdit(before, { members: promoted }), {
+    assert.deepEqual(evaluateEdit(before, { members: promoted }), {
       ...{ kind: 'edited', members: promoted, areAddressesChanged: false, areRolesChanged: true },
     });
   });
@@ -95,6 +95,6 @@ describe('daemon/commands/cluster/member-edit', () => {
   it('lets addresses be set right whatever the roles are', () => {
     const lonely = [member(1, 'voter'), member(2, 'spare'), member(3, 'spare')];
     const members = lonely.map((one) => ({ ...one, address: one.address.replace('8443', '9443') }));
-    assert.equal(judgeEdit(lonely, { members }).kind, 'edited');
+    assert.equal(evaluateEdit(lonely, { members }).kind, 'edited');
   });
 });

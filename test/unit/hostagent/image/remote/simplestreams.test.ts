@@ -3,7 +3,7 @@ import {
   chooseImage,
   findProductPaths,
   readProducts,
-  type ImageWish,
+  type ImageQuery,
 } from '../../../../../src/hostagent/image/remote/simplestreams.ts';
 
 const hex = (digit: string): string => digit.repeat(64);
@@ -79,22 +79,22 @@ describe('hostagent/image/remote/simplestreams', () => {
     });
   });
 
-  const cases: readonly { name: string; wish: Partial<ImageWish>; want: string | undefined }[] = [
-    { name: 'the newest that is whole', wish: {}, want: '2' },
-    { name: 'another alias', wish: { alias: 'debian/trixie' }, want: '2' },
-    { name: 'one for this architecture', wish: { architecture: 'arm64' }, want: '5' },
-    { name: 'one for another architecture', wish: { alias: 'debian/13/arm64' }, want: '5' },
-    { name: 'a certain version', wish: { digest: `sha256:${hex('1')}` }, want: '1' },
-    { name: 'one file with everything', wish: { alias: 'old' }, want: '6' },
-    { name: 'nothing for virtual machines', wish: { alias: 'vm' }, want: undefined },
-    { name: 'nothing that only begins so', wish: { alias: 'debian' }, want: undefined },
+  const cases: readonly { name: string; desired: Partial<ImageQuery>; want: string | undefined }[] = [
+    { name: 'the newest that is whole', desired: {}, want: '2' },
+    { name: 'another alias', desired: { alias: 'debian/trixie' }, want: '2' },
+    { name: 'one for this architecture', desired: { architecture: 'arm64' }, want: '5' },
+    { name: 'one for another architecture', desired: { alias: 'debian/13/arm64' }, want: '5' },
+    { name: 'a certain version', desired: { digest: `sha256:${hex('1')}` }, want: '1' },
+    { name: 'one file with everything', desired: { alias: 'old' }, want: '6' },
+    { name: 'nothing for virtual machines', desired: { alias: 'vm' }, want: undefined },
+    { name: 'nothing that only begins so', desired: { alias: 'debian' }, want: undefined },
   ];
-  for (const { name, wish, want } of cases) {
+  for (const { name, desired, want } of cases) {
     it(`chooses ${name}`, () => {
       const image = chooseImage(readProducts(products), {
         alias: 'debian/13',
         architecture: 'amd64',
-        ...wish,
+        ...desired,
       });
       assert.equal(image?.digest, want === undefined ? undefined : `sha256:${hex(want)}`);
     });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { InstanceDevice } from '../../../../../src/api/generated/instance.ts';
 import { expandInstance } from '../../../../../src/api/instance/expand-instance.ts';
 import { findDenied, findHostAccess } from '../../../../../src/api/instance/host-access.ts';
-import { sayUnserved } from '../../../../../src/api/instance/machines.ts';
+import { describeUnserved } from '../../../../../src/api/instance/machines.ts';
 import type { DriveSpec } from '../../../../../src/hostagent/device/driver.ts';
 import { assignBays } from '../../../../../src/hostagent/instance/qemu/devices/bays.ts';
 import { tagOf } from '../../../../../src/hostagent/instance/qemu/guest/guest-mounts.ts';
@@ -71,17 +71,17 @@ describe('devices of virtual machines', () => {
   });
 
   it('gives a PCI device only to a machine, and only where it is granted', () => {
-    const card = { type: 'pci', pci: { address: '0000:01:00.0' } } as const;
+    const nic = { type: 'pci', pci: { address: '0000:01:00.0' } } as const;
     const none = findHostAccess(undefined, { name: 'vm' });
-    assert.deepEqual(findDenied(expand(card), { ...none, gpus: ['*'] }), ['the PCI device 0000:01:00.0']);
-    assert.deepEqual(findDenied(expand(card), { ...none, pci: [card.pci.address] }), []);
-    assert.equal(sayUnserved(expand(card)), undefined);
-    assert.match(sayUnserved(expand(card, 'container')) ?? '', /not supported for a container/);
+    assert.deepEqual(findDenied(expand(nic), { ...none, gpus: ['*'] }), ['the PCI device 0000:01:00.0']);
+    assert.deepEqual(findDenied(expand(nic), { ...none, pci: [nic.pci.address] }), []);
+    assert.equal(describeUnserved(expand(nic)), undefined);
+    assert.match(describeUnserved(expand(nic, 'container')) ?? '', /not supported for a container/);
   });
 
   it('refuses a proxy without nat', () => {
     const proxy = { listen: 'tcp:0.0.0.0:80', connect: 'tcp:10.0.0.2:80' };
-    assert.match(sayUnserved(expand({ type: 'proxy', proxy })) ?? '', /it needs nat/);
+    assert.match(describeUnserved(expand({ type: 'proxy', proxy })) ?? '', /it needs nat/);
   });
 
   it('gives huge pages only where they are granted', () => {

@@ -53,7 +53,7 @@ describe('hostagent/network/bridge/address-book', () => {
     assert.equal(new AddressBook([]).take(network, host(1), new Map(others)).ipv4Address, '10.5.0.6');
   });
 
-  const foreign: readonly (readonly [name: string, wish: Partial<NetworkHost>])[] = [
+  const foreign: readonly (readonly [name: string, desired: Partial<NetworkHost>])[] = [
     ['an address that is reserved for another', { ipv4Address: '10.5.0.4' }],
     ['the gateway’s address', { ipv4Address: '10.5.0.1' }],
     ['an address outside the subnet', { ipv4Address: '10.9.0.4' }],
@@ -65,13 +65,13 @@ describe('hostagent/network/bridge/address-book', () => {
     ['the gateway’s link-local address', { ipv6Address: 'fe80::216:3eff:fe00:1' }],
     ['the gateway’s IPv6 address', { ipv6Address: 'fd42:5::1' }],
   ];
-  for (const [name, wish] of foreign) {
+  for (const [name, desired] of foreign) {
     it(`refuses ${name}, and leaves everybody what they have`, () => {
       const book = new AddressBook([]);
       const first = book.take(network, host(1, { ipv4Address: '10.5.0.4' }), noLeases);
       const second = book.take(network, host(2), noLeases);
       assert.throws(
-        () => book.take(network, host(2, wish), noLeases),
+        () => book.take(network, host(2, desired), noLeases),
         (error) => isHostError(error, 'InUse'),
       );
       assert.deepEqual([book.get('mv1'), book.get('mv2')], [first, second]);

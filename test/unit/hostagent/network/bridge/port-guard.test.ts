@@ -17,7 +17,7 @@ describe('hostagent/network/bridge/port-guard', () => {
   });
 
   it('lets the next network of a card wait while the former removes its rules', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'muster-guard-'));
+    const directory = await mkdtemp(join(tmpdir(), 'muster-guard-'));
     const { signal } = new AbortController();
     const [former, next] = ['former', 'next'].map((name) => ({
       name,
@@ -27,7 +27,7 @@ describe('hostagent/network/bridge/port-guard', () => {
     }));
     assert(former !== undefined && next !== undefined);
     const done: string[] = [];
-    const other = createPortGuard({ run: () => assert.fail() }, folder);
+    const other = createPortGuard({ run: () => assert.fail() }, directory);
     let taken = Promise.resolve(0);
     const guard = createPortGuard(
       {
@@ -40,14 +40,14 @@ describe('hostagent/network/bridge/port-guard', () => {
           return '';
         },
       },
-      folder,
+      directory,
     );
     await guard.checkKernel(signal);
     await guard.put(former, 'mv1', { digest: 'a', text: 'chain rules_a {}' }, signal);
     await guard.remove(former, 'mv1', signal);
     await taken;
     assert.deepEqual(done, ['removed', 'put']);
-    assert.match(await readFile(join(folder, 'mv1'), 'utf8'), /rules_b/);
-    await rm(folder, { recursive: true });
+    assert.match(await readFile(join(directory, 'mv1'), 'utf8'), /rules_b/);
+    await rm(directory, { recursive: true });
   });
 });

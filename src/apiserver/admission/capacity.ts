@@ -1,0 +1,129 @@
+import { isDeepStrictEqual } from 'node:util';
+import { allocatableOf, bookingSettings, excessOf } from '../../api/placement/allocatable.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import {
+  clusters,
+  instances,
+  members,
+  profiles,
+  storagePools,
+  storageVolumes,
+} from '../../api/generated/resources.ts';
+import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { clusterName } from '../../api/names.ts';
+import { humanizeBytes } from '../../api/formats/quantity.ts';
+import {
+  claimOfInstance,
+  claimOfVolume,
+  Reservations,
+  type Claim,
+} from '../../api/placement/reservations.ts';
+import { forbiddenWrite } from '../registry/refusals.ts';
+import type { ObjectPlace } from '../registry/storage-key.ts';
+import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
+import type { AdmissionRule } from './admission-rule.ts';
+import { viewStore, type StoreView } from './store-view.ts';
+
+type Measure = 'cpus' | 'diskBytes' | 'memoryBytes';
+
+interface Raise {
+  readonly member: string;
+  readonly measure: Measure;
+  readonly pool: string;
+}
+
+// Every raise rewrites this key on the condition that no other has since, so the later of two is checked again.
+const lastRaiseKey = '/admission/last-raise';
+
+const measures: readonly Measure[] = ['cpus', 'memoryBytes', 'diskBytes'];
+const settingOf = { cpus: 'cpuPercent', memoryBytes: 'memoryPercent', diskBytes: 'diskPercent' } as const;
+
+/** Placement finds room once. A limit that is raised afterwards, also through a profile, has to fit where the instance or volume is. */
+export const admitCapacity: AdmissionRule = ({ kind, place, object, stored, subresource }, { store }) => {
+  const { group, plural } = kind.served;
+  if (group !== musterGroup || subresource !== undefined || object === undefined) return undefined;
+  // An instance may have named a profile before it existed.
+  if (stored === undefined && plural !== profiles.plural) return undefined;
+  if (isDeepStrictEqual(pickDemanding(stored), pickDemanding(object))) return undefined;
+  const [before, after] = [viewStore(store), viewStore(store, { plural, place, object })];
+  const raises = findRaises(listConcerned(before, plural, place), listConcerned(after, plural, place));
+  if (raises.length === 0) return undefined;
+  const reservations = new Reservations();
+  for (const instance of after.list(instances)) reservations.count(readClaim(instance, after), 1);
+  for (const volume of after.list(storageVolumes)) reservations.count(claimOfVolume(volume), 1);
+  for (const raise of raises) {
+    const lack = findLack(raise, reservations, after);
+    if (lack !== undefined)
+      throw forbiddenWrite(
+        kind,
+        place.name,
+        `member ${raise.member} lacks ${lack} for that; request less, or move an instance away first`,
+      );
+  }
+  return {
+    conditions: [{ key: lastRaiseKey, revision: store.get(lastRaiseKey)?.revision ?? 0 }],
+    companions: [{ kind: 'put', key: lastRaiseKey, value: Buffer.from('{}') }],
+  };
+};
+
+/** All that a claim is made of. Most writes start or stop something, and need no look at the store. */
+function pickDemanding(object: JsonObject | undefined): readonly unknown[] {
+  const spec = object?.['spec'];
+  const fields = ['devices', 'pool', 'profiles', 'resources', 'size', 'type'];
+  return isJsonObject(spec) ? fields.map((field) => spec[field]) : [];
+}
+
+/** The claims that may depend on the object, in an order that its change leaves alone. */
+function listConcerned(view: StoreView, plural: string, place: ObjectPlace): readonly Claim[] {
+  if (plural === profiles.plural)
+    return view.list(instances, place.namespace).map((one) => readClaim(one, view));
+  const instance = plural === instances.plural ? view.get(instances, place) : undefined;
+  const volume = plural === storageVolumes.plural ? view.get(storageVolumes, place) : undefined;
+  return [instance && readClaim(instance, view), volume && claimOfVolume(volume)].filter(
+    (claim) => claim !== undefined,
+  );
+}
+
+function findRaises(before: readonly Claim[], after: readonly Claim[]): readonly Raise[] {
+  const raises = after.flatMap(({ member, demand }, index) =>
+    member === undefined
+      ? []
+      : measures
+          .filter((measure) => demand[measure] > (before[index]?.demand[measure] ?? 0))
+          .map((measure) => ({ member, measure, pool: demand.pool })),
+  );
+  return [...new Map(raises.map((raise) => [JSON.stringify(raise), raise])).values()];
+}
+
+function findLack(raise: Raise, reservations: Reservations, view: StoreView): string | undefined {
+  const { member, measure, pool } = raise;
+  const settings = bookingSettings(view.get(clusters, { name: clusterName })?.spec?.placement);
+  const { reserved, allocatable } =
+    measure === 'diskBytes'
+      ? measurePool(raise, reservations, view)
+      : {
+          reserved: reservations.on(member)[measure],
+          allocatable: allocatableOf(view.get(members, { name: member }))[measure],
+        };
+  const lack = Math.ceil(excessOf(reserved, allocatable, settings[settingOf[measure]]));
+  // With nothing allocatable the member has not said yet what it has.
+  if (allocatable === 0 || lack <= 0) return undefined;
+  if (measure === 'cpus') return `${lack} ${lack === 1 ? 'CPU' : 'CPUs'}`;
+  return `${humanizeBytes(lack)} ${measure === 'memoryBytes' ? 'of memory' : `in storage pool ${pool}`}`;
+}
+
+function measurePool({ member, pool }: Raise, reservations: Reservations, { get }: StoreView) {
+  const { spec, status } = get(storagePools, { name: pool }) ?? {};
+  const isShared = spec !== undefined && isSharedDriver(spec.driver);
+  return {
+    reserved: isShared ? reservations.inSharedPool(pool) : (reservations.on(member).diskBytes.get(pool) ?? 0),
+    allocatable: status?.members?.find(({ name }) => name === member)?.totalBytes ?? 0,
+  };
+}
+
+function readClaim(instance: Instance, { get }: StoreView): Claim {
+  const expanded = expandPresent(instance, (name) => get(profiles, { ...instance.metadata, name }));
+  return claimOfInstance(instance, expanded);
+}

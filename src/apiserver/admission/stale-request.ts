@@ -1,0 +1,48 @@
+import { instances, storageVolumes } from '../../api/generated/resources.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { valueAt } from '../../base/json-object.ts';
+import { fieldCause, invalidObject } from '../schema/field-cause.ts';
+import type { AdmissionRule } from './admission-rule.ts';
+
+const plurals = new Set([instances.plural, storageVolumes.plural]);
+const requests = [
+  { name: 'rebuild', asked: ['spec', 'rebuild'], done: ['status', 'rebuilt'] },
+  { name: 'restore', asked: ['spec', 'restore', 'request'], done: ['status', 'restored', 'request'] },
+];
+/** A time that is further ahead comes from a wrong clock, and must not hold up all later wishes. */
+const mostAheadMs = 60_000;
+/** The clock of a client against that of the member. */
+const mostBehindMs = 5_000;
+
+/** Any change of these fields erases a disk, and a manifest that was saved before the last such change would be one. */
+export const admitStaleRequest: AdmissionRule = ({ kind: { served }, object, stored, place }, { clock }) => {
+  if (served.group !== musterGroup || !plurals.has(served.plural)) return undefined;
+  const causes = requests.flatMap(({ name, asked, done }) => {
+    const wanted = valueAt(object, asked);
+    const { what, sinceMs } = findBeginning(
+      name,
+      valueAt(stored, done),
+      valueAt(stored, ['metadata', 'creationTimestamp']),
+    );
+    const isStale = readTimeMs(wanted) < sinceMs && sinceMs < clock.now() + mostAheadMs;
+    if (!isStale || wanted === valueAt(stored, asked)) return [];
+    const problem =
+      `it is older than ${what}, and would erase newer data; remove spec.${name} to keep the disk, or ` +
+      `use the current time to ${name} it again (if it is the current time, your clock is behind)`;
+    return [fieldCause.invalid(asked.join('.'), wanted, problem)];
+  });
+  if (causes.length > 0) throw invalidObject(served, place.name, causes);
+  return undefined;
+};
+
+/** What a rename, a copy or an import has made knows of no last one, but people keep the manifest of what it was before. */
+function findBeginning(name: string, last: unknown, created: unknown): { what: string; sinceMs: number } {
+  return Number.isNaN(readTimeMs(last))
+    ? { what: `this object, created ${String(created)}`, sinceMs: readTimeMs(created) - mostBehindMs }
+    : { what: `the last ${name}, at ${String(last)}`, sinceMs: readTimeMs(last) };
+}
+
+/** NaN for other texts, which have no order. By itself, `Date.parse` takes even "2". */
+function readTimeMs(text: unknown): number {
+  return typeof text === 'string' && /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : NaN;
+}

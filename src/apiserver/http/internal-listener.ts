@@ -1,0 +1,40 @@
+import type { X509Certificate } from 'node:crypto';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { duplexPair, type Duplex } from 'node:stream';
+import type { Certified } from '../../base/net/read-peer-certificate.ts';
+import type { Logger } from '../../base/logger.ts';
+import { containFaults } from './contain-faults.ts';
+
+/** The API for components in this process: HTTP with the usual authorization, but without network or TLS. */
+export interface InternalListener {
+  /** Returns the client's end of a connection that is authenticated as the certificate's holder. */
+  connect(certificate: X509Certificate): Duplex;
+  close(): void;
+}
+
+export function createInternalListener(
+  listen: (request: IncomingMessage, response: ServerResponse) => void,
+  logger: Logger,
+): InternalListener {
+  const server = createServer(listen);
+  containFaults(server, logger);
+  const open = new Set<Duplex>();
+  return {
+    connect(certificate) {
+      const [client, served] = duplexPair();
+      const shown: Certified = { getPeerCertificate: () => certificate };
+      open.add(served);
+      // Each end only hears of an orderly end of the other.
+      client.once('close', () => served.destroy());
+      served.once('close', () => {
+        open.delete(served);
+        client.destroy();
+      });
+      server.emit('connection', Object.assign(served, shown));
+      return client;
+    },
+    close() {
+      for (const served of open) served.destroy();
+    },
+  };
+}

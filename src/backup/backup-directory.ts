@@ -1,0 +1,140 @@
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import { isJsonObject } from '../base/json-object.ts';
+import { labelFormat, type BackupIndex, type BackupLabel, type StoredFile } from './backup-index.ts';
+import type { BackupKey } from './encryption.ts';
+import type { Chunks, BackupStore } from './backup-store.ts';
+
+const labelFile = 'backup.json';
+const indexFile = 'index.json';
+export const storeFile = 'store.tar';
+/** All that is ever written into a directory besides its label. */
+const ownFile = /^(backup\.json\.part|(index\.json|store\.tar|disk-[\da-f-]{36})(\.age)?(\.part)?)$/;
+const mostLabelBytes = 64 * 1024;
+const mostIndexBytes = 256 * 1024 * 1024;
+
+export function nameDiskFile(uid: string): string {
+  return `disk-${uid}`;
+}
+
+/** The files of one backup. */
+export class BackupDirectory {
+  readonly #backupStore: BackupStore;
+  readonly #id: string;
+  readonly #key: BackupKey | undefined;
+
+  constructor(backupStore: BackupStore, id: string, key?: BackupKey) {
+    this.#backupStore = backupStore;
+    this.#id = id;
+    this.#key = key;
+  }
+
+  async write(file: string, chunks: Chunks, signal: AbortSignal): Promise<StoredFile> {
+    const hash = createHash('sha256');
+    let sizeBytes = 0;
+    async function* counted(): Chunks {
+      for await (const chunk of chunks) {
+        hash.update(chunk);
+        sizeBytes += chunk.length;
+        yield chunk;
+      }
+    }
+    const content = (await this.#key?.encrypt(counted())) ?? counted();
+    await this.#backupStore.write(this.#id, this.#nameOf(file), content, signal);
+    return { file, digest: `sha256:${hash.digest('hex')}`, sizeBytes };
+  }
+
+  /** Fails at its end if it is not what was written. */
+  async *read({ file, digest }: StoredFile, signal: AbortSignal): Chunks {
+    const hash = createHash('sha256');
+    for await (const chunk of await this.#open(file, signal)) {
+      hash.update(chunk);
+      yield chunk;
+    }
+    if (`sha256:${hash.digest('hex')}` !== digest)
+      throw new Error(`${this.#id}/${this.#nameOf(file)} is damaged: checksum mismatch`);
+  }
+
+  async check(stored: StoredFile, signal: AbortSignal, onChunk?: () => void): Promise<void> {
+    for await (const _ of this.read(stored, signal)) onChunk?.();
+  }
+
+  async writeIndex(index: BackupIndex, signal: AbortSignal): Promise<void> {
+    await this.check(await this.write(indexFile, formatJson(index), signal), signal);
+  }
+
+  async readIndex(signal: AbortSignal): Promise<BackupIndex> {
+    const index = await parseJson(await this.#open(indexFile, signal), mostIndexBytes);
+    if (
+      isJsonObject(index) &&
+      isJsonObject(index['store']) &&
+      Array.isArray(index['items']) &&
+      Array.isArray(index['missing'])
+    )
+      return index as unknown as BackupIndex; // whoever writes these writes all of it
+    throw new Error(`${this.#id}/${this.#nameOf(indexFile)} is damaged`);
+  }
+
+  writeLabel(label: BackupLabel, signal: AbortSignal): Promise<void> {
+    return this.#backupStore.write(this.#id, labelFile, formatJson(label), signal);
+  }
+
+  /** Undefined for a directory that is no backup, or a copy of one under another name. */
+  async readLabel(signal: AbortSignal): Promise<BackupLabel | undefined> {
+    const chunks = await this.#backupStore.open(this.#id, labelFile, signal);
+    const label = chunks && (await parseJson(chunks, mostLabelBytes));
+    const isOurs = isJsonObject(label) && label['format'] === labelFormat && label['id'] === this.#id;
+    return isOurs ? (label as unknown as BackupLabel) : undefined; // whoever writes the format writes all of it
+  }
+
+  /** What somebody else has put there stays. Cut short, it leaves a backup that says that it is none. */
+  async remove(label: BackupLabel, signal: AbortSignal): Promise<void> {
+    // On a full disk not even that can be written, and just then room has to be made.
+    await this.writeLabel({ ...label, state: 'Unfinished' }, signal).catch(() => undefined);
+    const files = (await this.#backupStore.listFiles(this.#id, signal)).filter((file) => ownFile.test(file));
+    for (const file of [...files, labelFile]) await this.#backupStore.remove(this.#id, file, signal);
+  }
+
+  #nameOf(file: string): string {
+    return this.#key === undefined ? file : `${file}.age`;
+  }
+
+  async #open(file: string, signal: AbortSignal): Promise<Chunks> {
+    const name = this.#nameOf(file);
+    const chunks = ownFile.test(name) ? await this.#backupStore.open(this.#id, name, signal) : undefined;
+    if (chunks === undefined) throw new Error(`${this.#id}/${name} is missing`);
+    if (this.#key === undefined) return chunks;
+    const plain = await this.#key.decrypt(chunks).catch((cause: unknown) => {
+      throw new Error(`${this.#id}/${name} cannot be decrypted with this key`, { cause });
+    });
+    return failingAs(`${this.#id}/${name} is damaged, or cannot be read`, plain);
+  }
+}
+
+async function* failingAs(message: string, chunks: Chunks): Chunks {
+  try {
+    yield* chunks;
+  } catch (cause) {
+    throw new Error(message, { cause });
+  }
+}
+
+function formatJson(content: object): Chunks {
+  return Readable.from([Buffer.from(`${JSON.stringify(content, undefined, 2)}\n`)]);
+}
+
+/** Undefined for what is none, or too long. What cannot be read at all is an error. */
+async function parseJson(chunks: Chunks, mostBytes: number): Promise<unknown> {
+  const held: Uint8Array[] = [];
+  let sizeBytes = 0;
+  for await (const chunk of chunks) {
+    sizeBytes += chunk.length;
+    if (sizeBytes > mostBytes) return undefined;
+    held.push(chunk);
+  }
+  try {
+    return JSON.parse(Buffer.concat(held).toString());
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,171 @@
+import { isApiError } from '../api/api-error.ts';
+import { secrets } from '../api/builtin.ts';
+import { keptBackups } from '../api/cluster/backup.ts';
+import { decodeSecretText } from '../api/formats/secret-text.ts';
+import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
+import { backupSchedules as resource } from '../api/generated/resources.ts';
+import { systemNamespace } from '../api/names.ts';
+import { describeError } from '../base/describe-error.ts';
+import type { Logger } from '../base/logger.ts';
+import { briefLine } from '../base/plain-line.ts';
+import type { Random } from '../runtime/backoff.ts';
+import { commit } from '../runtime/commit.ts';
+import { createInformer } from '../runtime/create-informer.ts';
+import { ownKeys } from '../runtime/key-stream.ts';
+import type { EventRecorder } from '../runtime/record-event.ts';
+import { isOtherSpec } from '../runtime/what-changed.ts';
+import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
+import { labelFormat } from './backup-index.ts';
+import { nameBackup } from './catalog.ts';
+import { createDirectoryProbe } from './directory-probe.ts';
+import { parseKey } from './encryption.ts';
+import { openBackupStore } from './open-backup-store.ts';
+import { planSchedule, reportRun } from './plan-schedule.ts';
+import { isBucket } from './backup-store.ts';
+import { removeExpired, takeBackup, type TakenBackup, type TakingDeps } from './take-backup.ts';
+import { whileMoving } from './while-moving.ts';
+
+export interface BackupDeps extends TakingDeps {
+  /** Selects the schedules that run here, by `spec.member`. The leader runs those without one. */
+  readonly member: string | undefined;
+  readonly clusterId: string;
+  readonly events: Pick<EventRecorder, 'record'>;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+interface RunDeps extends BackupDeps {
+  readonly probeDirectory: ReturnType<typeof createDirectoryProbe>;
+}
+
+type Running = NonNullable<BackupScheduleStatus['running']>;
+
+const fieldManager = 'muster-backup';
+const longestRunMs = 7 * 24 * 3_600_000;
+// The clock of the host may be set meanwhile.
+const longestRestMs = 10 * 60_000;
+const reportTries = 10;
+const reportAgainMs = 3_000;
+
+/** Writes the backups that are due, until the signal aborts. */
+export async function reconcileBackups(deps: BackupDeps, signal: AbortSignal): Promise<void> {
+  const { clusterApi, clock, random, logger } = deps;
+  const informer = createInformer(resource, { clusterApi, clock, random, logger });
+  const probeDirectory = createDirectoryProbe(clock);
+  const queue = createWorkQueue({
+    ...{ name: resource.plural, workers: 4, deadlineMs: longestRunMs, clock, random, logger },
+    handle: (name, until) => reconcile({ ...deps, probeDirectory }, name, until),
+  });
+  informer.start(signal);
+  ownKeys(informer, isOtherSpec).feed(queue, signal);
+  await queue.run(signal);
+}
+
+async function reconcile(deps: RunDeps, name: string, signal: AbortSignal): Promise<WorkResult | undefined> {
+  const { clusterApi, clock } = deps;
+  // Not from the cache: a run must not begin twice.
+  const stored = await clusterApi.get(resource, { name }, signal);
+  if (stored === undefined || stored.spec.member !== deps.member) return undefined;
+  const status = planSchedule(stored, nameBackup(name, clock.now()), clock.now());
+  await commit(clusterApi, { resource, stored, draft: { ...stored, status }, fieldManager }, signal);
+  const { running, nextRunAt } = status;
+  if (running === undefined)
+    return nextRunAt === undefined
+      ? undefined
+      : { recheckMs: Math.min(Date.parse(nextRunAt) - clock.now(), longestRestMs) };
+  const outcome = await run(deps, stored, running, signal).catch((error: unknown) => {
+    signal.throwIfAborted();
+    return { failure: briefLine(describeError(error), 1_000) };
+  });
+  await report(deps, name, (current) => reportRun(current, running, outcome, clock.now()), running, signal);
+  return { recheckMs: 0 };
+}
+
+async function run(
+  deps: RunDeps,
+  stored: BackupSchedule,
+  running: Running,
+  signal: AbortSignal,
+): Promise<TakenBackup> {
+  const { clusterId, clock, events } = deps;
+  const { to, region, credentialsSecretName = '', keySecretName, keep = keptBackups } = stored.spec;
+  if (!isBucket(to)) await deps.probeDirectory(to, signal);
+  const backupStore = await openBackupStore(to, async () => {
+    // One read: the three values are only valid together.
+    const { need, find } = await readSecret(deps, credentialsSecretName, signal);
+    const [accessKeyId, secretAccessKey] = [need('accessKeyId'), need('secretAccessKey')];
+    return { accessKeyId, secretAccessKey, sessionToken: find('sessionToken'), region };
+  });
+  const key =
+    keySecretName === undefined
+      ? undefined
+      : await parseKey(
+          (await readSecret(deps, keySecretName, signal)).need('key'),
+          `Secret ${keySecretName}`,
+        );
+  const { name } = stored.metadata;
+  const label = {
+    ...({ format: labelFormat, id: running.id, clusterId, schedule: name, state: 'Unfinished' } as const),
+    // To the millisecond: it is what backups are put in order by.
+    ...{ startedAt: new Date(clock.now()).toISOString(), isEncrypted: key !== undefined },
+  };
+  const notify = (message: string): Promise<void> =>
+    report(deps, name, ({ status }) => ({ ...status, running: { ...running, message } }), running, signal);
+  const taken = await takeBackup(deps, { backupStore, key, label, report: notify }, signal);
+  await whileMoving(clock, (_, until) => removeExpired(backupStore, taken.label, keep, until), signal).catch(
+    (error: unknown) =>
+      events.record(
+        stored,
+        'Warning',
+        'RemovalFailed',
+        `cannot prune older backups: ${describeError(error)}`,
+      ),
+  );
+  return taken;
+}
+
+/** Patiently: hours of work are not to be lost to an election. Throws once the run is not this schedule's any more. */
+async function report(
+  { clusterApi, clock, events }: BackupDeps,
+  name: string,
+  change: (current: BackupSchedule) => BackupScheduleStatus,
+  { id }: Running,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      const stored = await clusterApi.get(resource, { name }, signal);
+      if (stored?.status?.running?.id !== id)
+        throw new Error(`schedule ${name} was deleted, or assigned to another member`);
+      const status = change(stored);
+      await commit(clusterApi, { resource, stored, draft: { ...stored, status }, fieldManager }, signal);
+      if (status.lastRun?.id !== id) return;
+      const { state, message } = status.lastRun;
+      events.record(
+        stored,
+        state === 'Complete' ? 'Normal' : 'Warning',
+        `Backup${state}`,
+        `${id}: ${message}`,
+      );
+      return;
+    } catch (error) {
+      if (!isApiError(error) || tries === reportTries) throw error;
+      await clock.sleep(reportAgainMs, signal);
+    }
+  }
+}
+
+async function readSecret(
+  { clusterApi }: BackupDeps,
+  name: string,
+  signal: AbortSignal,
+): Promise<{ readonly find: (key: string) => string; readonly need: (key: string) => string }> {
+  const secret = await clusterApi.get(secrets, { namespace: systemNamespace, name }, signal);
+  const find = (key: string): string => decodeSecretText(secret?.data?.[key]).trim();
+  const need = (key: string): string => {
+    const text = find(key);
+    if (text !== '') return text;
+    throw new Error(`no Secret ${name} in ${systemNamespace} has the key "${key}"`);
+  };
+  return { find, need };
+}

@@ -1,0 +1,131 @@
+import { S3mini, type UploadPart } from 's3mini';
+import { systemClock } from '../base/clock.ts';
+import { systemCodeOf } from '../base/system-code-of.ts';
+import { createS3Fetch, EmbeddedS3Error } from './s3-fetch.ts';
+import { cutIntoParts } from './s3-parts.ts';
+import type { BucketAccess, Chunks, BackupStore } from './backup-store.ts';
+
+// The errors that S3 tells clients to retry, whatever their status.
+const transientCodes = [
+  'InternalError',
+  'OperationAborted',
+  'RequestTimeout',
+  'ServiceUnavailable',
+  'SlowDown',
+];
+const retryAfterMs = [1_000, 10_000];
+const abortLimitMs = 30_000;
+
+/** `place` is `https://HOST/BUCKET`, perhaps with a directory behind it. */
+export function openS3Store(place: string, access: BucketAccess): BackupStore {
+  const { accessKeyId, secretAccessKey, region = 'us-east-1', sessionToken = '' } = access;
+  // Checked here, because the error of an invalid header would quote the token.
+  if (/[^!-~]/.test(sessionToken))
+    throw new Error('the session token has spaces or characters outside ASCII');
+  const { origin, pathname } = new URL(place);
+  const [bucket, ...directories] = pathname.split('/').filter((part) => part !== '');
+  if (bucket === undefined) throw new Error(`${place} has no bucket name: write https://HOST/BUCKET`);
+  const root = directories.map((directory) => `${decodeURIComponent(directory)}/`).join('');
+  const connect = (signal: AbortSignal): S3mini =>
+    new S3mini({
+      ...{ accessKeyId, secretAccessKey, region, endpoint: `${origin}/${bucket}` },
+      fetch: createS3Fetch(access, signal),
+    });
+  async function list(prefix: string, signal: AbortSignal): Promise<readonly string[]> {
+    const found = await retried(
+      () => connect(signal).listObjects('/', prefix, undefined, { delimiter: '/' }),
+      signal,
+    );
+    if (found === null) throw new Error(`${origin} has no bucket ${bucket ?? ''}: create it first`);
+    return found.map(({ Key }) => Key.slice(prefix.length));
+  }
+  return {
+    listDirectories: async (signal) =>
+      (await list(root, signal)).filter((name) => name.endsWith('/')).map((name) => name.slice(0, -1)),
+    listFiles: (directory, signal) => list(`${root}${directory}/`, signal),
+    write: (directory, file, chunks, signal) =>
+      upload(connect, `${root}${directory}/${file}`, chunks, signal),
+    async open(directory, file, signal) {
+      const response = await retried(
+        () => connect(signal).getObjectResponse(`${root}${directory}/${file}`),
+        signal,
+      );
+      return response?.body ?? undefined;
+    },
+    async remove(directory, file, signal) {
+      await retried(() => connect(signal).deleteObject(`${root}${directory}/${file}`), signal);
+    },
+  };
+}
+
+async function upload(
+  connect: (signal: AbortSignal) => S3mini,
+  key: string,
+  chunks: Chunks,
+  signal: AbortSignal,
+): Promise<void> {
+  const bucket = connect(signal);
+  const parts: UploadPart[] = [];
+  let uploadId: string | undefined;
+  let sizeBytes = 0;
+  try {
+    for await (const { bytes, isLast } of cutIntoParts(chunks)) {
+      if (uploadId === undefined && isLast) {
+        await (await retried(() => bucket.putObject(key, bytes), signal)).body?.cancel();
+        return;
+      }
+      const id = (uploadId ??= await retried(() => bucket.getMultipartUploadId(key), signal));
+      parts.push(await retried(() => uploadPart(bucket, key, id, bytes, parts.length + 1), signal));
+      sizeBytes += bytes.length;
+    }
+    await retried(() => bucket.completeMultipartUpload(key, uploadId ?? '', parts), signal).catch(
+      async (error: unknown) => {
+        // An earlier attempt, whose answer was lost, may have completed the upload.
+        const stored =
+          systemCodeOf(error) === 'NoSuchUpload' && (await bucket.getContentLength(key).catch(() => 0));
+        if (stored !== sizeBytes) throw error;
+      },
+    );
+  } catch (error) {
+    // Its parts would be kept, and paid for, where no listing shows them.
+    if (uploadId !== undefined)
+      await connect(AbortSignal.timeout(abortLimitMs))
+        .abortMultipartUpload(key, uploadId)
+        .catch(() => undefined);
+    throw error;
+  }
+}
+
+async function uploadPart(
+  bucket: S3mini,
+  key: string,
+  id: string,
+  bytes: Buffer,
+  number: number,
+): Promise<UploadPart> {
+  const part = await bucket.uploadPart(key, id, bytes, number);
+  if (part.etag === '') throw new Error(`S3 returned no ETag for part ${number}`);
+  return part;
+}
+
+/** S3 fails a few requests among thousands by design. A refusal is not retried. */
+async function retried<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  for (const waitMs of retryAfterMs) {
+    try {
+      return await ask();
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!isTransient(error)) throw error;
+      await systemClock.sleep(waitMs, signal);
+    }
+  }
+  return ask();
+}
+
+function isTransient(error: unknown): boolean {
+  if (transientCodes.includes(systemCodeOf(error) ?? '')) return true;
+  if (error instanceof EmbeddedS3Error) return false;
+  // Without a status, no whole answer has arrived.
+  const status = error instanceof Error && 'status' in error ? Number(error.status) : 500;
+  return status >= 500 || status === 429;
+}

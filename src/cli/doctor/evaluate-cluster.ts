@@ -1,0 +1,233 @@
+import { rotationCondition, memberRotationCondition } from '../../api/cluster/authority.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
+import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
+import type { CephDisk } from '../../api/generated/ceph-disk.ts';
+import type { Cluster } from '../../api/generated/cluster.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { mayHideStrays, straysCondition } from '../../api/healing/strays.ts';
+import type { Network } from '../../api/generated/network.ts';
+import type { Replicator } from '../../api/generated/replicator.ts';
+import { isUnheard } from '../../api/healing/is-unheard.ts';
+import type { Condition, KubernetesObject } from '../../api/meta.ts';
+import { keyOf } from '../../api/resource.ts';
+import { bad, good, warning, type Finding } from './finding.ts';
+import { evaluateCeph } from './evaluate-ceph.ts';
+import { evaluateNetworks } from './evaluate-networks.ts';
+import { evaluateBackups, evaluateUpgrade } from './evaluate-upkeep.ts';
+
+export interface ClusterReading {
+  /** The member that responded has no quorum, so all objects may be stale. */
+  readonly lacksQuorum?: boolean;
+  readonly cluster: Cluster | undefined;
+  readonly members: readonly Member[];
+  readonly instances: readonly Instance[];
+  readonly ceph?: CephCluster | undefined;
+  readonly cephDisks?: readonly CephDisk[];
+  readonly networks?: readonly Network[];
+  readonly replicators?: readonly Replicator[];
+  readonly backups?: { readonly schedules: readonly BackupSchedule[]; readonly nowMs: number };
+  /** Pools, networks, images, links and Git repositories. */
+  readonly others: readonly Conditioned[];
+  /** Each reachable member's clock minus this host's, by name. */
+  readonly clockSkewMs: ReadonlyMap<string, number>;
+  /** The members that are unreachable from this host, with the reason. */
+  readonly unreachable: ReadonlyMap<string, string>;
+}
+
+export interface Conditioned extends KubernetesObject {
+  readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
+}
+
+const skewLimitMs = 5_000; // as LXD warns
+const namedAtMost = 10;
+
+export const quorumHelp =
+  'start the voters that are down, or fix the network between them; if they are permanently lost: musterd cluster recover-from-quorum-loss';
+
+export function evaluateCluster(reading: ClusterReading): readonly Finding[] {
+  if (reading.lacksQuorum === true) return evaluateWithoutQuorum(reading);
+  return [
+    evaluateQuorum(reading),
+    ...evaluateAuthority(reading),
+    ...evaluateAcme(reading),
+    ...reading.members.map((member) => evaluateMember(member, reading)),
+    ...reading.members.flatMap(evaluateDisk),
+    ...reading.members.flatMap(evaluateAddresses),
+    ...reading.members.flatMap(evaluateStrays),
+    ...evaluateCeph(reading.ceph, reading.cephDisks ?? [], reading.members.length),
+    ...evaluateNetworks(reading.networks ?? []),
+    ...(reading.replicators ?? []).flatMap(evaluateReplicator),
+    ...(reading.backups === undefined
+      ? []
+      : evaluateBackups(reading.backups.schedules, reading.backups.nowMs)),
+    ...evaluateUpgrade(reading.cluster, reading.members),
+    ...reading.others.flatMap(evaluateHealth),
+    ...evaluateDrift(reading),
+  ];
+}
+
+/** What the objects say is of the time before, when all may have been well. */
+function evaluateWithoutQuorum({ members, unreachable }: ClusterReading): readonly Finding[] {
+  const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
+  const names = voters.map(({ metadata }) => metadata.name).join(', ');
+  return [
+    bad(
+      'database',
+      `the member that answered cannot reach a quorum of the voters (${names}), so writes fail`,
+      quorumHelp,
+    ),
+    ...Array.from(unreachable, ([name, problem]) =>
+      bad(`member ${name}`, `does not answer: ${problem}`, `read the log of musterd on ${name}`),
+    ),
+    ...members.flatMap(evaluateDisk),
+  ];
+}
+
+function evaluateQuorum({ cluster, members }: ClusterReading): Finding {
+  const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
+  const online = voters.filter((voter) => !isUnheard(voter));
+  const leader = cluster?.status?.leader;
+  const survives = online.length - (Math.floor(voters.length / 2) + 1);
+  const message = `${leader ?? 'nobody'} is the leader; ${online.length} of ${voters.length} voters are online`;
+  if (leader === undefined || online.length === 0) {
+    const help = 'a member that has just started needs a moment; if this lasts, read the log of musterd';
+    return (online.length === 0 ? bad : warning)('database', message, help);
+  }
+  if (survives >= 1 || members.length < 3) return good('database', message);
+  const help = 'bring the offline voters back: losing one more stops all writes';
+  return warning('database', message, help);
+}
+
+/** An exchange of the CA that goes on: who is missing, and what is left to people. */
+function evaluateAuthority({ cluster, members }: ClusterReading): readonly Finding[] {
+  const missed = members.flatMap(({ metadata: { name }, status }) => {
+    const said = findCondition(status, memberRotationCondition);
+    return said?.reason === 'Missed'
+      ? [bad(`member ${name}`, said.message, `muster cluster remove --force ${name}`)]
+      : [];
+  });
+  const { reason = '', message = '' } = findCondition(cluster?.status, rotationCondition) ?? {};
+  const help = rotationHelp.get(reason);
+  return help === undefined ? missed : [warning('authority', message, help), ...missed];
+}
+
+const rotationHelp: ReadonlyMap<string, string> = new Map([
+  [
+    'Trusted',
+    'the rotation continues when all online members have confirmed; "muster cluster rotate-authority --cancel" rolls back',
+  ],
+  ['Signing', 'before that date: muster kubeconfig refresh, and muster auth add NAME --renew for each login'],
+  ['Ended', 'bring the missing members back, or remove them: they have not rotated yet'],
+  ['Returning', 'the rotation continues when all online members have confirmed'],
+]);
+
+function evaluateAcme({ cluster }: ClusterReading): readonly Finding[] {
+  const condition = findCondition(cluster?.status, 'ACMECertificateIssued');
+  if (condition?.status !== 'False') return [];
+  return [warning('ACME', condition.message, 'kubectl describe cluster cluster')];
+}
+
+function evaluateMember({ metadata: { name }, status }: Member, reading: ClusterReading): Finding {
+  const subject = `member ${name}`;
+  const state = status?.state ?? 'Unknown';
+  const problem = reading.unreachable.get(name);
+  if (state === 'Offline' || state === 'Blocked' || state === 'Unknown') {
+    const help =
+      state === 'Blocked'
+        ? 'its message names the release that it needs'
+        : `read the log of musterd on ${name}`;
+    return bad(subject, `${state}: ${status?.message ?? 'it has no status'}`, help);
+  }
+  if (state === 'Leaving') {
+    const help = `delete what is still on it, or discard that with "muster cluster remove --force ${name}"`;
+    return warning(subject, `Leaving: ${status?.message ?? ''}`, help);
+  }
+  if (problem !== undefined) {
+    return warning(
+      subject,
+      `Online, but unreachable from here: ${problem}`,
+      'allow this host to reach its port',
+    );
+  }
+  const skewMs = reading.clockSkewMs.get(name) ?? 0;
+  if (Math.abs(skewMs) > skewLimitMs) {
+    const seconds = (skewMs / 1_000).toFixed(0);
+    return warning(
+      subject,
+      `${state}; its clock is ${seconds} s off`,
+      'run a time service (chrony, systemd-timesyncd)',
+    );
+  }
+  return good(subject, `${state}: ${status?.message ?? ''}`);
+}
+
+function evaluateDisk({ metadata: { name }, status }: Member): readonly Finding[] {
+  const condition = findCondition(status, 'DiskPressure');
+  if (condition?.status !== 'True') return [];
+  const say = condition.reason === 'DiskFull' ? bad : warning;
+  return [say(`member ${name}`, condition.message, `run "muster doctor" on ${name} to see the free space`)];
+}
+
+/** Addresses that the member was told to serve at, and cannot; each says in its message what would help. */
+function evaluateAddresses({ metadata: { name }, status }: Member): readonly Finding[] {
+  return ['Listening', 'VirtualAddress'].flatMap((type) => {
+    const condition = findCondition(status, type);
+    if (condition?.status !== 'False') return [];
+    return [warning(`member ${name}`, condition.message, `kubectl describe member ${name}`)];
+  });
+}
+
+function evaluateStrays(member: Member): readonly Finding[] {
+  const { name } = member.metadata;
+  const condition = findCondition(member.status, straysCondition);
+  if (mayHideStrays(member)) {
+    const problem = 'new instances wait until it has listed its instances after the recovery of the database';
+    return [warning(`member ${name}`, problem, `start it, or kubectl delete member ${name}`)];
+  }
+  if (condition?.status !== 'True') return [];
+  return [warning(`member ${name}`, condition.message, 'muster stray adopt, or muster stray discard')];
+}
+
+/** Not by Ready, which is false during every run. */
+function evaluateReplicator(replicator: Replicator): readonly Finding[] {
+  const { status } = replicator;
+  const said = findCondition(status, status?.lastRunStatus === 'Failed' ? 'Ready' : 'Fresh');
+  return said?.status === 'False' ? [warnOf(replicator, said.message)] : [];
+}
+
+function warnOf(object: KubernetesObject, message: string): Finding {
+  const { name, namespace } = object.metadata;
+  const where = namespace === undefined ? '' : ` -n ${namespace}`;
+  const help = `kubectl describe ${object.kind.toLowerCase()} ${name}${where}`;
+  return warning(`${object.kind} ${keyOf(object)}`, message, help);
+}
+
+/** A pool that is read-only, or nearly full, is Ready all the same. */
+function evaluateHealth(object: Conditioned): readonly Finding[] {
+  const condition = findCondition(object.status, 'Healthy');
+  return condition?.status === 'False' ? [warnOf(object, condition.message)] : [];
+}
+
+/** What is not as it is wanted, said by the objects themselves. */
+function evaluateDrift({ instances, members, others }: ClusterReading): readonly Finding[] {
+  const objects: readonly Conditioned[] = [...instances, ...others];
+  // A cluster that works has at least one Member, so an empty answer is from before its objects were written or loaded.
+  if (members.length === 0 && objects.length === 0)
+    return [
+      { subject: 'objects', state: 'unknown', message: 'not checked: the member has no certificate yet' },
+    ];
+  const notReady = objects.flatMap((object) => {
+    const ready = findCondition(object.status, 'Ready');
+    return ready?.status === 'True' ? [] : [{ object, message: ready?.message ?? 'it has no status' }];
+  });
+  if (notReady.length === 0) return [good('objects', `all ${objects.length} are in their desired state`)];
+  const findings = notReady.slice(0, namedAtMost).map(({ object, message }) => warnOf(object, message));
+  const more = notReady.length - findings.length;
+  if (more === 0) return findings;
+  return [
+    ...findings,
+    warning('objects', `${more} more are not in their desired state`, 'kubectl get all -A'),
+  ];
+}

@@ -1,0 +1,74 @@
+import { findCondition } from '../../api/conditions.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { hostCheckTypes, type HostCheck, type HostCheckType } from '../../base/host-checks/host-check.ts';
+import { good, warning, type Finding } from './finding.ts';
+
+export interface HostCheckReading {
+  /** The checks that the command itself ran on this host. */
+  readonly local: readonly HostCheck[];
+  /** The member in the data directory. */
+  readonly ownName: string | undefined;
+  readonly members: readonly Member[];
+}
+
+const texts: Readonly<Record<HostCheckType, { readonly subject: string; readonly help: string }>> = {
+  SysctlsSufficient: {
+    subject: 'sysctls',
+    help: 'raise them with sysctl -w and in /etc/sysctl.d; the package does so in /etc/sysctl.d/40-muster.conf',
+  },
+  KernelModulesAvailable: {
+    subject: 'modules',
+    help: 'reboot if the kernel was upgraded; otherwise install its modules, or allow them in /etc/modprobe.d',
+  },
+  UserNamespacesUnrestricted: {
+    subject: 'AppArmor',
+    help: 'set them to 0 with sysctl -w and in /etc/sysctl.d; this lifts the restriction for all users of the host',
+  },
+  ShutdownUnitActive: {
+    subject: 'shutdown',
+    help: 'systemctl unmask muster-shutdown; systemctl start muster-shutdown',
+  },
+  LxcfsRunning: {
+    subject: 'lxcfs',
+    help: 'apt-get install lxcfs, or systemctl restart lxcfs (in the demo: npm start); then restart the containers',
+  },
+};
+
+/** This host's checks, then the failed ones that members report. Members with the same problem share a finding. */
+export function evaluateHostChecks(reading: HostCheckReading): readonly Finding[] {
+  const local = selectLocal(reading);
+  const own = local.map(({ type, isMet, message }) =>
+    isMet ? good(texts[type].subject, message) : warning(texts[type].subject, message, texts[type].help),
+  );
+  const online = reading.members.filter((member) => !isUnheard(member));
+  const reported = hostCheckTypes.flatMap((type) => {
+    const isCheckedHere = local.some((check) => check.type === type);
+    const failures = online.flatMap(({ metadata: { name }, status }) => {
+      const condition = findCondition(status, type);
+      const isNew = !isCheckedHere || name !== reading.ownName;
+      return condition?.status === 'False' && isNew ? [{ name, message: condition.message }] : [];
+    });
+    return [...Map.groupBy(failures, ({ message }) => message)].map(([message, group]) =>
+      warning(
+        texts[type].subject,
+        `on ${group.map(({ name }) => name).join(', ')}: ${message}`,
+        texts[type].help,
+      ),
+    );
+  });
+  return [...own, ...reported];
+}
+
+/**
+ * A musterd may have been given another lxcfs than this command would look at, so the members' reports count instead. The
+ * exception is a member that the package's unit runs, for which a probe now is fresher than its report.
+ */
+function selectLocal({ local, ownName, members }: HostCheckReading): readonly HostCheck[] {
+  const isPackagedMember = ownName !== undefined && local.some(({ type }) => type === 'ShutdownUnitActive');
+  const isLxcfsReported = members.some(({ status }) => findCondition(status, 'LxcfsRunning') !== undefined);
+  return local.filter(({ type }) => {
+    if (type === 'ShutdownUnitActive') return isPackagedMember; // it starts with the member
+    return type !== 'LxcfsRunning' || isPackagedMember || !isLxcfsReported;
+  });
+}

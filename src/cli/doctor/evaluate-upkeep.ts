@@ -1,0 +1,56 @@
+import { isOverdue } from '../../api/cluster/backup.ts';
+import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
+import type { Cluster } from '../../api/generated/cluster.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { bad, good, warning, type Finding } from './finding.ts';
+
+/** To have no schedule is a choice, and is only said. */
+export function evaluateBackups(schedules: readonly BackupSchedule[], nowMs: number): readonly Finding[] {
+  if (schedules.length > 0) return schedules.map((one) => evaluateSchedule(one, nowMs));
+  return [good('backups', 'none are scheduled; create a schedule with "muster backup create"')];
+}
+
+function evaluateSchedule(schedule: BackupSchedule, nowMs: number): Finding {
+  const {
+    metadata: { name },
+    spec,
+    status: { lastComplete, lastRun } = {},
+  } = schedule;
+  const subject = `backup ${name}`;
+  const newest =
+    lastComplete === undefined
+      ? 'there is no complete backup'
+      : `the newest complete backup is from ${lastComplete.startedAt}`;
+  if (spec.suspend === true) return warning(subject, `suspended; ${newest}`, `muster backup resume ${name}`);
+  const trouble =
+    lastRun === undefined || lastRun.state === 'Complete' ? '' : `; ${lastRun.id}: ${lastRun.message}`;
+  const help = `fix the problem, then run: muster backup run ${name}`;
+  if (isOverdue(schedule, nowMs)) return bad(subject, `overdue: ${newest}${trouble}`, help);
+  if (lastComplete === undefined && spec.schedule === undefined && trouble === '')
+    return warning(subject, `${newest}, and it has no schedule`, `muster backup run ${name}`);
+  return trouble === '' ? good(subject, newest) : warning(subject, `${newest}${trouble}`, help);
+}
+
+export function evaluateUpgrade(
+  cluster: Cluster | undefined,
+  members: readonly Member[],
+): readonly Finding[] {
+  const { state, message = '' } = cluster?.status?.upgrade ?? {};
+  const reboots = members.flatMap(({ metadata: { name }, status }) => {
+    const said = findCondition(status, needsRebootCondition);
+    const help =
+      status?.canUpdate === true
+        ? 'muster cluster upgrade'
+        : `muster cluster evacuate ${name}, and reboot it`;
+    return said?.status === 'True'
+      ? [warning(`member ${name}`, `needs a reboot: ${said.message}`, help)]
+      : [];
+  });
+  if (state !== 'Paused') return reboots;
+  return [
+    warning('upgrade', `paused: ${message}`, 'fix the problem, then run: muster cluster upgrade'),
+    ...reboots,
+  ];
+}

@@ -1,0 +1,307 @@
+import type { Clock } from '../../../base/clock.ts';
+import { createDeadline } from '../../../base/deadline.ts';
+import { describeError } from '../../../base/describe-error.ts';
+import { inStep } from '../../../base/in-step.ts';
+import type { Logger } from '../../../base/logger.ts';
+import type { DatabaseClient, DatabaseConnection } from '../../engine/database.ts';
+import { ConsensusError } from '../../consensus-error.ts';
+import type { TargetHolder } from '../commit-target.ts';
+import type { CompactionLimits } from './compactor.ts';
+import { LeadingTerm } from './leading-term.ts';
+import type { FindRefusal } from './sequencer.ts';
+import { StuckNode } from './stuck-node.ts';
+import type { StoreState } from '../state/store-state.ts';
+import type { StoreCounters } from '../store-counters.ts';
+
+export interface LeadershipManagerOptions {
+  readonly self: { readonly id: string; readonly name: string };
+  readonly database: DatabaseClient;
+  readonly state: StoreState;
+  readonly targets: TargetHolder;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly leaseMs: number;
+  readonly compaction: CompactionLimits;
+  readonly counters: StoreCounters;
+  readonly findRefusal: FindRefusal;
+  /** Restarts this member's dqlite node. */
+  readonly restartNode: () => void;
+  readonly isDiskFull: () => boolean;
+  /** Whether this member should hold no replica, in which case its node knows no leader. */
+  readonly isSpare: () => boolean;
+}
+
+// Nearly all changes are noticed otherwise: a write fails, a connection ends or falls silent.
+const pollMs = 1_000;
+// While nobody leads, each poll that comes sooner ends the outage sooner.
+const leaderlessPollMs = 25;
+// An election that lasts this long waits for members to come back, which nobody can hurry.
+const hurryMs = 5_000;
+const idleLeaderlessPollMs = 250;
+// The node answers from memory; a second means that it is gone or stuck.
+const pollLimitMs = 1_000;
+// A leader that no other member could replace keeps its term while the node is merely slow, as on a starved host. It asks more
+// than once, because after a pause of this process the timer fires before the answer is read.
+const irreplaceablePoll = { limitMs: 20_000, attempts: 3 };
+const votersForFailover = 3;
+// An outdated count only changes how soon a node that hangs is noticed: Raft refuses the writes of a former leader in any case.
+const recountVotersMs = 10_000;
+const stopLimitMs = 5_000;
+
+/**
+ * Watches whether the database node of this member leads, and runs the sequencer while it does.
+ * A lost term is noticed by the failing write first; the poll finds out who leads instead.
+ */
+export class LeadershipManager {
+  readonly #options: LeadershipManagerOptions;
+  readonly #closing = new AbortController();
+  readonly #listeners = new Set<() => void>();
+  #pollConnection: DatabaseConnection | undefined;
+  #term: LeadingTerm | undefined;
+  #databaseLeaderId: string | undefined;
+  #isHandingOver = false;
+  #isIrreplaceable = false;
+  #votersCountedMs = -Infinity;
+  #wake: (() => void) | undefined;
+  #isLookWanted = false;
+  #leaderlessSinceMs: number | undefined;
+  #lookers: (() => void)[] = [];
+  #running: Promise<void> | undefined;
+  readonly #stuck: StuckNode;
+
+  constructor(options: LeadershipManagerOptions) {
+    this.#options = options;
+    this.#stuck = new StuckNode(options.clock);
+  }
+
+  /** The running term; undefined while this member does not lead. */
+  get term(): LeadingTerm | undefined {
+    return this.#term;
+  }
+
+  /** Raft id of the leader as the local node knows it: a hint where to ask first. */
+  get databaseLeaderId(): string | undefined {
+    return this.#databaseLeaderId;
+  }
+
+  start(): void {
+    const unsubscribe = this.#options.targets.subscribe(() => {
+      if (this.#options.targets.current === undefined) this.lookNow();
+    });
+    this.#running = this.#run().finally(unsubscribe);
+  }
+
+  /** Asks the database who leads without waiting for the next poll: something hints at a change. */
+  lookNow(): void {
+    this.#isLookWanted = true;
+    this.#wake?.();
+  }
+
+  /** Resolves when a look that began after the call is done, and with it the start of a term if there is one. */
+  async look(): Promise<void> {
+    if (this.#closing.signal.aborted) return;
+    const { promise, resolve } = Promise.withResolvers<undefined>();
+    this.#lookers.push(() => resolve(undefined));
+    this.lookNow();
+    await promise;
+  }
+
+  /** Calls back when the hint or the term changed. */
+  subscribe(changed: () => void): () => void {
+    this.#listeners.add(changed);
+    return () => this.#listeners.delete(changed);
+  }
+
+  /** Ends the term in good order, runs `transfer` to the heir, and stays out of office until it is done. */
+  async handOver(heir: string, transfer: () => Promise<void>): Promise<void> {
+    const term = this.#term;
+    if (term === undefined) throw new ConsensusError('NotLeader', 'handing over leadership');
+    this.#isHandingOver = true;
+    term.feed.announceSuccessor(heir);
+    try {
+      const reason = new ConsensusError('NotLeader', `leading in term ${term.term}, handed over`);
+      await this.#endTerm(reason, { release: true });
+      await transfer();
+    } finally {
+      this.#isHandingOver = false;
+      this.lookNow();
+    }
+  }
+
+  async #connection(signal: AbortSignal): Promise<DatabaseConnection> {
+    if (this.#pollConnection === undefined || this.#pollConnection.closed)
+      this.#pollConnection = await this.#options.database.connect(signal);
+    return this.#pollConnection;
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    this.#wake?.();
+    await this.#running;
+    await this.#endTerm(new ConsensusError('Closed', 'leading while shutting down'), { release: true });
+    this.#pollConnection?.close();
+  }
+
+  async #run(): Promise<void> {
+    const { clock, logger } = this.#options;
+    const { signal } = this.#closing;
+    while (!signal.aborted) {
+      this.#isLookWanted = false;
+      const lookers = this.#lookers.splice(0);
+      let hasFailed = false;
+      try {
+        await this.#look();
+      } catch (error) {
+        hasFailed = true;
+        logger.warn({ cause: describeError(error) }, 'taking over leadership failed; retrying');
+      }
+      this.#restartStuckNode(hasFailed);
+      for (const done of lookers) done();
+      await this.#pause(clock, signal);
+    }
+    for (const done of this.#lookers.splice(0)) done();
+  }
+
+  #restartStuckNode(hasFailed: boolean): void {
+    const { targets, logger, restartNode, isSpare } = this.#options;
+    const isFollowing = targets.current?.isLocal === false;
+    const isDiskFull = this.#options.isDiskFull();
+    const leaderId = this.#databaseLeaderId;
+    const why = this.#stuck.look({ leaderId, isFollowing, hasFailed, isDiskFull, isSpare });
+    if (why === undefined) return;
+    logger.warn({ why }, 'the database node is stuck; restarting it');
+    restartNode();
+  }
+
+  async #pause(clock: Clock, signal: AbortSignal): Promise<void> {
+    const isLeaderless = this.#options.targets.current === undefined;
+    // Without a leader looks follow one another fast enough; asked for more often they would only spin.
+    if (signal.aborted || (this.#isLookWanted && !isLeaderless)) return;
+    const { promise, resolve } = Promise.withResolvers<undefined>();
+    const wake = (): void => {
+      if (!isLeaderless || signal.aborted) resolve(undefined);
+    };
+    const waitMs = isLeaderless ? this.#leaderlessPollMs() : inStep(clock, pollMs);
+    const cancel = clock.after(waitMs, () => resolve(undefined));
+    if (!isLeaderless) this.#leaderlessSinceMs = undefined;
+    this.#wake = wake;
+    await promise;
+    cancel();
+    this.#wake = undefined;
+  }
+
+  #leaderlessPollMs(): number {
+    const nowMs = this.#options.clock.monotonicMs();
+    this.#leaderlessSinceMs ??= nowMs;
+    return nowMs - this.#leaderlessSinceMs < hurryMs ? leaderlessPollMs : idleLeaderlessPollMs;
+  }
+
+  async #look(): Promise<void> {
+    const leaderId = await this.#askDatabase();
+    if (this.#closing.signal.aborted) return;
+    const isLeader = leaderId === this.#options.self.id;
+    if (isLeader && this.#term === undefined && !this.#isHandingOver) await this.#startTerm();
+    else if (!isLeader && this.#term !== undefined) {
+      const reason = new ConsensusError('NotLeader', `leading in term ${this.#term.term}, which is over`);
+      await this.#endTerm(reason, { release: false });
+    }
+    if (leaderId === this.#databaseLeaderId) return;
+    this.#databaseLeaderId = leaderId;
+    this.#announce();
+  }
+
+  async #askDatabase(): Promise<string | undefined> {
+    const { clock, logger } = this.#options;
+    const isPatient = this.#term !== undefined && this.#isIrreplaceable;
+    const { limitMs, attempts } = isPatient ? irreplaceablePoll : { limitMs: pollLimitMs, attempts: 1 };
+    for (let attempt = 1; ; attempt += 1) {
+      using deadline = createDeadline(
+        clock,
+        limitMs,
+        'asking the database for the leader',
+        this.#closing.signal,
+      );
+      try {
+        return await this.#readLeaderId(deadline.signal);
+      } catch (error) {
+        // The helper may be restarting; a member that cannot ask its node does not lead.
+        logger.debug({ cause: describeError(error) }, 'the database does not answer');
+        if (attempt === attempts || !deadline.signal.aborted) return undefined;
+      }
+    }
+  }
+
+  async #readLeaderId(signal: AbortSignal): Promise<string | undefined> {
+    const { clock, self } = this.#options;
+    const connection = await this.#connection(signal);
+    const leaderId = (await connection.leader(signal))?.id;
+    const isCountDue =
+      this.#term === undefined || clock.monotonicMs() - this.#votersCountedMs >= recountVotersMs;
+    if (leaderId === self.id && isCountDue) {
+      const voters = (await connection.cluster(signal)).filter(({ role }) => role === 'voter');
+      this.#isIrreplaceable = voters.length < votersForFailover;
+      this.#votersCountedMs = clock.monotonicMs();
+    }
+    return leaderId;
+  }
+
+  /** Call after a change of roles: until the next count, this member gives up its term as promptly as any leader. */
+  recountVoters(): void {
+    this.#isIrreplaceable = false;
+    this.#votersCountedMs = -Infinity;
+    this.lookNow();
+  }
+
+  async #startTerm(): Promise<void> {
+    const { logger, targets } = this.#options;
+    const term = await LeadingTerm.start({
+      ...this.#options,
+      isIrreplaceable: () => this.#isIrreplaceable,
+      onLost: (cause) => this.#lost(cause),
+    });
+    // Closing began while the log was loaded.
+    if (this.#closing.signal.aborted) {
+      await term.end(new ConsensusError('Closed', 'leading while shutting down'), { release: true });
+      return;
+    }
+    this.#term = term;
+    targets.set(term);
+    logger.info({ term: term.term, revision: term.settledRevision }, 'this member is the store leader');
+    this.#announce();
+  }
+
+  async #endTerm(reason: ConsensusError, { release }: { readonly release: boolean }): Promise<void> {
+    const term = this.#term;
+    if (term === undefined) return;
+    const { logger, targets, clock } = this.#options;
+    this.#term = undefined;
+    targets.clear(term);
+    logger.info(
+      { term: term.term, cause: describeError(reason) },
+      'this member is no longer the store leader',
+    );
+    this.#announce();
+    // What is in flight ends by its own limit; the next term must not wait for that.
+    const ended = term.end(reason, { release });
+    using deadline = createDeadline(clock, stopLimitMs, 'ending a term');
+    await Promise.race([ended, aborted(deadline.signal)]);
+  }
+
+  #lost(cause: unknown): void {
+    const term = this.#term;
+    if (term === undefined) return;
+    const reason = new ConsensusError('NotLeader', `leading in term ${term.term}`, { cause });
+    void this.#endTerm(reason, { release: false });
+    this.lookNow();
+  }
+
+  #announce(): void {
+    for (const changed of [...this.#listeners]) changed();
+  }
+}
+
+function aborted(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    signal.addEventListener('abort', () => resolve(), { once: true });
+  });
+}

@@ -1,0 +1,103 @@
+import { isIP } from 'node:net';
+import type { Cluster, ClusterStatusOvn } from '../../api/generated/cluster.ts';
+import { clusters, members as memberResource } from '../../api/generated/resources.ts';
+import { controllerComponent } from '../../api/names.ts';
+import { isOvn } from '../../api/network/ovn.ts';
+import { isConnected, planSeats, type Seat } from '../../reconcilers/ovn/database-seats.ts';
+import { hashOf } from '../../reconcilers/ovn/rows.ts';
+import { commit } from '../../runtime/commit.ts';
+import type { WorkResult } from '../../runtime/work-queue.ts';
+import type { OvnTerm } from './ovn-term.ts';
+
+/** For so long a server may be out of the databases before it is given up: a reboot takes less. */
+const patienceMs = 120_000;
+const recheckMs = 10_000;
+
+/** Says in the Cluster who runs OVN's databases, and signs the keys of the members. */
+export async function reconcileDeployment(
+  term: OvnTerm,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { clusterApi, informers } = term;
+  const write = (ovn: ClusterStatusOvn | undefined) =>
+    commit(
+      clusterApi,
+      {
+        resource: clusters,
+        stored: cluster,
+        draft: { ...cluster, status: { ...cluster.status, ovn } },
+        fieldManager: controllerComponent,
+      },
+      signal,
+    );
+  const isManaged = cluster.spec?.ovn === undefined;
+  if (!informers.networks.list().some(isOvn)) {
+    // Its own databases go with all that they hold.
+    if (!isManaged && term.hasRows) return { recheckMs };
+    await write(undefined);
+    return undefined;
+  }
+  const told = informers.members.list().map(({ status }) => status?.ovn?.tunnelAddress ?? '');
+  const tunnelAddresses = [...new Set(told.filter(isPlainIp))].toSorted();
+  await write({ tunnelAddresses, ...(isManaged ? await planDatabases(term, cluster, signal) : {}) });
+  return { recheckMs };
+}
+
+async function planDatabases(
+  term: OvnTerm,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<ClusterStatusOvn> {
+  const { clock, clusterApi, informers, connectedAtMs } = term;
+  const authority = await term.readAuthority(signal);
+  const members = informers.members
+    .list()
+    .filter(({ status }) => isPlainIp(status?.ovn?.databaseAddress ?? '::1'));
+  await Promise.all(
+    members.map(async (stored) => {
+      const { ovn } = stored.status ?? {};
+      if (ovn?.publicKey === undefined) return;
+      const certificate = await authority.certify(stored.metadata.name, ovn.publicKey, ovn.certificate);
+      const draft = { ...stored, status: { ...stored.status, ovn: { ...ovn, certificate } } };
+      await commit(
+        clusterApi,
+        { resource: memberResource, stored, draft, fieldManager: controllerComponent },
+        signal,
+      );
+    }),
+  );
+  const { id, databases: seats = [] } = cluster.status?.ovn ?? {};
+  const nowMs = clock.monotonicMs();
+  const keyOf = ({ address, since }: Seat): string => `${address} ${since}`;
+  const times = seats.map(
+    (seat) =>
+      [keyOf(seat), isConnected(seat, members) ? nowMs : (connectedAtMs.get(keyOf(seat)) ?? nowMs)] as const,
+  );
+  connectedAtMs.clear();
+  for (const [key, ms] of times) connectedAtMs.set(key, ms);
+  const now = new Date(clock.now()).toISOString();
+  const plan = planSeats({
+    ...{ seats, members, now },
+    isLost: (seat) => nowMs - (connectedAtMs.get(keyOf(seat)) ?? nowMs) > patienceMs,
+    isAnswering: nowMs - term.answeredAtMs < patienceMs / 2,
+  });
+  if (plan.isFounding && seats.length > 0)
+    term.events.record(
+      cluster,
+      'Warning',
+      'OVNFoundedAnew',
+      'the OVN databases are lost, and are being recreated from the Networks',
+    );
+  return {
+    id: plan.isFounding ? hashOf(now, `${term.random()}`).slice(0, 16) : id,
+    authority: authority.certPem,
+    databases: [...plan.seats],
+    retired: plan.retired.length === 0 ? undefined : [...plan.retired],
+  };
+}
+
+/** What one member reports ends up in the rules and commands of all. */
+function isPlainIp(text: string): boolean {
+  return isIP(text) !== 0 && !text.includes('%');
+}

@@ -1,0 +1,56 @@
+import { findCondition } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { keyOf } from '../../api/resource.ts';
+import type { Clock } from '../../base/clock.ts';
+import { orderWaiting } from '../../reconcilers/placement/waiting-order.ts';
+import type { Informer, InformerChange } from '../../runtime/informer.ts';
+import { burstKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { isNewsToUsers, isOtherSpec } from '../../runtime/what-changed.ts';
+import { isOtherBooking, isOtherHost } from './bookkeeping.ts';
+import type { World } from './world.ts';
+
+// Shorter than that of the other wakers, which know no order: whoever is woken first is placed first.
+const quietMs = 40;
+
+/** Keys of the instances for which no member was found, in their order, whenever that may have changed. */
+export function onCapacity({ informers, listUnplaced }: World, clock: Clock): KeyStream {
+  const on = <T extends KubernetesObject>(
+    source: Informer<T>,
+    when: (change: InformerChange<T>) => boolean,
+    waits = waitsForCapacity,
+  ): KeyStream =>
+    burstKeys(source, when, () => orderWaiting(listUnplaced().filter(waits)).map(keyOf), { quietMs, clock });
+  return mergeKeys(
+    on(informers.members, isOtherHost),
+    on(informers.clusters, isOtherSpec),
+    on(informers.profiles, isOtherSpec),
+    on(informers.placementGroups, isOtherSpec),
+    on(informers.restrictions, isOtherSpec),
+    on(informers.storageVolumes, isNewsToUsers),
+    on(informers.storagePools, isNewsToUsers),
+    on(informers.networks, isNewsToUsers),
+    // One that was deleted before the cache showed its placement has held room, too.
+    on(informers.instances, (change) =>
+      change.after === undefined
+        ? !waitsForCapacity(change.before)
+        : change.before?.status?.member !== undefined && isOtherBooking(change),
+    ),
+    on(
+      informers.instances,
+      ({ before, after }) => before?.status?.member !== after?.status?.member,
+      waitsForOthers,
+    ),
+  );
+}
+
+/** Who was not judged yet is going to be, which brings it back here. */
+function waitsForCapacity(instance: Instance | undefined): boolean {
+  return (findCondition(instance?.status, 'Placed')?.status ?? 'True') !== 'True';
+}
+
+/** Another instance that arrives may help it. */
+function waitsForOthers(instance: Instance | undefined): boolean {
+  const { affinity, topologySpreadConstraints } = instance?.spec.placement ?? {};
+  return (affinity ?? topologySpreadConstraints) !== undefined && waitsForCapacity(instance);
+}

@@ -1,0 +1,71 @@
+import type { CephDisk } from '../../api/generated/ceph-disk.ts';
+import type { MemberStatusCephDaemon, MemberStatusCephDisk } from '../../api/generated/member.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { uidOf } from '../agent-tools.ts';
+import type { CephHost } from './ceph-host.ts';
+import type { Upkeep } from './daemons.ts';
+import { describeOsd, eraseOsd, isEmptied, prepareOsd, readOsdMap } from './osds.ts';
+import { listLeaving } from './plan.ts';
+
+interface Told {
+  readonly daemons: MemberStatusCephDaemon[];
+  readonly disks: MemberStatusCephDisk[];
+}
+
+/** A disk that has failed is read again, and others are searched for it. */
+const retryMs = 15_000;
+
+/** Keeps an OSD on each disk of this member. A disk that fails costs no other. */
+export function createDiskReconciler(ceph: CephHost) {
+  const { tools } = ceph;
+  const failures = new Map<string, { readonly message: string; readonly untilMs: number }>();
+
+  /** Only Ceph itself can say that nothing on it is needed any more. */
+  async function evaluateDeleted(
+    disk: CephDisk,
+    signal: AbortSignal,
+  ): Promise<'emptied' | 'needed' | 'purged'> {
+    const map = await readOsdMap(tools, signal).catch(() => undefined);
+    if (map === undefined) return 'needed';
+    const [osd] = listLeaving([disk], map);
+    if (osd === undefined) return 'purged';
+    return (await isEmptied(tools, osd, signal).catch(() => false)) ? 'emptied' : 'needed';
+  }
+
+  /** Undefined when no daemon is to run on it. One without an object is neither formatted nor erased. */
+  async function reconcileOne(uid: string, disk: CephDisk | undefined, upkeep: Upkeep, signal: AbortSignal) {
+    const daemon = await describeOsd(tools, uid, signal);
+    const isDeleted = disk?.metadata.deletionTimestamp !== undefined;
+    const verdict = isDeleted ? await evaluateDeleted(disk, signal) : 'needed';
+    if (verdict !== 'needed') {
+      if (daemon !== undefined) await ceph.daemons.stop(`osd.${daemon.id}`, signal);
+      if (verdict === 'purged') await eraseOsd(tools, uid, signal);
+      return undefined;
+    }
+    if (daemon !== undefined) return ceph.daemons.keep(daemon, upkeep, signal);
+    if (disk === undefined || isDeleted) return undefined;
+    await prepareOsd(tools, disk, signal);
+    return reconcileOne(uid, disk, upkeep, signal);
+  }
+
+  return async (disks: readonly CephDisk[], upkeep: Upkeep, signal: AbortSignal): Promise<Told> => {
+    const told: Told = { daemons: [], disks: [] };
+    const byUid = new Map(disks.map((disk) => [uidOf(disk), disk]));
+    // One after the other: two objects may name the same disk.
+    for (const uid of new Set([...(await ceph.listOsds()), ...byUid.keys()])) {
+      try {
+        if ((failures.get(uid)?.untilMs ?? 0) <= tools.clock.monotonicMs()) {
+          const daemon = await reconcileOne(uid, byUid.get(uid), upkeep, signal);
+          if (daemon !== undefined) told.daemons.push(daemon);
+          failures.delete(uid);
+        }
+      } catch (error) {
+        signal.throwIfAborted();
+        failures.set(uid, { message: describeError(error), untilMs: tools.clock.monotonicMs() + retryMs });
+      }
+      const message = failures.get(uid)?.message;
+      if (message !== undefined) told.disks.push({ uid, state: 'Failed', message });
+    }
+    return told;
+  };
+}

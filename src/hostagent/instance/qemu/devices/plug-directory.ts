@@ -1,0 +1,88 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { DirectorySpec } from '../../../device/driver.ts';
+import { formatFlags } from '../../../exec/format-flags.ts';
+import { HostError } from '../../../exec/host-error.ts';
+import { readText } from '../../../exec/read-text.ts';
+import { has, ignoreRefusal } from '../change-machine.ts';
+import { tagOf } from '../guest/guest-mounts.ts';
+import { findJail } from '../launch-machine.ts';
+import type { MachineTools } from '../machine-tools.ts';
+import { portOf } from './bays.ts';
+import { awaitRelease, endHelper, isPlugged, removeDevice, startHelper, type Plugging } from './plugging.ts';
+
+/** The package of that name, and else what QEMU brought until 7.2. */
+const servers = [
+  [
+    '/usr/libexec/virtiofsd',
+    '--shared-dir=/disk',
+    '--sandbox=chroot',
+    '--xattr',
+    '--inode-file-handles=never',
+  ],
+  ['/usr/lib/qemu/virtiofsd', '-o', 'source=/disk,sandbox=chroot,xattr,announce_submounts'],
+] as const;
+const longestComplaint = 500;
+
+export async function plugDirectory(
+  tools: Plugging,
+  directory: DirectorySpec,
+  signal: AbortSignal,
+): Promise<void> {
+  const { bays, home, monitor } = tools;
+  const { id, path } = directory;
+  if (await isPlugged(tools, id, signal)) return;
+  await disconnect(tools, id, signal);
+  if ((await startServer(tools, directory, signal)).trim() === 'missing') return;
+  try {
+    await monitor.hand('connect', id, signal);
+    const data = { addr: { type: 'fd', data: { str: id } }, server: false };
+    await monitor.ask('chardev-add', { id, backend: { type: 'socket', data } }, signal);
+    await monitor.ask(
+      'device_add',
+      { driver: 'vhost-user-fs-pci', id, chardev: id, tag: tagOf(path), bus: portOf(bays, id) },
+      signal,
+    );
+  } catch (cause) {
+    const complaint = (await readText(join(home, `${id}.log`))).trim().slice(-longestComplaint);
+    await endHelper(tools, id, signal);
+    throw new HostError('CommandFailed', `sharing ${path}: virtiofsd reported "${complaint}"`, { cause });
+  }
+}
+
+/** The guest has to let go of the card. It loses the files whether it does or not. */
+export async function unplugDirectory(
+  tools: MachineTools,
+  { id, isCutOff }: DirectorySpec,
+  signal: AbortSignal,
+): Promise<void> {
+  // One that never does must not hold a worker at each further try.
+  await removeDevice(tools, id, signal, isCutOff ? 0 : undefined).finally(() => endHelper(tools, id, signal));
+  await disconnect(tools, id, signal);
+}
+
+function disconnect(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
+  const isHeld = async (): Promise<boolean> => {
+    await tools.monitor.ask('chardev-remove', { id }, signal).catch(ignoreRefusal);
+    return has(tools.monitor, '/chardevs', id, signal);
+  };
+  return awaitRelease(tools, isHeld, signal);
+}
+
+async function startServer(
+  tools: Plugging,
+  { id, base, path, server: fuse, source, isOptional, isReadOnly, isRecursive, isShifted }: DirectorySpec,
+  signal: AbortSignal,
+): Promise<string> {
+  const server = servers.find(([program]) => existsSync(program));
+  if (server === undefined)
+    throw new HostError('NotSupported', `sharing ${path}: this member lacks the package virtiofsd`);
+  const { ids } = await findJail(tools, tools.start.spec, signal);
+  const flags = formatFlags({ r: isReadOnly, i: isShifted, b: isRecursive, o: isOptional });
+  const origin =
+    fuse === undefined
+      ? [`--file=${base}`, `--below=${source}`]
+      : [`--file=${join(tools.home, `${id}.pid`)}`, ...fuse.map((word) => `--fuse=${word}`)];
+  const options = [`--user=${ids.base}`, ...origin, `--flags=${flags}`];
+  return startHelper(tools, id, [...options, '--', ...server, '--fd=100', '--rlimit-nofile=0'], signal);
+}

@@ -1,0 +1,172 @@
+import { findCondition, type ConditionText } from '../../../api/conditions.ts';
+import { wantsFrozen } from '../../../api/defaults.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import { recheckStalledMs } from '../../../api/report-condition.ts';
+import { describeError } from '../../../base/describe-error.ts';
+import { say } from '../../agent-tools.ts';
+import { isHostError } from '../../exec/host-error.ts';
+import { describeMoving } from '../../move/describe-moving.ts';
+import type { InstanceObservation } from '../driver.ts';
+import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
+import type { Pass } from '../pass.ts';
+import { describeWait, isWantedUp } from '../plan-with-restarts.ts';
+import type { Resolution } from '../spec/resolve-instance.ts';
+import { findChanges } from '../spec/spec-changes.ts';
+import { commitReport } from './commit-report.ts';
+import { findUnready } from './find-unready.ts';
+import {
+  addressRecheckMs,
+  missingAddresses,
+  reportInstance,
+  writeRunStatus,
+  type InstanceFacts,
+  explainHold,
+} from './instance-status.ts';
+import { describeCarriedOut } from './describe-carried-out.ts';
+
+const blockedRecheckMs = 2_000;
+const hardwareRecheckMs = 3_000;
+const progressRecheckMs = 2_000;
+const firstProgressMs = 300;
+
+/** Writes what a pass has come to, and answers when to look again. */
+export async function reportStatus(
+  deps: InstanceAgentDeps,
+  pass: Pass,
+  failure: unknown,
+  signal: AbortSignal,
+): Promise<number> {
+  const { clock } = deps;
+  const { stored } = pass;
+  const verdict = findCondition(stored.status, 'Resolved');
+  // The controllers look at each change first, and what they write brings it back here.
+  if (verdict !== undefined && verdict.observedGeneration !== stored.metadata.generation)
+    return blockedRecheckMs;
+  // A clone is there sooner than it could be told that it is being made.
+  if (pass.isDiskJustBegun === true) return firstProgressMs;
+  // A further try does not hide why the last one failed.
+  if (pass.progress !== undefined && findCondition(stored.status, 'Prepared')?.reason === 'Failed')
+    return progressRecheckMs;
+  const message = failure === undefined ? undefined : describeError(failure);
+  const refusal = verdict?.status === 'False' ? verdict : undefined;
+  const facts: InstanceFacts = {
+    ...(await gatherFacts(deps, pass, message, signal)),
+    refusal,
+    isFailureLasting: isHostError(failure, 'NotSupported'),
+  };
+  if (message !== undefined && !isTold(stored, message))
+    deps.events.record(stored, 'Warning', 'Failed', message);
+  const report = explainHold(stored, reportInstance(facts));
+  const ready = describeMoving(stored, report.ready);
+  const draft = structuredClone(stored);
+  const status = (draft.status ??= {});
+  status.state = report.state;
+  writeRunStatus(status, facts);
+  status.imageDigest = pass.disk?.imageDigest ?? status.imageDigest;
+  if (pass.disk !== undefined)
+    Object.assign(status, describeCarriedOut(stored, pass.disk), { recovery: undefined });
+  if (pass.disk !== undefined && (await deps.disks.isShared(pass.disk.pool)))
+    status.sharedPool = pass.disk.pool;
+  say(draft, status, 'Prepared', facts.prepared, clock.now());
+  say(draft, status, 'Running', report.running, clock.now());
+  say(draft, status, 'Ready', ready, clock.now());
+  pass.stored = await commitReport(deps, stored, draft, signal);
+  recordStop(deps, stored, report.state);
+  return Math.min(recheckAfter(facts, pass, clock.now()), recheckStalledMs(ready, status) ?? Infinity);
+}
+
+function recordStop({ events }: InstanceAgentDeps, before: Instance, state: string): void {
+  const wasUp = ['Frozen', 'Running', 'Stopping'].includes(before.status?.state ?? '');
+  if (wasUp && state === 'Stopped') events.record(before, 'Normal', 'Stopped', 'has stopped');
+}
+
+async function gatherFacts(
+  deps: InstanceAgentDeps,
+  pass: Pass,
+  failure: string | undefined,
+  signal: AbortSignal,
+): Promise<InstanceFacts> {
+  const { observed, plan, resolution } = pass;
+  const isUp = observed?.state === 'Running';
+  const addresses = isUp ? await deps.driver.readAddresses(pass.hostName, signal) : [];
+  const devices = resolution.kind === 'resolved' ? resolution.parts.devices : [];
+  const nics = devices.filter((device) => device.type === 'nic');
+  const hasAddresses = missingAddresses({ addresses, nics, observed }).length === 0;
+  return {
+    wantsRunning: isWantedUp(pass),
+    hold: pass.hold,
+    wantsFrozen: wantsFrozen(pass.stored.spec),
+    prepared: describePrepared(pass, failure),
+    observed,
+    addresses,
+    nics,
+    wait: plan.wait && { reason: plan.wait.reason, message: describeWait(deps, pass) },
+    unready: isUp ? await findUnready(deps, pass, hasAddresses) : undefined,
+    failure,
+  };
+}
+
+function isTold({ status }: Instance, message: string): boolean {
+  return status?.conditions?.some((known) => known.message === message) ?? false;
+}
+
+function recheckAfter(facts: InstanceFacts, { plan, progress, resolution }: Pass, nowMs: number): number {
+  if (progress !== undefined) return progressRecheckMs;
+  if (plan.wait !== undefined) return plan.wait.ms;
+  if (resolution.kind === 'blocked') return blockedRecheckMs;
+  const followsHost = facts.wantsRunning && resolution.parts.followed !== undefined;
+  return Math.min(addressRecheckMs(facts, nowMs), followsHost ? hardwareRecheckMs : Infinity);
+}
+
+/** What no look of this host will change. */
+const reasonsForPeople: ReadonlySet<string> = new Set([
+  ...['NameTaken', 'ProtectedFromDeletion', 'ProtectedFromStart', 'RootDiskGone', 'SnapshotNotFound'],
+  ...['AddressOutside', 'ImageRequirementNotMet', 'InvalidProxy', 'NotServed', 'WrongContentType'],
+]);
+
+function describePrepared(pass: Pass, failure: string | undefined): ConditionText {
+  const { resolution, observed, progress, stored, disk } = pass;
+  if (resolution.kind === 'blocked') return describeBlocked(resolution, observed, stored);
+  if (progress !== undefined) return { status: 'False', reason: 'Preparing', message: progress };
+  if (observed !== undefined)
+    return (
+      describeWaiting(observed) ??
+      describePool(disk?.pool, resolution.parts.pool.metadata.name, stored.spec.moveToPool)
+    );
+  return failure === undefined
+    ? { status: 'False', reason: 'Preparing', message: '' }
+    : { status: 'False', reason: 'Failed', message: failure };
+}
+
+function describeBlocked(
+  { reason, message }: Extract<Resolution, { kind: 'blocked' }>,
+  observed: InstanceObservation | undefined,
+  stored: Instance,
+): ConditionText {
+  const isStalled = reasonsForPeople.has(reason);
+  if (observed?.state !== 'Running') return { status: 'False', reason, message, isStalled };
+  // Whoever changed its spec since it was prepared has not got what he wants yet.
+  const before = findCondition(stored.status, 'Prepared');
+  const isAsWanted = before?.status === 'True' && before.observedGeneration === stored.metadata.generation;
+  const status = isAsWanted ? 'True' : 'False';
+  return { status, reason, message: `running with its previous configuration: ${message}`, isStalled };
+}
+
+/** What was changed and does not hold yet. */
+function describeWaiting({ runsWith, spec, state }: InstanceObservation): ConditionText | undefined {
+  const changes = state === 'Running' && runsWith && spec ? findChanges(runsWith, spec).atNextStart : [];
+  if (changes.length === 0) return undefined;
+  const message = `takes effect at the next start: ${changes.join(', ')}`;
+  return { status: 'True', reason: 'RestartNeeded', message };
+}
+
+/** A disk stays in the pool where it was made, whichever is named by now. */
+function describePool(actual: string | undefined, named: string, wanted = named): ConditionText {
+  if (wanted !== named && wanted !== actual) {
+    const message = `spec.moveToPool has no effect, because the root device names pool ${named}; name pool ${wanted} there too, or remove spec.moveToPool`;
+    return { status: 'True', reason: 'MoveNeeded', message };
+  }
+  if (actual === undefined || actual === named) return { status: 'True', reason: 'Prepared', message: '' };
+  const message = `its root disk is in pool ${actual}; to move it to pool ${named}, run "muster move NAME --storage ${named}"`;
+  return { status: 'True', reason: 'MoveNeeded', message };
+}

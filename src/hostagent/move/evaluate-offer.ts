@@ -1,0 +1,28 @@
+import type { LiveReport, LiveRequest } from '../../api/link/live-transfer.ts';
+
+/** A VM that is offered to another cluster, and has not been killed for it yet. */
+export interface Offer {
+  readonly step: LiveRequest['step'];
+  /** The state that this host has reported so far. */
+  readonly state: LiveReport['state'] | undefined;
+  /** The VM runs here, and only the move requires it to stop. */
+  readonly staysUp: boolean;
+  /** The VM is frozen, and no send in progress can still succeed. */
+  readonly isLeftFrozen: boolean;
+}
+
+export interface OfferVerdict {
+  /** `stop` stops it like any held instance. */
+  readonly action: 'goOn' | 'offer' | 'stop' | 'wait';
+  /** A failure to report once. */
+  readonly failure?: string;
+}
+
+export function evaluateOffer({ step, state, staysUp, isLeftFrozen }: Offer): OfferVerdict {
+  if (state === 'Failed') return { action: staysUp ? 'goOn' : 'stop' };
+  if (!staysUp) return { action: 'wait', failure: 'it was stopped during the move' };
+  if (step !== 'End' && !isLeftFrozen) return { action: 'offer' };
+  const failure =
+    'it was resumed on the source: the target did not take over within migration.maxPauseMilliseconds';
+  return { action: 'goOn', failure };
+}

@@ -1,0 +1,192 @@
+import { isStopForced } from '../../api/instance/force-stop.ts';
+import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
+import { findKeptPool, type Move } from '../../api/placement/move.ts';
+import { formatKey } from '../../api/resource.ts';
+import { describeError } from '../../base/describe-error.ts';
+import type { WorkResult } from '../../runtime/work-queue.ts';
+import { say, uidOf } from '../agent-tools.ts';
+import { HostError } from '../exec/host-error.ts';
+import { commitReport } from '../instance/status/commit-report.ts';
+import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
+import { rememberObject, type DiskRecord, type InstanceRecord } from '../instance/instance-records.ts';
+import { instanceHostName, volumeName } from '../instance/names.ts';
+import { ownsContainer } from '../instance/strays/owns-container.ts';
+import { planEnd } from '../instance/plan.ts';
+import { stopGraceOf } from '../instance/plan-with-restarts.ts';
+import { resolveInstance } from '../instance/spec/resolve-instance.ts';
+import { describeCarriedOut } from '../instance/status/describe-carried-out.ts';
+import { detachRemovedNics } from '../instance/spec/removed-nics.ts';
+import { worldOf } from '../instance/spec/world-of.ts';
+import { areVolumesStill } from './carried-volumes.ts';
+
+const recheckMs = 500;
+const stopped: InstanceStatus = {
+  state: 'Stopped',
+  pid: undefined,
+  runsWith: undefined,
+  startedAt: undefined,
+  addresses: undefined,
+};
+
+interface Held {
+  readonly stored: Instance;
+  readonly hostName: string;
+  readonly volume: string;
+}
+
+interface Progress extends WorkResult {
+  readonly changes: InstanceStatus;
+}
+
+/** Stops an instance whose disk goes to another member or to another instance, and then lets the disk go. */
+export async function stopForHandover(
+  deps: InstanceAgentDeps,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<WorkResult> {
+  const { name, namespace = 'default' } = stored.metadata;
+  const hostName = instanceHostName(namespace, name);
+  const held = { stored, hostName, volume: volumeName(hostName, uidOf(stored)) };
+  // Others must not wait for its start.
+  deps.bootOrder.note(uidOf(stored), false);
+  const { changes, ...result } = await advance(deps, held, signal).catch((error: unknown): Progress => {
+    signal.throwIfAborted();
+    const move = stored.status?.move;
+    const message = `member ${deps.memberName}: ${describeError(error)}`;
+    deps.events.record(stored, 'Warning', 'Failed', message);
+    if (move === undefined) throw error;
+    return { changes: { move: { ...move, phase: 'Failed', message } } };
+  });
+  await report(deps, stored, changes, signal);
+  return result;
+}
+
+async function advance(deps: InstanceAgentDeps, held: Held, signal: AbortSignal): Promise<Progress> {
+  const move = held.stored.status?.move;
+  if (move?.live === true) return letRun(deps, held, move, signal);
+  const waitMs = await stop(deps, held, signal);
+  if (waitMs !== undefined) return { changes: { state: 'Stopping' }, recheckMs: waitMs };
+  // Such as a snapshot that is being taken.
+  if (deps.disks.isBusy(held.volume)) return { changes: stopped, recheckMs };
+  if (move === undefined) return { changes: stopped, ...(await renameRootVolume(deps, held, signal)) };
+  if (move.phase !== 'Stopping') return { changes: stopped };
+  if (!(await areVolumesStill(deps, held.stored, signal))) return { changes: stopped, recheckMs };
+  return { changes: await release(deps, held, move, signal) };
+}
+
+/** The target fetches a running machine, which pauses by itself at the end. Held still, it is not thawed here. */
+async function letRun(
+  deps: InstanceAgentDeps,
+  held: Held,
+  move: Move,
+  signal: AbortSignal,
+): Promise<Progress> {
+  // The store takes either this failure or the hand-over, never both.
+  if (held.stored.status?.state === 'Running' && deps.driver.memory?.isOverdue(held.hostName) === true)
+    throw new HostError('Unavailable', 'it was not handed over within migration.maxPauseMilliseconds');
+  if (move.phase !== 'Stopping') return { changes: {}, recheckMs };
+  return deps.disks.isBusy(held.volume)
+    ? { changes: {}, recheckMs }
+    : { changes: await release(deps, held, move, signal) };
+}
+
+/** Undefined once it does not run; else when to look again. */
+async function stop(
+  deps: InstanceAgentDeps,
+  { stored, hostName, volume }: Held,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const { clock, driver, events, records } = deps;
+  const observed = await driver.observe(hostName, signal);
+  const own = (await ownsContainer(records, observed, hostName, volume)) ? observed : undefined;
+  const graceMs = isStopForced(stored)
+    ? 0
+    : stopGraceOf(resolveInstance(stored, worldOf(deps, stored.metadata)));
+  const { steps, wait } = planEnd(own, graceMs, clock.now());
+  // It may take an hour.
+  if (steps.length === 0) await detachRemovedNics(deps, stored, own, signal);
+  for (const step of steps) {
+    await driver.apply(step, signal);
+    if (step.action === 'kill')
+      events.record(stored, 'Warning', 'Killed', 'did not shut down in time and was killed');
+  }
+  return wait?.ms;
+}
+
+/** Written down before it is said: from then on the target may start the instance, whatever becomes of this process. */
+async function release(
+  deps: InstanceAgentDeps,
+  held: Held,
+  move: Move,
+  signal: AbortSignal,
+): Promise<InstanceStatus> {
+  const record = await requireRecord(deps, held);
+  await deps.records.put({ ...record, object: rememberObject(held.stored), move: 'leaving' }, held.hostName);
+  const sharedPool = findKeptPool(held.stored);
+  if (sharedPool !== undefined) await deps.disks.detach(sharedPool, held.volume, signal);
+  const { imageDigest = held.stored.status?.imageDigest } = record.disk;
+  return {
+    ...(move.live === true ? {} : stopped),
+    imageDigest,
+    ...describeCarriedOut(held.stored, record.disk),
+    move: { ...move, phase: 'Finishing', message: undefined },
+  };
+}
+
+/** Gives the disk the name of the instance that takes it over, which finds it as if it had just been made. */
+async function renameRootVolume(
+  deps: InstanceAgentDeps,
+  held: Held,
+  signal: AbortSignal,
+): Promise<WorkResult> {
+  const { disks, informers, records } = deps;
+  const { stored, volume } = held;
+  const { namespace = 'default' } = stored.metadata;
+  const { name = '', uid = '' } = stored.status?.renamedTo ?? {};
+  const findHeir = () => informers.instances.get(formatKey({ namespace, name }));
+  const heir = findHeir();
+  if (heir?.metadata.uid !== uid || heir.metadata.deletionTimestamp !== undefined) return { recheckMs };
+  const { disk } = await requireRecord(deps, held);
+  const hostName = instanceHostName(namespace, name);
+  const to = volumeName(hostName, uid);
+  if ((await disks.find(disk.pool, to, signal)) !== undefined) return {};
+  await records.put({ uid, object: rememberObject(heir), disk: { ...disk, isMade: false } }, hostName);
+  // With no wait before the job: an heir that is being deleted waits only for jobs that have begun.
+  if (findHeir() !== heir) return { recheckMs };
+  disks.changeSnapshot(
+    disk.pool,
+    { action: 'renameVolume', volume, to },
+    { doing: 'renaming its disk', wake: () => deps.wake(hostName) },
+  );
+  return { recheckMs };
+}
+
+async function requireRecord(
+  { records }: InstanceAgentDeps,
+  { volume }: Held,
+): Promise<InstanceRecord & { readonly disk: DiskRecord }> {
+  const record = await records.get(volume);
+  if (typeof record === 'object' && record.disk?.isMade === true) return { ...record, disk: record.disk };
+  throw new HostError('NotFound', `handing over ${volume}: this member has no record of that disk`);
+}
+
+async function report(
+  deps: InstanceAgentDeps,
+  stored: Instance,
+  changes: InstanceStatus,
+  signal: AbortSignal,
+): Promise<void> {
+  const draft = structuredClone(stored);
+  const status = Object.assign((draft.status ??= {}), changes);
+  const why =
+    status.move === undefined
+      ? { reason: 'Renaming', message: `is being renamed to ${status.renamedTo?.name ?? ''}` }
+      : {
+          reason: 'Moving',
+          message: `moving ${status.move.live === true ? 'live ' : ''}to member ${status.move.to}`,
+        };
+  for (const type of status.state === 'Stopped' ? ['Running', 'Ready'] : ['Ready']) {
+    say(draft, status, type, { status: 'False', ...why }, deps.clock.now());
+  }
+  await commitReport(deps, stored, draft, signal);
+}

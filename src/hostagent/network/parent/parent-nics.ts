@@ -1,0 +1,182 @@
+import { mkdir, readlink, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ParentType } from '../../../api/network/parent-network.ts';
+import { quoteForShell } from '../../../base/quote-for-shell.ts';
+import type { CommandRunner } from '../../exec/command.ts';
+import { isHostError } from '../../exec/host-error.ts';
+import { listDirectory } from '../../exec/list-directory.ts';
+import { readText } from '../../exec/read-text.ts';
+import { linkLocalAddress } from '../../../base/net/eui64.ts';
+import type { NetworkHost, NetworkRef, NetworkSpec, RenderedText } from '../driver.ts';
+import { isAnothers, markOf } from '../network-mark.ts';
+import { createPortGuard, type PortGuard } from '../port-guard.ts';
+import { buildBarredPort, buildOpenPort, buildPortRules } from '../port-rules.ts';
+import {
+  portScriptCommand,
+  portScriptOf,
+  portUndoCommand,
+  portUndoOf,
+  putPortScript,
+  removePortScript,
+} from '../port-script.ts';
+import { listLinks } from '../list-links.ts';
+import { wirePhysical, wireStacked } from './direct-scripts.ts';
+import { relayOf, wireRouted, wireToBridge, wireToMacvlan } from './pair-scripts.ts';
+import { ifEnded, type Lines, type Wiring } from './script-parts.ts';
+
+interface Deps {
+  readonly commands: CommandRunner;
+  readonly directory: string;
+  readonly portsDirectory: string;
+}
+
+/** The NICs of the networks of one type: their rules and scripts, and what those have left on the host. */
+export class ParentNics {
+  readonly #type: ParentType;
+  readonly #deps: Deps;
+  readonly #guard: PortGuard;
+
+  constructor(type: ParentType, deps: Deps) {
+    this.#type = type;
+    this.#deps = deps;
+    this.#guard = createPortGuard(deps.commands, deps.portsDirectory);
+  }
+
+  list(network: NetworkRef): Promise<readonly string[]> {
+    return listDirectory(this.#directoryOf(network));
+  }
+
+  /** Parents that are in containers. */
+  async listLent(network: NetworkRef): Promise<readonly string[]> {
+    if (this.#type !== 'physical') return [];
+    const undos = await Promise.all((await this.list(network)).map((id) => this.#readUndo(id)));
+    return undos.flatMap((undo) => valueIn(undo, 'parent') ?? []);
+  }
+
+  /** Writes files and no more: a NIC that cannot be had fails its own instance, when it is plugged. */
+  async put(network: NetworkSpec, host: NetworkHost, signal: AbortSignal): Promise<void> {
+    const { portsDirectory } = this.#deps;
+    const { id, nic } = host;
+    if (nic === undefined) return;
+    if (!host.isUnfiltered) await this.#guard.checkKernel(signal);
+    await mkdir(this.#directoryOf(network), { recursive: true, mode: 0o700 });
+    await writeFile(join(this.#directoryOf(network), id), '');
+    await this.#guard.put(network, id, buildRules(this.#type, host), signal);
+    const wiring = { host, nic, parent: network.parent ?? '', undoPath: portUndoOf(portsDirectory, id) };
+    const refusal =
+      nic.refusal === undefined ? undefined : [`echo ${quoteForShell(nic.refusal)} >&2`, 'exit 1'];
+    await putPortScript(portsDirectory, id, [markOf(network), ...(refusal ?? wire(this.#type, wiring))]);
+  }
+
+  /** Takes back what instances that have ended still hold, and gives those that run what the host has lost. */
+  async repair(network: NetworkRef, ids: readonly string[], signal: AbortSignal): Promise<void> {
+    const { commands, portsDirectory } = this.#deps;
+    await this.#guard.enforce(ids, signal);
+    const all = await Promise.all(ids.map(async (id) => ({ id, undo: await this.#readUndo(id) })));
+    const plugged = all.filter(({ undo }) => undo !== '');
+    if (plugged.length === 0) return;
+    const links = await listLinks(commands, signal);
+    const tables =
+      this.#type === 'macvlan'
+        ? await commands.run({ program: 'nft', args: ['list', 'tables', 'netdev'] }, signal)
+        : '';
+    const proxies: string[] = [];
+    for (const { id, undo } of plugged) {
+      const { link, table } = relayOf(id);
+      if (!(await isInUse(undo, links.has(id)))) await this.#undo(id, signal);
+      else if (links.get(id)?.flags.includes('UP') !== true) continue;
+      else if (this.#type === 'routed') proxies.push(...listProxies(undo));
+      else if (this.#type === 'macvlan' && !(links.has(link) && tables.includes(table)))
+        await commands.run(portScriptCommand(portsDirectory, id), signal).catch(ignoreFailure);
+    }
+    if (proxies.length === 0) return;
+    const input = { kind: 'text', text: proxies.join('') } as const;
+    await commands
+      .run({ program: 'ip', args: ['-force', '-batch', '-'], input }, signal)
+      .catch(ignoreFailure);
+  }
+
+  /** Waits, without a word, while an instance has it. */
+  async remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<void> {
+    const script = portScriptOf(this.#deps.portsDirectory, id);
+    if ((await isAnothers(script, network)) || (await this.#clear(network, id, signal)))
+      await rm(join(this.#directoryOf(network), id), { force: true });
+  }
+
+  async #clear(network: NetworkRef, id: string, signal: AbortSignal): Promise<boolean> {
+    const { commands, portsDirectory } = this.#deps;
+    const undo = await this.#readUndo(id);
+    const hasHostEnd = (await listLinks(commands, signal)).has(id);
+    if (await isInUse(undo, hasHostEnd)) return false;
+    if (!(await this.#undo(id, signal)) || !(await this.#guard.remove(network, id, signal))) return false;
+    await removePortScript(portsDirectory, id);
+    await rm(`${portUndoOf(portsDirectory, id)}~`, { force: true });
+    return true;
+  }
+
+  /** False while a parent has not come back: that is tried again, and keeps no other NIC waiting. */
+  async #undo(id: string, signal: AbortSignal): Promise<boolean> {
+    const { commands, portsDirectory } = this.#deps;
+    const { program, args } = portUndoCommand(portsDirectory, id);
+    await commands.run({ program, args: [...args, '', ifEnded] }, signal).catch(ignoreFailure);
+    return (await this.#readUndo(id)) === '';
+  }
+
+  #readUndo(id: string): Promise<string> {
+    return readText(portUndoOf(this.#deps.portsDirectory, id));
+  }
+
+  #directoryOf({ name }: NetworkRef): string {
+    return join(this.#deps.directory, name, 'cards');
+  }
+}
+
+function wire(type: ParentType, wiring: Wiring): Lines {
+  switch (type) {
+    case 'host-bridge':
+      return wireToBridge(wiring);
+    case 'ipvlan':
+      return wireStacked(wiring, type);
+    case 'macvlan':
+      return wiring.nic.isDirect ? wireStacked(wiring, type) : wireToMacvlan(wiring);
+    case 'physical':
+      return wiring.nic.vlan === undefined ? wirePhysical(wiring) : wireStacked(wiring, 'vlan');
+    case 'routed':
+      return wireRouted(wiring);
+  }
+}
+
+/** Nobody here knows whose addresses are whose on a parent, unless the NIC names its own. */
+function buildRules(type: ParentType, host: NetworkHost): RenderedText {
+  const { id, hwaddr, ipv4Address, ipv6Address, routes = [], nic } = host;
+  const link = { hwaddr, linkLocal: linkLocalAddress(hwaddr) };
+  if (nic?.refusal !== undefined) return buildBarredPort(id);
+  if (host.isUnfiltered) return buildOpenPort(id, host);
+  const own = (address: string | undefined) =>
+    address === undefined ? (type === 'routed' ? [] : 'any') : [address];
+  return buildPortRules(id, { ...link, ipv4: own(ipv4Address), ipv6: own(ipv6Address), routes }, host);
+}
+
+/** A container's NIC for as long as its first process is there, a machine's for as long as its tap is. */
+async function isInUse(undo: string, hasHostEnd: boolean): Promise<boolean> {
+  const pid = valueIn(undo, 'pid');
+  if (pid === undefined) return hasHostEnd;
+  return (await readlink(`/proc/${pid}/ns/net`).catch(() => '')) === valueIn(undo, 'space');
+}
+
+/** Those that it would delete are those that it has made. */
+function listProxies(undo: string): readonly string[] {
+  const parent = valueIn(undo, 'parent') ?? '';
+  return [...undo.matchAll(/^ip neigh delete proxy (\S+)/gm)].map(
+    ([, address = '']) => `neigh replace proxy ${address} dev ${parent}\n`,
+  );
+}
+
+function valueIn(undo: string, variable: string): string | undefined {
+  return new RegExp(`^${variable}="(.+)"$`, 'm').exec(undo)?.[1];
+}
+
+/** It costs that NIC alone, and is tried again with the next pass. */
+function ignoreFailure(error: unknown): void {
+  if (!isHostError(error, 'CommandFailed')) throw error;
+}

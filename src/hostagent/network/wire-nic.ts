@@ -1,0 +1,12 @@
+import { networkSettings } from '../../api/defaults.ts';
+import type { Network } from '../../api/generated/network.ts';
+import type { NicSpec } from '../device/driver.ts';
+import { networkLabel } from './names.ts';
+
+/** How the NICs of a network are plugged, and the size of their packets unless they name one. */
+export function wireNic(network: Network): Pick<NicSpec, 'bridge' | 'mtu' | 'network'> {
+  const name = networkLabel(network.metadata.name, network.spec.type);
+  if (network.spec.type === 'bridge') return { bridge: name, mtu: networkSettings(network).bridge.mtu };
+  if (network.spec.type === 'ovn') return { network: name, mtu: networkSettings(network).bridge.mtu };
+  return { network: name };
+}

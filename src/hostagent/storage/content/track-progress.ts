@@ -1,0 +1,43 @@
+import { readFile, readlink, stat } from 'node:fs/promises';
+import type { Clock } from '../../../base/clock.ts';
+import type { ReportProgress } from '../../jobs.ts';
+
+const everyMs = 1_000;
+
+/** Tells every second, until it is disposed, how much a command has read of the file that is its input. */
+export function trackProgress(clock: Clock, file: string, report: ReportProgress): Disposable {
+  const held = { cancel: (): void => undefined, isOver: false };
+  const look = async (): Promise<void> => {
+    const percent = await readPercent(file).catch(() => undefined);
+    if (held.isOver) return;
+    if (percent !== undefined) report(`${percent} %`);
+    wait();
+  };
+  const wait = (): void => {
+    held.cancel = clock.after(everyMs, () => void look());
+  };
+  wait();
+  return {
+    [Symbol.dispose]() {
+      held.isOver = true;
+      held.cancel();
+    },
+  };
+}
+
+/** The kernel tells where each open file is being read. Commands are children of the broker, which is a child of ours. */
+async function readPercent(file: string): Promise<number | undefined> {
+  for (const broker of await childrenOf(`${process.pid}`)) {
+    for (const pid of await childrenOf(broker)) {
+      if ((await readlink(`/proc/${pid}/fd/0`).catch(() => '')) !== file) continue;
+      const [, position] = /^pos:\s*(\d+)/.exec(await readFile(`/proc/${pid}/fdinfo/0`, 'utf8')) ?? [];
+      return Math.floor((100 * Number(position)) / (await stat(file)).size);
+    }
+  }
+  return undefined;
+}
+
+async function childrenOf(pid: string): Promise<readonly string[]> {
+  const text = await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8').catch(() => '');
+  return text.split(' ').filter((child) => child !== '');
+}

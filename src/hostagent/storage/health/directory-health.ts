@@ -1,0 +1,56 @@
+import { realpath } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { listDirectory } from '../../exec/list-directory.ts';
+import { readText } from '../../exec/read-text.ts';
+import type { PoolHealth } from '../driver.ts';
+import { readMounts } from '../read-mounts.ts';
+import { readBtrfsHealth } from './btrfs-health.ts';
+
+const readOnlyFault =
+  'its btrfs is read-only, probably after a full or failing disk; fix the disk, and stop the instances that use the pool. Only a pool in a loop file is then remounted automatically';
+
+/** Of the file system that a path without links is in. It reads what the kernel has counted: no program runs, and no pool's disk is asked. */
+export function readDirectoryHealth(path: string): Promise<PoolHealth> {
+  // A pool works as well where these files cannot be read.
+  return read(path).catch(() => ({}));
+}
+
+async function read(path: string, above: readonly string[] = []): Promise<PoolHealth> {
+  const mount = (await readMounts())
+    .filter(({ directory }) => `${path}/`.startsWith(join(directory, '/')))
+    .toSorted((a, b) => a.directory.length - b.directory.length)
+    .at(-1);
+  // A mount may hide its own loop file.
+  if (mount?.source.startsWith('/dev/') !== true || above.includes(mount.directory)) return {};
+  const device = basename(await realpath(mount.source));
+  const { devices = [device], ...health } =
+    mount.type === 'btrfs' ? await readBtrfsHealth(device, mount.directory) : await readExt4Health(device);
+  // So btrfs answers a write that has failed.
+  const faults =
+    mount.type === 'btrfs' && mount.isReadOnly ? [readOnlyFault, ...(health.faults ?? [])] : health.faults;
+  return {
+    ...health,
+    ...(faults && { faults }),
+    devices: await findDisks(devices, [...above, mount.directory]),
+  };
+}
+
+async function readExt4Health(device: string): Promise<PoolHealth> {
+  const count = Number(await readText(`/sys/fs/ext4/${device}/errors_count`));
+  return {
+    faults: count > 0 ? [`the ext4 on /dev/${device} has had errors; unmount it and run e2fsck`] : [],
+  };
+}
+
+/** The whole disks below partitions, RAID, LVM and loop files. */
+async function findDisks(devices: readonly string[], above: readonly string[]): Promise<readonly string[]> {
+  const below = devices.map(async (device) => {
+    const place = await realpath(`/sys/class/block/${device}`);
+    const file = (await readText(join(place, 'loop/backing_file'))).trim();
+    if (file !== '') return (await read(file, above)).devices ?? [];
+    const isPart = (await readText(join(place, 'partition'))) !== '';
+    const lower = isPart ? [basename(dirname(place))] : await listDirectory(join(place, 'slaves'));
+    return lower.length === 0 ? [`/dev/${device}`] : findDisks(lower, above);
+  });
+  return [...new Set((await Promise.all(below)).flat())];
+}

@@ -1,0 +1,44 @@
+import type { StoragePoolStatusMember } from '../../../api/generated/storage-pool.ts';
+import type { PoolUsage } from '../driver.ts';
+
+export type PartHealth = Pick<StoragePoolStatusMember, 'metadataPercent' | 'scrub' | 'warnings'>;
+type Warning = NonNullable<PartHealth['warnings']>[number];
+
+const warnPercent = 85;
+// A pool that stays about the line must not warn again each minute.
+const calmPercent = 83;
+
+/** The gravest warning first. Their words stay the same while they last: each change is a write and an Event. */
+export function evaluateHealth(
+  { totalBytes, usedBytes, health = {} }: PoolUsage,
+  failingDisks: readonly string[],
+  told: PartHealth = {},
+): PartHealth {
+  const { faults = [], metadataPercent, scrub } = health;
+  const ifFull = (percent: number, reason: Warning['reason'], message: string): readonly Warning[] => {
+    const hasWarned = told.warnings?.some((one) => one.reason === reason) === true;
+    return percent >= (hasWarned ? calmPercent : warnPercent) ? [{ reason, message }] : [];
+  };
+  const warnings = [
+    ...faults.map((message): Warning => ({ reason: 'Faulty', message })),
+    ...failingDisks.map((disk): Warning => ({
+      reason: 'DiskFailing',
+      message: `SMART reports that ${disk} is failing; replace it`,
+    })),
+    ...ifFull(
+      metadataPercent ?? 0,
+      'MetadataNearlyFull',
+      `the thin pool's metadata is ${warnPercent} % full; enlarge it with "lvextend --poolmetadatasize"`,
+    ),
+    ...ifFull(
+      (100 * usedBytes) / totalBytes,
+      'NearlyFull',
+      `the pool is ${warnPercent} % full; delete or move volumes and snapshots, or enlarge it`,
+    ),
+  ];
+  return {
+    ...(metadataPercent === undefined ? {} : { metadataPercent: Math.floor(metadataPercent) }),
+    ...(scrub === undefined ? {} : { scrub }),
+    ...(warnings.length === 0 ? {} : { warnings }),
+  };
+}

@@ -1,0 +1,15 @@
+/** The space that a VM's volume must provide. */
+export interface DiskSpace {
+  readonly diskBytes: number;
+  /** Space in addition to the disk, such as for saved memory. */
+  readonly spareBytes?: number;
+}
+
+// The tables of ext4 take about 2 %; its journal and the firmware's variables come on top.
+const overhead = 1.04;
+const fixedBytes = 128 * 1024 ** 2;
+
+/** The size of a file system in which a guest can fill its disk. */
+export function spaceForDisk({ diskBytes, spareBytes = 0 }: DiskSpace): number {
+  return Math.ceil((diskBytes + spareBytes) * overhead) + fixedBytes;
+}

@@ -1,0 +1,157 @@
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { FillOrder } from '../../api/instance/adoption.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { Command } from '../exec/command.ts';
+import { HostError } from '../exec/host-error.ts';
+import type { SessionRunner } from '../exec/session.ts';
+import { feedCommand, readCommand } from '../exec/stream-command.ts';
+import type { ReportProgress } from '../jobs.ts';
+import { asRootOf, type OwnedTree } from '../storage/content/as-root-of.ts';
+import { requireAdoptable } from '../storage/content/audit-tree.ts';
+import { flushFiles } from '../storage/content/copy-files.ts';
+import { readOwned, sharedIds, workerOf, type OwnerTools } from '../storage/content/tree-owners.ts';
+import { machineDiskFile } from '../storage/content/unpack-disk.ts';
+import { borrowedDirectory, showWithoutLinks, withBorrowed } from '../storage/disk-program.ts';
+import { counted } from './receive-tree.ts';
+import { describeReceivingBlocks, describeSendingBlocks } from './sync-blocks.ts';
+import { describeIndexing, describeSending, indexFile, markChanged, pullFiles } from './sync-files.ts';
+import type { TransferCall, VolumeSource } from './volume-transfer.ts';
+
+export interface FillDeps extends OwnerTools {
+  readonly clock: Clock;
+  readonly sessions: SessionRunner;
+}
+
+export interface Filling extends FillOrder {
+  /** The root file system of an unused volume. */
+  readonly rootfs: string;
+  /** Copy only a VM's disk file, which has the same name in LXD. */
+  readonly isDisk: boolean;
+}
+
+const borrowedRootfs = join(borrowedDirectory, 'rootfs');
+
+// Whatever cp leaves undone, rsync does afterwards. It takes the files that are marked as changed for older ones.
+const shareFilesScript = `
+cd -- "$1"
+probe=$(mktemp -p .)
+cp --reflink=always -- "$(find ${borrowedRootfs} -type f -size +8k -print -quit)" "$probe" 2>&- && shared=1
+rm -- "$probe"
+[ -z "$shared" ] || { cp -a -u --reflink=always --remove-destination -T ${borrowedRootfs} . 2>&-; echo shared; }
+`;
+// LXD keeps disks without checksums, and on btrfs such a file shares only with its like.
+const shareDiskScript = `
+cd -- "$1"
+share() { cp --reflink=always ${borrowedRootfs}/${machineDiskFile} next.img; }
+rm -f next.img
+{ share || { : >next.img; chattr +C next.img && share; }; } 2>&- && mv next.img ${machineDiskFile} && echo shared
+rm -f next.img
+`;
+
+/**
+ * Makes a volume hold what a directory of this host holds, and answers whether the two share their data, as they can on one btrfs or XFS.
+ * The directory may be that of a hostile container that runs: it is only read, without following links, and by nobody who is root of the host.
+ */
+export async function fillFromDirectory(
+  deps: FillDeps,
+  filling: Filling,
+  report: ReportProgress,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const draft = await readOwned(deps, dirname(filling.rootfs), signal);
+  const source = counted(
+    deps,
+    (call, until, input) => {
+      const command = withBorrowed(filling, describeCall(deps, filling, call));
+      return readCommand(deps.sessions, { ...command, doing: `reading ${filling.directory}` }, until, input);
+    },
+    report,
+  );
+  const isShared = await (filling.isDisk ? fillDisk : fillFiles)(deps, { filling, draft, source }, signal);
+  // After the last pass the original is not used again.
+  if (filling.pass !== 'changing') await flushFiles(deps.files, draft.directory, signal);
+  return isShared;
+}
+
+interface Work {
+  readonly filling: Filling;
+  readonly draft: OwnedTree;
+  readonly source: VolumeSource;
+}
+
+async function fillDisk(deps: FillDeps, work: Work, signal: AbortSignal): Promise<boolean> {
+  if (await share(deps, work, shareDiskScript, signal)) return true;
+  await feedCommand(
+    deps.sessions,
+    describeReceivingBlocks(work.draft),
+    (output, until) => work.source({ kind: 'blocks', snapshot: undefined }, until, output),
+    signal,
+  );
+  return false;
+}
+
+async function fillFiles(deps: FillDeps, work: Work, signal: AbortSignal): Promise<boolean> {
+  const { files, sessions } = deps;
+  const { filling, draft, source } = work;
+  const isChanging = filling.pass === 'changing';
+  const forgetIndex = (): Promise<string> =>
+    files.run('rm', ['-f', '--', join(draft.directory, indexFile)], signal);
+  await requireUsualIds(deps, filling, signal);
+  await requireAdoptable(files, filling, signal);
+  // Snapshots are compared by their content, and what is the same stays untouched, so that ours share what theirs have in common.
+  if (filling.pass === 'snapshot') await forgetIndex();
+  else await markChanged(sessions, { draft, source, isChanging }, signal);
+  const isShared = await share(deps, work, shareFilesScript, signal);
+  const call = {
+    kind: 'files',
+    snapshot: undefined,
+    isChanging,
+    isInPlace: false,
+    isCompared: filling.pass === 'snapshot',
+  } as const;
+  await pullFiles(sessions, { draft, source }, call, signal);
+  if (filling.pass === 'last') await forgetIndex();
+  return isShared;
+}
+
+async function share(
+  deps: FillDeps,
+  { filling, draft }: Work,
+  script: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const copy = asRootOf(draft, ['sh', '-c', script, 'share', filling.rootfs]);
+  const shown = withBorrowed(filling, showWithoutLinks(copy, borrowedRootfs, filling, draft.ids));
+  // A file system that cannot map ids says so here, and shares nothing.
+  return (await read(deps, shown, filling, signal, [1])).includes('shared');
+}
+
+/** Whoever reads the files would take them for those of "nobody", and say nothing. */
+async function requireUsualIds(deps: FillDeps, filling: Filling, signal: AbortSignal): Promise<void> {
+  const last = `+${filling.base + sharedIds.count - 1}`;
+  const args = [borrowedRootfs, '(', '-uid', last, '-o', '-gid', last, ')', '-printf', '/%P', '-quit'];
+  const found = await read(deps, withBorrowed(filling, { program: 'find', args }), filling, signal, [1]);
+  if (found === '') return;
+  throw new HostError(
+    'NotSupported',
+    `${found} belongs to a user or group above ${sharedIds.count - 1}, which is not supported here; change its owner first`,
+  );
+}
+
+function read(
+  { sessions }: FillDeps,
+  command: Command,
+  { directory }: Filling,
+  signal: AbortSignal,
+  tolerated: readonly number[],
+): Promise<string> {
+  return text(readCommand(sessions, { ...command, doing: `reading ${directory}`, tolerated }, signal));
+}
+
+function describeCall({ idMap }: FillDeps, { base }: Filling, call: TransferCall) {
+  const ids = workerOf({ ...sharedIds, base }, idMap);
+  const tree = { directory: borrowedDirectory, owner: -1, ids, storedAs: base };
+  if (call.kind === 'index') return describeIndexing(tree, call.isChanging);
+  return call.kind === 'files' ? describeSending(tree, call) : describeSendingBlocks(borrowedDirectory);
+}

@@ -1,0 +1,101 @@
+import { syncRequestAnnotation, type GitFetcher } from '../../api/cluster/git.ts';
+import type { GitRepository } from '../../api/generated/git-repository.ts';
+import { gitRepositories } from '../../api/generated/resources.ts';
+import { parseKey } from '../../api/resource.ts';
+import { backoffMs } from '../../runtime/backoff.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { createInformer } from '../../runtime/create-informer.ts';
+import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import { fetchRepository } from './fetch-repository.ts';
+import type { RepositoryState } from './repository-state.ts';
+import { readStoredCommit, sweepRecords } from './stored-commit.ts';
+import { syncRepository, type SyncRepositoryDeps } from './sync-repository.ts';
+import { prepareCommit } from './take-commit.ts';
+import { watchObjects } from './watch-objects.ts';
+
+export interface RepositoriesDeps extends Omit<SyncRepositoryDeps, 'watches'> {
+  readonly git: GitFetcher;
+}
+
+const defaultIntervalSeconds = 60;
+// Where another program keeps changing an object, the two take turns slowly.
+const driftDelay = { usualMs: 100, afterHealingMs: 3_000 };
+const sweepKey = '(records)';
+
+/** Keeps all GitRepositories applied until the signal aborts. For the member that leads. */
+export async function reconcileRepositories(
+  parentDeps: RepositoriesDeps,
+  signal: AbortSignal,
+): Promise<void> {
+  const deps = { ...parentDeps, logger: parentDeps.logger.child({ part: 'git' }) };
+  const { clusterApi, clock, random } = deps;
+  const states = new Map<string, RepositoryState>();
+  const common = { ...deps, workers: 2, spareWorkers: 4, deadlineMs: 600_000 };
+  const passes = createWorkQueue({ ...common, name: 'git-apply', handle: pass });
+  const fetches = createWorkQueue({ ...common, name: 'git-fetch', handle: fetch });
+  const watches = watchObjects(deps, wake, signal);
+
+  function wake(key: string): void {
+    const calmAtMs = (states.get(key)?.healedAtMs ?? -Infinity) + driftDelay.afterHealingMs;
+    passes.addAfter(key, Math.max(driftDelay.usualMs, calmAtMs - clock.monotonicMs()));
+  }
+
+  async function pass(key: string, until: AbortSignal): Promise<WorkResult | undefined> {
+    if (key === sweepKey) return sweepRecords(clusterApi, until).then(() => undefined);
+    const repository = await clusterApi.get(gitRepositories, parseKey(key), until);
+    const before = states.get(key)?.repository;
+    const isGone = repository === undefined || repository.metadata.deletionTimestamp !== undefined;
+    if (isGone || (before !== undefined && before.metadata.uid !== repository.metadata.uid)) {
+      states.delete(key);
+      watches.follow(key, []);
+      passes.add(sweepKey);
+    }
+    if (isGone) return undefined;
+    const state = states.get(key) ?? (await restoreState(clusterApi, repository, until));
+    states.set(key, Object.assign(state, { repository }));
+    // Another account has other rights.
+    if (before?.metadata.generation !== repository.metadata.generation) state.findings.clear();
+    if (isNews(before, repository)) fetches.add(key);
+    return syncRepository({ ...deps, watches }, state, until);
+  }
+
+  async function fetch(key: string, until: AbortSignal): Promise<WorkResult | undefined> {
+    const state = states.get(key);
+    if (state === undefined || state.repository.spec.suspend === true) return undefined;
+    state.fetched = await fetchRepository(deps, state, until);
+    passes.add(key);
+    const maxMs = (state.repository.spec.intervalSeconds ?? defaultIntervalSeconds) * 1_000;
+    const { failures, fetched } = state;
+    failures.fetches = fetched.error === undefined ? 0 : failures.fetches + 1;
+    return {
+      recheckMs:
+        failures.fetches === 0 ? maxMs : backoffMs({ initialMs: 2_000, maxMs }, failures.fetches, random),
+    };
+  }
+
+  const repositories = createInformer(gitRepositories, deps);
+  repositories.subscribe(({ key, before, after }) => {
+    if (after === undefined || isNews(before, after)) passes.add(key);
+  });
+  repositories.start(signal);
+  passes.add(sweepKey);
+  await Promise.all([passes.run(signal), fetches.run(signal)]);
+}
+
+function isNews(before: GitRepository | undefined, after: GitRepository): boolean {
+  const describe = ({ metadata: { uid, generation, annotations } }: GitRepository): string =>
+    JSON.stringify([uid, generation, annotations?.[syncRequestAnnotation]]);
+  return before === undefined || describe(before) !== describe(after);
+}
+
+async function restoreState(
+  clusterApi: ClusterApi,
+  repository: GitRepository,
+  signal: AbortSignal,
+): Promise<RepositoryState> {
+  const stored = await readStoredCommit(clusterApi, repository, signal);
+  const kept = stored && (await prepareCommit(clusterApi, repository, stored, signal));
+  const { id, path } = repository.status?.applied ?? {};
+  if (kept !== undefined) kept.isApplied = id === kept.stored.content.commit.id && path === kept.stored.path;
+  return { repository, kept, findings: new Map(), failures: { fetches: 0, passes: 0 } };
+}

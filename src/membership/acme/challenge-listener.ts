@@ -1,0 +1,50 @@
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+
+/** Serves only HTTP-01 challenges, on one port of every host address. */
+export interface ChallengeListener {
+  /** Undefined closes the listener. Rejects if the port is unavailable. */
+  listenAt(port: number | undefined): Promise<void>;
+}
+
+const challengePath = /^\/\.well-known\/acme-challenge\/([\w-]{22,128})$/;
+const requestMs = 5_000;
+const mostConnections = 256;
+
+/**
+ * The answer to a challenge is its token and the thumbprint of the account. That helps nobody but the holder of the account's
+ * key, so every member answers every token, and none has to know of an order.
+ */
+export function createChallengeListener(readThumbprint: () => string | undefined): ChallengeListener {
+  let open: { readonly port: number; readonly server: Server } | undefined;
+  return {
+    async listenAt(port) {
+      if (open?.port === port) return;
+      open?.server.close().closeAllConnections();
+      open = undefined;
+      if (port === undefined) return;
+      const limits = {
+        requestTimeout: requestMs,
+        headersTimeout: requestMs,
+        connectionsCheckingInterval: requestMs,
+      };
+      const server = createServer(limits, ({ method, url = '' }, response) => {
+        const token = method === 'GET' ? challengePath.exec(url)?.[1] : undefined;
+        const thumbprint = token === undefined ? undefined : readThumbprint();
+        const headers = {
+          connection: 'close',
+          'content-type': 'text/plain',
+          'x-content-type-options': 'nosniff',
+        };
+        response
+          .writeHead(thumbprint === undefined ? 404 : 200, headers)
+          .end(thumbprint && `${token}.${thumbprint}`);
+      });
+      server.maxConnections = mostConnections;
+      server.timeout = requestMs;
+      server.on('error', () => undefined); // heard below; a later one costs a connection
+      await once(server.listen(port), 'listening');
+      open = { port, server };
+    },
+  };
+}

@@ -1,0 +1,153 @@
+import { isApiError } from '../../api/api-error.ts';
+import { secrets } from '../../api/builtin.ts';
+import { acmeSettings, type AcmeSettings } from '../../api/cluster/acme.ts';
+import { findCondition, setCondition, type ConditionText } from '../../api/conditions.ts';
+import type { Cluster } from '../../api/generated/cluster.ts';
+import { clusters } from '../../api/generated/resources.ts';
+import { clusterName, controllerComponent } from '../../api/names.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { briefLine } from '../../base/plain-line.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
+import {
+  planAcme,
+  renewalMs,
+  reportFailure,
+  type AcmeReport,
+  type AcmeStatus,
+} from '../../reconcilers/cluster/acme-plan.ts';
+import { isAborted, type Random } from '../../runtime/backoff.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { commit } from '../../runtime/commit.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
+import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import { buildIssuedSecret, ensureAccountKey, issuedPlace, readIssued } from './acme-secrets.ts';
+import { LimitedError } from './open-acme-client.ts';
+import { orderCertificate, type OrderDeps } from './order-certificate.ts';
+
+export interface AcmeLoopDeps extends OrderDeps {
+  /** Authenticates as a controller. */
+  readonly clusterApi: ClusterApi;
+  readonly clusters: Pick<Informer<Cluster>, 'get' | 'subscribe'>;
+  readonly memberName: string;
+  readonly random: Random;
+}
+
+interface PassDeps extends AcmeLoopDeps {
+  readonly events: EventRecorder;
+}
+
+const conditionType = 'ACMECertificateIssued';
+const fieldManager = 'muster-acme';
+// Finds a Secret that somebody has deleted, and a clock that has jumped.
+const lookEveryMs = 5 * 60_000;
+const passMs = 3_600_000;
+const mostSaidChars = 500;
+
+/** Where the store leads: has a certificate for `spec.acme` in its Secret, from where every member takes it. */
+export async function reconcileAcme(deps: AcmeLoopDeps, signal: AbortSignal): Promise<void> {
+  const { clusterApi, clock, random, memberName } = deps;
+  const common = { clusterApi, clock, random, logger: deps.logger.child({ part: 'acme' }) };
+  const events = createEventRecorder({ ...common, component: controllerComponent, host: memberName });
+  let changed = new AbortController();
+  const queue = createWorkQueue({
+    ...{ ...common, name: 'acme', workers: 1, deadlineMs: passMs },
+    async handle(_key, until) {
+      changed = new AbortController();
+      const { signal: outdated } = changed;
+      try {
+        return await pass({ ...deps, ...common, events }, AbortSignal.any([until, outdated]));
+      } catch (error) {
+        if (outdated.aborted) return undefined;
+        throw error;
+      }
+    },
+  });
+  const unsubscribe = deps.clusters.subscribe(({ before, after }) => {
+    if (before !== undefined && digestOf(acmeSettings(before)) === digestOf(acmeSettings(after))) return;
+    changed.abort(new Error('the settings have changed'));
+    queue.add(clusterName);
+  });
+  if (deps.clusters.get(clusterName) !== undefined) queue.add(clusterName);
+  await Promise.all([queue.run(signal), events.run(signal)]).finally(unsubscribe);
+}
+
+async function pass(deps: PassDeps, signal: AbortSignal): Promise<WorkResult> {
+  const { clusterApi, clock } = deps;
+  const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
+  const settings = acmeSettings(cluster);
+  const secret = await clusterApi.get(secrets, issuedPlace, signal);
+  const read = secret && readIssued(secret, clock.now());
+  const held = read === undefined || 'problem' in read ? undefined : read;
+  const plan = planAcme({
+    settings,
+    digest: digestOf(settings),
+    held,
+    status: cluster?.status?.acme,
+    nowMs: clock.now(),
+  });
+  await notify(deps, plan.kind === 'off' ? undefined : plan, signal);
+  if (plan.kind === 'off') return {};
+  if (plan.kind === 'rest') return { recheckMs: Math.min(plan.untilMs - clock.now(), lookEveryMs) };
+  await attempt(deps, settings, plan.status, signal);
+  return { recheckMs: 0 };
+}
+
+async function attempt(
+  deps: PassDeps,
+  settings: AcmeSettings,
+  status: AcmeStatus,
+  signal: AbortSignal,
+): Promise<void> {
+  const { clusterApi, clock } = deps;
+  const { directoryURL, domains } = settings;
+  try {
+    const files = await orderCertificate(settings, await ensureAccountKey(clusterApi, signal), deps, signal);
+    const secret = buildIssuedSecret(files, directoryURL);
+    const issued = readIssued(secret, clock.now());
+    if ('problem' in issued)
+      throw new Error(`the ACME server's certificate cannot be used: ${issued.problem}`);
+    if (issued.domains.join() !== domains.join())
+      throw new Error('the ACME server sent a certificate for other names');
+    await clusterApi.apply(secrets, secret, { fieldManager, isForced: true }, signal);
+    if (renewalMs(issued) <= clock.now())
+      throw new Error('the new certificate is already about to expire: check the clock');
+  } catch (error) {
+    if (isAborted(signal)) throw error;
+    const problem = briefLine(describeError(error), mostSaidChars);
+    const retryAfterMs = error instanceof LimitedError ? error.retryAfterMs : undefined;
+    await notify(deps, reportFailure(status, { problem, retryAfterMs }, directoryURL, clock.now()), signal);
+  }
+}
+
+/** Others write to the Cluster too, and what a CA has said must not be lost over that. */
+async function notify(deps: PassDeps, report: AcmeReport | undefined, signal: AbortSignal): Promise<void> {
+  const { clusterApi, clock } = deps;
+  const stored = await clusterApi.get(clusters, { name: clusterName }, signal);
+  if (stored === undefined) return;
+  const draft = structuredClone(stored);
+  const status = (draft.status ??= {});
+  const { saying } = report ?? {};
+  status.acme = report?.status;
+  if (report === undefined)
+    status.conditions = status.conditions?.filter(({ type }) => type !== conditionType);
+  if (saying !== undefined) setCondition(status, { type: conditionType, ...saying }, clock.now());
+  try {
+    await commit(clusterApi, { resource: clusters, stored, draft, fieldManager }, signal);
+  } catch (error) {
+    if (!isApiError(error, 'Conflict')) throw error;
+    return notify(deps, report, signal);
+  }
+  if (saying !== undefined) announce(deps, stored, saying);
+}
+
+function announce({ events, logger }: PassDeps, stored: Cluster, saying: ConditionText): void {
+  if (findCondition(stored.status, conditionType)?.message === saying.message) return;
+  const isTrouble = saying.status === 'False' && saying.reason !== 'Ordering';
+  logger[isTrouble ? 'warn' : 'info']({ reason: saying.reason }, saying.message);
+  events.record(stored, isTrouble ? 'Warning' : 'Normal', saying.reason, saying.message);
+}
+
+function digestOf(settings: AcmeSettings): string {
+  return sha256Hex(JSON.stringify(settings)).slice(0, 16);
+}

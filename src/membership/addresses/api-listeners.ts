@@ -1,0 +1,72 @@
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:net';
+import type { ApiServer } from '../../apiserver/api-server.ts';
+import { describeError } from '../../base/describe-error.ts';
+import type { Logger } from '../../base/logger.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
+import { ignoreAcceptErrors } from '../../consensus/link/member-listener.ts';
+import { formatListenAddress, type ListenAddress } from './plan-listeners.ts';
+
+/** The listeners for clients, which serve only the API. */
+export interface ApiListeners {
+  /** Opens and closes listeners to match. Returns those that could not be opened, with the reason. */
+  set(listeners: readonly ListenAddress[]): Promise<readonly string[]>;
+  list(): readonly string[];
+  close(): void;
+}
+
+export function createApiListeners(
+  apiServer: Pick<ApiServer, 'handleConnection'>,
+  logger: Logger,
+): ApiListeners {
+  const open = new Map<string, Server>();
+  const shut = (name: string, server: Server): void => {
+    open.delete(name);
+    // Connections that it has accepted go on: those are the API server's.
+    server.close();
+  };
+  return {
+    async set(listeners) {
+      const wanted = new Map(listeners.map((listener) => [formatListenAddress(listener), listener]));
+      for (const [name, server] of [...open]) {
+        if (wanted.has(name)) continue;
+        shut(name, server);
+        logger.info({ address: name }, 'stopped listening for clients on this address');
+      }
+      const problems: string[] = [];
+      for (const [name, listener] of wanted) {
+        if (open.has(name)) continue;
+        try {
+          open.set(name, await openListener(listener, apiServer));
+          logger.info({ address: name }, 'also listening for clients on this address');
+        } catch (error) {
+          if (listener.isOptional !== true) problems.push(`it cannot listen on ${name}: ${explain(error)}`);
+        }
+      }
+      return problems;
+    },
+    list: () => [...open.keys()],
+    close() {
+      for (const [name, server] of [...open]) shut(name, server);
+    },
+  };
+}
+
+async function openListener(
+  { host, port }: ListenAddress,
+  apiServer: Pick<ApiServer, 'handleConnection'>,
+): Promise<Server> {
+  const server = createServer({ noDelay: true, keepAlive: true }, (socket) => {
+    const { remoteAddress = '', remotePort = 0 } = socket;
+    apiServer.handleConnection(socket, { address: remoteAddress, port: remotePort });
+  });
+  server.listen({ host, port });
+  await once(server, 'listening');
+  return ignoreAcceptErrors(server);
+}
+
+function explain(error: unknown): string {
+  const code = systemCodeOf(error);
+  if (code === 'EADDRINUSE') return 'the address is in use';
+  return code === 'EADDRNOTAVAIL' ? 'no interface of this host has this address' : describeError(error);
+}

@@ -1,0 +1,128 @@
+import { networkInterfaces } from 'node:os';
+import { virtualAddressOf } from '../../api/cluster/virtual-address-of.ts';
+import { findCondition, setCondition } from '../../api/conditions.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { members } from '../../api/generated/resources.ts';
+import { clusterName } from '../../api/names.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { isAborted } from '../../runtime/backoff.ts';
+import { commit } from '../../runtime/commit.ts';
+import { followChanges } from '../../runtime/follow-changes.ts';
+import { changeConfig, type MemberConfig } from '../files/config.ts';
+import { createApiListeners } from './api-listeners.ts';
+import { certify, listCertificateHosts } from './certificate-hosts.ts';
+import { chooseListen } from './choose-listen.ts';
+import { moveAddress } from './move-address.ts';
+import type { AddressesDeps, Whereabouts } from './whereabouts.ts';
+import { planListeners, type DesiredListeners } from './plan-listeners.ts';
+import { createNameResolver } from './resolve-names.ts';
+
+// Addresses of the host come and go without a word; a virtual one that has moved here should be served at once.
+const lookEveryMs = 500;
+// While nothing depends on the host's addresses: a change of a request wakes the member.
+const settledLookMs = 30_000;
+const fieldManager = 'muster-addresses';
+
+/** Serves clients where the Member and the Cluster say, as the host's addresses come and go. Works until the abort. */
+export async function reconcileAddresses(deps: AddressesDeps, signal: AbortSignal): Promise<void> {
+  const { context, consensus, apiServer, members: informer, clusters } = deps;
+  const { config, identity, clock, logger } = context;
+  const at: Whereabouts = {
+    ...{ config, certPem: identity.member.certPem, certifiedFor: '' },
+    listen: { ...chooseListen(config), port: consensus.port },
+    listeners: createApiListeners(apiServer, logger.child({ part: 'doors' })),
+    resolveNames: createNameResolver(clock),
+  };
+  const own = {
+    subscribe: (changed: () => void) =>
+      informer.subscribe(({ key }) => {
+        if (key === config.name) changed();
+      }),
+  };
+  const changes = followChanges([own, clusters], clock);
+  try {
+    while (!isAborted(signal)) {
+      const isSettled = await look(deps, at, signal).catch((error: unknown) => {
+        logger.debug({ reason: describeError(error) }, 'cannot reconcile the addresses, retrying');
+        return false;
+      });
+      await changes.wait(isSettled ? settledLookMs : lookEveryMs, signal);
+    }
+  } finally {
+    changes.close();
+    at.listeners.close();
+  }
+}
+
+/** Answers whether nothing is left to do until the Member or the Cluster changes, whatever the host's addresses do. */
+async function look(deps: AddressesDeps, at: Whereabouts, signal: AbortSignal): Promise<boolean> {
+  const own = deps.members.get(at.config.name);
+  if (own === undefined || (await handOver(deps, at, own, signal))) return false;
+  const { address, clientAddresses: addresses = [] } = own.spec;
+  const stays = address === at.config.address ? undefined : await moveAddress(deps, at, address, signal);
+  const requests: DesiredListeners = {
+    addresses,
+    virtualAddress: virtualAddressOf(deps.clusters.get(clusterName)),
+  };
+  const localAddresses = listLocalAddresses();
+  const resolved = await at.resolveNames(addresses);
+  const plan = planListeners(requests, { localAddresses, mainAddress: at.listen, resolved });
+  // First the certificate: a client that finds the listener open should find itself expected.
+  await certify(deps, at, listCertificateHosts(at.config.address, requests, localAddresses));
+  const failures = await at.listeners.set(plan.listeners);
+  const problems = stays === undefined ? [] : [`${stays}; it stays at ${at.config.address}`];
+  await report(deps, at, own, [...problems, ...plan.problems, ...failures], signal);
+  return stays === undefined && addresses.length === 0 && requests.virtualAddress === undefined;
+}
+
+/** Writes into the Member what init, join or a person has left in the configuration. Answers whether that was anything. */
+async function handOver(
+  { context, clusterApi }: AddressesDeps,
+  at: Whereabouts,
+  own: Member,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const settle = ({ clientAddresses: _told, isMoved: _edited, ...settled }: MemberConfig): MemberConfig =>
+    settled;
+  const { name, address, clientAddresses, isMoved = false } = at.config;
+  if (clientAddresses === undefined && !isMoved) return false;
+  const spec = {
+    // What somebody has written into the Member in the meantime is newer.
+    ...(own.spec.clientAddresses === undefined && clientAddresses !== undefined ? { clientAddresses } : {}),
+    ...(isMoved ? { address } : {}),
+  };
+  await clusterApi.mergePatch(members, { name }, { spec }, { fieldManager }, signal);
+  await changeConfig(context.dataDir, settle);
+  at.config = settle(at.config);
+  return true;
+}
+
+async function report(
+  { context: { clock, logger }, clusterApi }: AddressesDeps,
+  { config: { address }, listeners }: Whereabouts,
+  own: Member,
+  problems: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const known = findCondition(own.status, 'Listening');
+  // Nothing to say where nothing was asked for.
+  const isAsked = own.spec.clientAddresses !== undefined || own.status?.address !== undefined;
+  if (known === undefined && problems.length === 0 && !isAsked) return;
+  const told = [address, ...listeners.list()].join(', ');
+  const saying =
+    problems.length === 0
+      ? ({ status: 'True', reason: 'Listening', message: `it listens on ${told}` } as const)
+      : ({ status: 'False', reason: 'CannotListen', message: problems.join('; ') } as const);
+  const { address: _before, ...status } = structuredClone(own.status ?? {});
+  const draft = { ...own, status: own.spec.address === address ? status : { ...status, address } };
+  setCondition(draft.status, { type: 'Listening', ...saying }, clock.now());
+  await commit(clusterApi, { resource: members, stored: own, draft, fieldManager }, signal);
+  if (problems.length > 0 && known?.message !== saying.message)
+    logger.warn({ problems }, 'cannot listen on every client address');
+}
+
+function listLocalAddresses(): readonly string[] {
+  const all = Object.values(networkInterfaces()).flatMap((entries) => entries ?? []);
+  // A link-local address is none that clients could be given.
+  return all.map(({ address }) => address).filter((address) => !/^fe80:/i.test(address));
+}

@@ -1,0 +1,118 @@
+import { setCondition } from '../../api/conditions.ts';
+import { memberRotationCondition } from '../../api/cluster/authority.ts';
+import { createDeadline } from '../../base/deadline.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { inStep } from '../../base/in-step.ts';
+import { isAborted } from '../../runtime/backoff.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { followChanges } from '../../runtime/follow-changes.ts';
+import { editOwnStatus } from '../edit-own-status.ts';
+import { carryOut, type CarryOutDeps } from './carry-out.ts';
+import { readRotationFile } from './rotation-file.ts';
+import { viewOf, type CaRotation } from './rotation-record.ts';
+import { planOwnDuty, type OwnDuty } from './own-duty.ts';
+import type { StoredRotation } from './stored-rotation.ts';
+
+export interface FollowRotationDeps extends CarryOutDeps {
+  readonly record: StoredRotation;
+  /** Authenticates as a controller. */
+  readonly clusterApi: Pick<ClusterApi, 'get' | 'mergePatch'>;
+}
+
+// A change wakes it; this is for what failed without a word.
+const lookEveryMs = 600_000;
+const retryMs = 1_000;
+const barrierMs = 5_000;
+
+/** Carries out each step of an exchange of the cluster's CA on this member, and says so. Works until the abort. */
+export async function followRotation(deps: FollowRotationDeps, signal: AbortSignal): Promise<void> {
+  const { context, record } = deps;
+  const { clock } = context;
+  const logger = context.logger.child({ part: 'authority' });
+  const changes = followChanges([record], clock);
+  const done: Done = { duty: '', isCurrent: false };
+  try {
+    while (!isAborted(signal)) {
+      const isDone = await look(deps, done, signal).catch((error: unknown) => {
+        if (!isAborted(signal)) {
+          logger.warn({ reason: describeError(error) }, 'a step of the CA rotation failed, retrying');
+        }
+        return false;
+      });
+      await changes.wait(isDone ? inStep(clock, lookEveryMs) : retryMs, signal);
+    }
+  } finally {
+    changes.close();
+  }
+}
+
+interface Done {
+  duty: string;
+  /** This member's copy of the store has caught up since the start: by an older one it would carry out what is over. */
+  isCurrent: boolean;
+}
+
+/** Answers whether there is nothing left to do. */
+async function look(deps: FollowRotationDeps, done: Done, signal: AbortSignal): Promise<boolean> {
+  const { context, record } = deps;
+  if (!done.isCurrent) done.isCurrent = await catchUp(deps, signal);
+  if (!done.isCurrent) return false;
+  const { revision, exchange } = record.read();
+  const begun = await readRotationFile(context.dataDir);
+  const duty = planOwnDuty(exchange, begun, context.identity.authority.certPem);
+  const key = `${duty.kind} ${revision}`;
+  if (key === done.duty) return true;
+  if (duty.kind === 'carry out') await carryOut(deps, duty.exchange);
+  if (duty.kind !== 'rest' && !(await report(deps, duty, signal))) return false;
+  done.duty = key;
+  return true;
+}
+
+/** Without a majority nobody takes a step either, and this member goes on with what it has. */
+async function catchUp({ context, record }: FollowRotationDeps, parent: AbortSignal): Promise<boolean> {
+  try {
+    using deadline = createDeadline(context.clock, barrierMs, 'reading the CA rotation', parent);
+    await record.refresh(deadline.signal);
+    return true;
+  } catch {
+    // Other parts of the member tell that there is no majority.
+    return false;
+  }
+}
+
+/** Says on the Member how far this member is. Answers whether that could be written. */
+async function report(
+  { context, clusterApi }: FollowRotationDeps,
+  duty: Exclude<OwnDuty, { readonly kind: 'rest' }>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { config, clock, logger } = context;
+  const { exchange } = duty;
+  const saying =
+    duty.kind === 'missed'
+      ? ({ status: 'False', reason: 'Missed', message: duty.problem } as const)
+      : ({ status: 'True', reason: exchange.step, message: describeStep(exchange) } as const);
+  if (duty.kind === 'missed') logger.error({ problem: duty.problem }, 'this member missed the CA rotation');
+  const edited = await editOwnStatus(
+    clusterApi,
+    { name: config.name, fieldManager: 'muster-authority' },
+    (status) => void setCondition(status, { type: memberRotationCondition, ...saying }, clock.now()),
+    signal,
+  );
+  return edited !== undefined;
+}
+
+function describeStep(exchange: CaRotation): string {
+  const { step, id } = viewOf(exchange);
+  switch (step) {
+    case 'Trusted':
+    case 'Returning':
+      return `it signs with the old CA, and also trusts the new one (SHA-256 ${id})`;
+    case 'Signing':
+      return `it signs with the new CA (SHA-256 ${id}), and also trusts the old one`;
+    case 'Ended':
+      return `it trusts only the new CA (SHA-256 ${id})`;
+    case 'Canceled':
+      return `it trusts only the old CA, not the new one (SHA-256 ${id})`;
+  }
+}

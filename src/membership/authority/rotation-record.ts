@@ -1,0 +1,52 @@
+import type { RotationStep, RotationView } from '../../api/cluster/authority.ts';
+import type { KeyedCertificate } from '../pki/certificates.ts';
+import { fingerprintOf } from '../pki/keys.ts';
+
+/** A CA rotation, as recorded in the store and in each member's data directory. */
+export interface CaRotation {
+  readonly step: RotationStep;
+  /** RFC 3339, like the other times. */
+  readonly startedAt: string;
+  readonly endsAt: string;
+  readonly finishedAt?: string;
+  /** PEM. */
+  readonly formerCert: string;
+  readonly newCert: string;
+  /** Present until every member has applied the last step. */
+  readonly keys?: { readonly former: string; readonly new: string };
+}
+
+/** An exchange of which members still have something to carry out. */
+export type OpenRotation = CaRotation & Required<Pick<CaRotation, 'keys'>>;
+
+/** The parser's own words would quote a key. */
+export function parseRotation(text: string, where: string): CaRotation {
+  try {
+    return JSON.parse(text) as CaRotation; // written by a member
+  } catch {
+    throw new Error(`${where} is damaged: it is not JSON`);
+  }
+}
+
+export function isOpen(exchange: CaRotation | undefined): exchange is OpenRotation {
+  return exchange?.keys !== undefined;
+}
+
+export function idOf({ newCert }: Pick<CaRotation, 'newCert'>): string {
+  return fingerprintOf(newCert);
+}
+
+/** What people and controllers may know of it: all but the keys. */
+export function viewOf(exchange: CaRotation): RotationView {
+  const { step, startedAt, endsAt, finishedAt } = exchange;
+  const end = finishedAt === undefined ? {} : { finishedAt };
+  return { step, id: idOf(exchange), startedAt, endsAt, ...end };
+}
+
+export function formerOf({ formerCert, keys }: OpenRotation): KeyedCertificate {
+  return { certPem: formerCert, keyPem: keys.former };
+}
+
+export function newOf({ newCert, keys }: OpenRotation): KeyedCertificate {
+  return { certPem: newCert, keyPem: keys.new };
+}

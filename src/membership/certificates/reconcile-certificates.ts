@@ -1,0 +1,226 @@
+import { X509Certificate } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { secrets, type Secret } from '../../api/builtin.ts';
+import { findCondition, setCondition, type ConditionText } from '../../api/conditions.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { agentComponent } from '../../api/names.ts';
+import { keyOf } from '../../api/resource.ts';
+import type { ApiServer } from '../../apiserver/api-server.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { isRenewalDue, evaluateExpiry } from '../../reconcilers/certificate-expiry.ts';
+import { isAborted } from '../../runtime/backoff.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { createInformer } from '../../runtime/create-informer.ts';
+import { followChanges } from '../../runtime/follow-changes.ts';
+import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
+import { listHosts, showIdentity } from '../authority/shown-identity.ts';
+import { apiCertificatePlace, parseApiCertificateSecret } from '../client/api-certificate-secret.ts';
+import { readCertificateChain } from '../client/certificate-chain.ts';
+import { withAuthorities, type TrustingKubeconfig } from '../client/kubeconfig-authorities.ts';
+import { editOwnStatus, type MemberStatus } from '../edit-own-status.ts';
+import type { KubeconfigEditor } from '../files/kubeconfig-file.ts';
+import type { OwnMember } from '../files/member-identity.ts';
+import { signIdentity } from '../files/sign-identity.ts';
+import { writeFileAtomically } from '../files/write-file.ts';
+import { renewAuthority } from './renew-authority.ts';
+import { withRenewedUsers, type UsersFile } from './renew-users.ts';
+
+export interface CertificatesDeps {
+  readonly context: OwnMember;
+  readonly apiServer: Pick<ApiServer, 'replaceCertificate' | 'showCustom'>;
+  /** Authenticates as a controller. */
+  readonly clusterApi: ClusterApi;
+  readonly kubeconfig: KubeconfigEditor;
+}
+
+/** What clients are shown of what people have brought. */
+interface Shown {
+  fingerprint?: string | undefined;
+}
+
+const memberCondition = 'CertificateValid';
+const customCondition = 'APICertificateValid';
+const fieldManager = 'muster-certificates';
+// What is shown lasts for months; what people bring comes with a change of its Secret.
+const lookEveryMs = 5 * 60_000;
+const retryMs = 1_000;
+
+/** Keeps what this member shows to clients: its own certificate fresh, and the one that people have brought. */
+export async function reconcileCertificates(deps: CertificatesDeps, signal: AbortSignal): Promise<void> {
+  const { context, clusterApi } = deps;
+  const { config, clock, random } = context;
+  const logger = context.logger.child({ part: 'certificates' });
+  const { namespace, name } = apiCertificatePlace;
+  const scope = { namespace, fieldSelector: `metadata.name=${name}` };
+  const informer = createInformer(secrets, { clusterApi, clock, random, logger, scope });
+  informer.start(signal);
+  const events = createEventRecorder({
+    ...{ clusterApi, component: agentComponent, host: config.name, clock, random, logger },
+  });
+  const telling = events.run(signal);
+  const changes = followChanges([informer], clock);
+  const shown: Shown = {};
+  try {
+    // Before the first list it would look as if nobody had brought any.
+    await Promise.race([informer.synced, changes.wait(lookEveryMs, signal)]);
+    while (!isAborted(signal)) {
+      const isDone = await look(
+        deps,
+        { brought: informer.get(`${namespace}/${name}`), shown, events },
+        signal,
+      ).catch((error: unknown) => {
+        logger.debug(
+          { reason: describeError(error) },
+          'cannot report the state of the certificates, retrying',
+        );
+        return false;
+      });
+      await changes.wait(isDone ? lookEveryMs : retryMs, signal);
+    }
+  } finally {
+    changes.close();
+  }
+  await telling;
+}
+
+interface Look {
+  readonly brought: Secret | undefined;
+  readonly shown: Shown;
+  readonly events: Pick<EventRecorder, 'record'>;
+}
+
+/** Answers whether everything has been told. */
+async function look(
+  deps: CertificatesDeps,
+  { brought, shown, events }: Look,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { context, clusterApi } = deps;
+  await renewAuthorityHere(deps, signal);
+  await renewUsers(deps);
+  const own = evaluateOwn(deps, await renewOwn(deps));
+  const custom = await showCustom(deps, brought, shown);
+  const news: ConditionText[] = [];
+  const edit = (status: MemberStatus, { metadata }: Member): void => {
+    const report = (type: string, saying: ConditionText): void => {
+      const before = findCondition(status, type);
+      const observedGeneration = metadata.generation;
+      setCondition(status, { type, ...saying, observedGeneration }, context.clock.now());
+      // A certificate that is good from the start is no news.
+      const isNews = before === undefined ? saying.status !== 'True' : before.reason !== saying.reason;
+      if (isNews) news.push(saying);
+    };
+    report(memberCondition, own);
+    if (custom !== undefined) report(customCondition, custom);
+    else status.conditions = status.conditions?.filter(({ type }) => type !== customCondition);
+  };
+  const member = await editOwnStatus(clusterApi, { name: context.config.name, fieldManager }, edit, signal);
+  if (member === undefined) return false;
+  for (const { status, reason, message } of news) {
+    events.record(member, status === 'True' ? 'Normal' : 'Warning', reason, message);
+  }
+  return true;
+}
+
+/** What ends first: the member's certificate, or that of the CA which vouches for it. */
+function evaluateOwn({ context: { identity, clock } }: CertificatesDeps, expiresMs: number): ConditionText {
+  const authorityMs = new X509Certificate(identity.authority.certPem).validToDate.getTime();
+  return authorityMs < expiresMs
+    ? evaluateExpiry("the cluster's CA certificate", authorityMs, clock.now())
+    : evaluateExpiry("this member's certificate", expiresMs, clock.now());
+}
+
+/** Shows the custom certificate while it is good; one that cannot be used takes nothing away from what was shown. */
+async function showCustom(
+  { context, apiServer, kubeconfig }: CertificatesDeps,
+  secret: Secret | undefined,
+  shown: Shown,
+): Promise<ConditionText | undefined> {
+  const { identity, clock, logger } = context;
+  const trustAnchor = async (anchor: { readonly anchorPem?: string }): Promise<void> => {
+    const authorities = { clusterPems: identity.authority.trusted, ...anchor };
+    await kubeconfig.edit<TrustingKubeconfig>((file) => withAuthorities(file, authorities));
+  };
+  if (secret === undefined) {
+    if (shown.fingerprint !== undefined) logger.info({}, "serving the cluster's own certificate again");
+    apiServer.showCustom(undefined);
+    shown.fingerprint = undefined;
+    await trustAnchor({});
+    return undefined;
+  }
+  const files = parseApiCertificateSecret(secret);
+  const chain = readCertificateChain(files.certPem, files.keyPem, clock.now());
+  if ('problem' in chain) {
+    const message = `the Secret ${keyOf(secret)} cannot be used: ${chain.problem}`;
+    if (chain.isExpired !== true) return { status: 'False', reason: 'Refused', message };
+    // The kubeconfigs that we write trust the cluster's own CA too, so that clients are not cut off.
+    apiServer.showCustom(undefined);
+    shown.fingerprint = undefined;
+    return { status: 'False', reason: 'Expired', message };
+  }
+  const { fingerprint, anchorPem, expiresMs } = chain;
+  if (shown.fingerprint !== fingerprint) {
+    apiServer.showCustom(files);
+    logger.info({ fingerprint }, 'serving a custom certificate to clients');
+    shown.fingerprint = fingerprint;
+  }
+  await trustAnchor({ anchorPem });
+  return evaluateExpiry(`the certificate for clients (SHA-256 ${fingerprint})`, expiresMs, clock.now());
+}
+
+/** Has this member take the CA's newest certificate. Parts that show it ask for it each time. */
+async function renewAuthorityHere(
+  { context, apiServer, clusterApi, kubeconfig }: CertificatesDeps,
+  signal: AbortSignal,
+): Promise<void> {
+  const { config, dataDir, identity, clock, logger } = context;
+  const { authority } = identity;
+  // While it is exchanged, the other one takes its place anyway.
+  if (authority.exchange !== undefined) return;
+  try {
+    const certPem = await renewAuthority(authority, { clusterApi, clock }, signal);
+    if (certPem === authority.certPem) return;
+    // The file last: until it is written all of this is done again.
+    const authorities = { clusterPems: [certPem], keepsOthers: true } as const;
+    await kubeconfig.edit<TrustingKubeconfig>((file) => withAuthorities(file, authorities));
+    await writeFileAtomically(dataDir.clusterCert, certPem, 0o644);
+    const renewed = { certPem, keyPem: authority.keyPem };
+    authority.take({ signing: renewed, shown: renewed });
+    const shown = { name: config.name, certPem: await readFile(dataDir.memberCert, 'utf8') };
+    await showIdentity(apiServer, identity, shown, clock);
+    const until = new X509Certificate(certPem).validToDate.toISOString();
+    logger.info({ until }, "the cluster's CA certificate was renewed");
+  } catch (error) {
+    // Another member may have been quicker; there is a year for it.
+    logger.debug({ reason: describeError(error) }, 'cannot renew the CA certificate yet');
+  }
+}
+
+/** The file is read each time: another part may have signed it again, for more addresses. */
+async function renewOwn({ context, apiServer }: CertificatesDeps): Promise<number> {
+  const { dataDir, identity, config, clock, logger } = context;
+  const certificate = new X509Certificate(await readFile(dataDir.memberCert, 'utf8'));
+  const expiresMs = certificate.validToDate.getTime();
+  if (!isRenewalDue(certificate.validFromDate.getTime(), expiresMs, clock.now())) return expiresMs;
+  const signed = { name: config.name, hosts: listHosts(certificate.toString()) };
+  const { certPem } = await signIdentity(dataDir, identity, signed, clock);
+  await showIdentity(apiServer, identity, { name: config.name, certPem }, clock);
+  const { validToDate } = new X509Certificate(certPem);
+  logger.info({ until: validToDate.toISOString() }, 'the certificate of this member was renewed');
+  return validToDate.getTime();
+}
+
+/** Renews the administrator's certificate of this host. A broken kubeconfig must not keep the member from its own. */
+async function renewUsers({ context, kubeconfig }: CertificatesDeps): Promise<void> {
+  const { identity, clock, logger } = context;
+  const fields = { file: kubeconfig.path };
+  try {
+    const isRenewed = await kubeconfig.edit<UsersFile>((file) =>
+      withRenewedUsers(file, identity.authority, clock.now()),
+    );
+    if (isRenewed) logger.info(fields, 'the certificate in the kubeconfig of this host was renewed');
+  } catch (error) {
+    const reason = describeError(error);
+    logger.warn({ ...fields, reason }, 'the certificate in the kubeconfig of this host cannot be renewed');
+  }
+}

@@ -1,0 +1,119 @@
+import { secrets } from '../../api/builtin.ts';
+import type { ClusterLink } from '../../api/generated/cluster-link.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { clusterLinks } from '../../api/generated/resources.ts';
+import { linkRecordPlace } from '../../api/link/link-secrets.ts';
+import { linkTokenPlace, linkTypeOf } from '../../api/link/link.ts';
+import { controllerComponent, systemNamespace } from '../../api/names.ts';
+import { parseKey } from '../../api/resource.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
+import { orAborted } from '../../base/or-aborted.ts';
+import { describeLink, type Finding } from '../../reconcilers/clusterlink/link-status.ts';
+import type { Random } from '../../runtime/backoff.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { commit } from '../../runtime/commit.ts';
+import { createInformer } from '../../runtime/create-informer.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
+import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import { offerToken, removeToken, takeToken } from './exchange-token.ts';
+import { openPass, type LinkPass } from './link-pass.ts';
+import { listOwnAddresses } from './link-protocol.ts';
+import { probePeer } from './probe-peer.ts';
+import { probeSite } from './probe-site.ts';
+
+export interface LinksDeps {
+  /** Authenticates as a controller. */
+  readonly clusterApi: ClusterApi;
+  readonly members: Pick<Informer<Member>, 'list' | 'synced'>;
+  readonly memberName: string;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+const passMs = 60_000;
+
+/** Where the store leads: makes keys and tokens, takes those of other clusters, and says how each link is. */
+export async function reconcileLinks(deps: LinksDeps, signal: AbortSignal): Promise<void> {
+  const { clusterApi, clock, random, memberName } = deps;
+  const common = { clusterApi, clock, random, logger: deps.logger.child({ part: 'links' }) };
+  const links = createInformer(clusterLinks, common);
+  const ownSecrets = createInformer(secrets, { ...common, scope: { namespace: systemNamespace } });
+  const events = createEventRecorder({ ...common, component: controllerComponent, host: memberName });
+  const queue = createWorkQueue({
+    ...common,
+    name: 'links',
+    // A pass mostly waits for another cluster, and no link may have to wait for that of another.
+    workers: Infinity,
+    deadlineMs: passMs,
+    handle: (name, until) => tend(links.get(name), { ...deps, events }, until),
+  });
+  links.subscribe(({ key, before, after }) => {
+    const [was, is] = [before, after].map((link) => `${link?.metadata.uid} ${link?.metadata.generation}`);
+    if (was !== is) queue.add(key);
+    // With the first link: among these Secrets are the commits of all Git repositories.
+    ownSecrets.start(signal);
+  });
+  ownSecrets.subscribe(({ key }) => {
+    for (const link of links.list())
+      if (isWaitingFor(link, parseKey(key).name)) queue.add(link.metadata.name);
+  });
+  // A token that is taken without our addresses leaves the other cluster with nobody to ask, for good.
+  await orAborted(deps.members.synced, signal);
+  links.start(signal);
+  await Promise.all([queue.run(signal), events.run(signal)]);
+}
+
+/** Not an active one: by telling new addresses each time, the other cluster would have the store written without a pause. */
+function isWaitingFor({ metadata: { name }, spec, status }: ClusterLink, secretName: string): boolean {
+  const own = [spec.tokenSecret, linkRecordPlace(name).name, linkTokenPlace(name).name];
+  return status?.identityStatus !== 'active' && own.includes(secretName);
+}
+
+async function tend(
+  link: ClusterLink | undefined,
+  { clusterApi, members, clock, events }: LinksDeps & { readonly events: EventRecorder },
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  if (link === undefined || link.metadata.deletionTimestamp !== undefined) return undefined;
+  const pass = await openPass(link, {
+    clusterApi,
+    ownAddresses: listOwnAddresses(members.list()),
+    clock,
+    signal,
+  });
+  const finding = pass === undefined ? missKey(link) : await examine(pass);
+  const { status, news, recheckMs } = describeLink(link, finding, clock.now());
+  const draft = { ...link, status };
+  await commit(
+    clusterApi,
+    { resource: clusterLinks, stored: link, draft, fieldManager: 'muster-links' },
+    signal,
+  );
+  if (news !== undefined) events.record(link, news.type, news.reason, news.message);
+  return { recheckMs };
+}
+
+function missKey({ metadata, status }: ClusterLink): Finding {
+  const { namespace, name } = linkRecordPlace(metadata.name);
+  const message = `its key in the Secret ${namespace}/${name} is missing; restore it, or delete the link on both sides and create it again`;
+  return { kind: 'pending', reason: 'KeyMissing', message, fingerprint: status?.fingerprint };
+}
+
+async function examine(pass: LinkPass): Promise<Finding> {
+  const { link } = pass;
+  if (linkTypeOf(link) === 'public') return probeSite(pass);
+  const { tokenSecret } = link.spec;
+  if (pass.record().peer === undefined && tokenSecret !== undefined) {
+    const pending = await takeToken(pass, tokenSecret);
+    if (pending !== undefined) return pending;
+  }
+  const { peer } = pass.record();
+  if (peer === undefined) return offerToken(pass);
+  if (link.status?.identityStatus !== 'active') await removeToken(pass);
+  return linkTypeOf(link) === 'inbound'
+    ? { kind: 'accepted', fingerprint: peer.fingerprint }
+    : probePeer(pass, peer);
+}

@@ -1,0 +1,39 @@
+import { memberSettings } from '../../api/defaults.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { isHandedOver } from '../../api/placement/move.ts';
+import type { Draft } from '../draft.ts';
+
+type GetMember = (name: string) => Member | undefined;
+
+/** Where the spec wants a placed instance, if it is elsewhere: the name of a member, or `@` and that of a group. */
+export function findDesiredMember({
+  spec,
+  status = {},
+}: Pick<Instance, 'spec' | 'status'>): string | undefined {
+  const { member, clusterGroup } = spec.placement ?? {};
+  if (status.member === undefined) return undefined;
+  if (member === undefined)
+    return clusterGroup === undefined || clusterGroup === status.clusterGroup
+      ? undefined
+      : `@${clusterGroup}`;
+  // The restore of an evacuated member brings it back, within its disruption budget.
+  return member === status.member || member === status.evacuation?.from ? undefined : member;
+}
+
+/** Whether the spec names this member, or else a group of it. */
+export function isRequested({ spec }: Instance, name: string, getMember: GetMember): boolean {
+  const { member, clusterGroup } = spec.placement ?? {};
+  if (member !== undefined || clusterGroup === undefined) return member === name;
+  const found = getMember(name);
+  return found !== undefined && memberSettings(found.spec).groups.includes(clusterGroup);
+}
+
+/** A request for a group is carried out once: whoever regroups members does not expect instances to restart. */
+export function noteGroup(draft: Draft<Instance>, getMember: GetMember): void {
+  const { spec, status } = draft;
+  const { member, clusterGroup } = spec.placement ?? {};
+  if (member !== undefined || clusterGroup !== status.clusterGroup) delete status.clusterGroup;
+  if (member !== undefined || (status.move !== undefined && !isHandedOver(status.move))) return;
+  if (isRequested(draft, status.member ?? '', getMember)) status.clusterGroup = clusterGroup;
+}

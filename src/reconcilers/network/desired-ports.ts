@@ -1,0 +1,53 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import type { NetworkPort } from '../../api/generated/network-port.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { deviceId, nicHwaddr } from '../../api/instance/device-names.ts';
+import { musterApiVersion } from '../../api/meta.ts';
+import { defaultNamespace } from '../../api/names.ts';
+import { admitsNamespace, spansMembers } from '../../api/network/network.ts';
+import { validateNicRequests } from '../../api/network/nic-grants.ts';
+import { canonicalIp } from '../../base/net/canonical-ip.ts';
+import type { Devices } from '../instance/devices.ts';
+
+/** To its heir, when it is renamed. Not while it runs with them: they could be a stranger's next. */
+export function hasLeftItsAddresses({ status }: Pick<Instance, 'status'>): boolean {
+  return status?.renamedTo !== undefined && (status.state ?? 'Stopped') === 'Stopped';
+}
+
+/** One for each NIC on a network that spans the members. */
+export function listDesiredPorts(
+  instance: Instance,
+  devices: Devices,
+  getNetwork: (name: string) => Network | undefined,
+): readonly NetworkPort[] {
+  const { metadata, status } = instance;
+  const { name, namespace = defaultNamespace, uid = '', labels } = metadata;
+  const member = status?.member;
+  if (member === undefined || hasLeftItsAddresses(instance)) return [];
+  const owner = { apiVersion: musterApiVersion, kind: 'Instance', name, uid, controller: true };
+  return [...devices].flatMap(([device, { nic }]) => {
+    const network = nic && getNetwork(nic.network);
+    if (!nic || !network || !spansMembers(network) || !admitsNamespace(network, namespace)) return [];
+    const { routes, isUnfiltered } = validateNicRequests({ namespace, name }, nic, network).granted;
+    const port: NetworkPort = {
+      apiVersion: musterApiVersion,
+      kind: 'NetworkPort',
+      metadata: {
+        name: deviceId(uid, device),
+        namespace,
+        ownerReferences: [owner],
+        ...(labels && { labels }),
+      },
+      spec: {
+        ...{ network: nic.network, instance: name, device, member },
+        hwaddr: nic.hwaddr ?? nicHwaddr(uid, device),
+        ipv4Address: nic.ipv4Address,
+        ipv6Address: nic.ipv6Address && canonicalIp(nic.ipv6Address),
+        routes: routes && [...routes],
+        acls: nic.acls,
+        unfiltered: isUnfiltered || undefined,
+      },
+    };
+    return [port];
+  });
+}

@@ -1,0 +1,75 @@
+import { formatBytes } from '../../api/formats/quantity.ts';
+import type { ClusterPlacement } from '../../api/generated/cluster.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { bookingSettings, excessOf } from '../../api/placement/allocatable.ts';
+import { readBytes, toMebibytes, type Demand } from '../../api/placement/demand.ts';
+import { isOnOrBoundFor } from '../../api/placement/move.ts';
+import { nameInPool } from '../../api/storage/name-in-pool.ts';
+import type { PartsOf } from './fitness.ts';
+import type { Filter } from './sieve.ts';
+
+/** Reservations against what a member has, never what is in use at the moment: the answer holds tomorrow as well. */
+export function buildCapacityFilter(
+  { cpus, memoryBytes, pool, diskBytes }: Demand,
+  settings: ClusterPlacement,
+  partsOf: PartsOf,
+  reservedByAllBytes?: number,
+): Filter {
+  const { cpuPercent, memoryPercent, diskPercent } = bookingSettings(settings);
+  const lacksCpus = `lacks capacity for ${cpus} more ${cpus === 1 ? 'CPU' : 'CPUs'}`;
+  const lacksMemory = `does not have enough memory (needs ${formatBytes(memoryBytes)})`;
+  const lacksDisk = `does not have enough space (needs ${formatBytes(diskBytes)}) in storage pool ${pool}`;
+  const mebibytes = toMebibytes(memoryBytes);
+  const parts = partsOf('pool', pool);
+  return (host) => {
+    if (cpus > 0 && exceeds(cpus, host.reserved.cpus, host.cpus, cpuPercent)) return lacksCpus;
+    if (mebibytes > 0 && exceeds(mebibytes, host.reservedMebibytes, host.mebibytes, memoryPercent))
+      return lacksMemory;
+    if (diskBytes === 0) return undefined;
+    const totalBytes = parts.get(host.name)?.totalBytes ?? 0;
+    return exceeds(
+      diskBytes,
+      reservedByAllBytes ?? host.reserved.diskBytes.get(pool) ?? 0,
+      totalBytes,
+      diskPercent,
+    )
+      ? lacksDisk
+      : undefined;
+  };
+}
+
+/** A volume that moves with the instance, and the volumes with the same name and pool on other members. */
+export interface AttachedVolume {
+  readonly volume: StorageVolume;
+  readonly namesakes: readonly StorageVolume[];
+}
+
+/** One for each volume: its name is free, and its pool has room for all that the instance brings into it. */
+export function buildVolumeFilters(
+  attachedVolumes: readonly AttachedVolume[],
+  demand: Demand,
+  settings: ClusterPlacement,
+  partsOf: PartsOf,
+): readonly Filter[] {
+  const { diskPercent } = bookingSettings(settings);
+  return attachedVolumes.map(({ volume, namesakes }) => ({ name, reserved }) => {
+    const { pool, size } = volume.spec;
+    if (namesakes.some((other) => isOnOrBoundFor(other, name)))
+      return `has another volume ${nameInPool(volume)} in storage pool ${pool}`;
+    if (size === undefined) return undefined;
+    const wanted = attachedVolumes
+      .filter((one) => one.volume.spec.pool === pool && !isOnOrBoundFor(one.volume, name))
+      .reduce(
+        (sum, one) => sum + readBytes(one.volume.spec.size),
+        demand.pool === pool ? demand.diskBytes : 0,
+      );
+    const totalBytes = partsOf('pool', pool).get(name)?.totalBytes ?? 0;
+    return exceeds(wanted, reserved.diskBytes.get(pool) ?? 0, totalBytes, diskPercent)
+      ? `does not have enough space for volume ${volume.metadata.name} in storage pool ${pool}`
+      : undefined;
+  });
+}
+
+function exceeds(wanted: number, reserved: number, allocatable: number, percent: number): boolean {
+  return excessOf(reserved + wanted, allocatable, percent) > 0;
+}

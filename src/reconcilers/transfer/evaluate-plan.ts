@@ -1,0 +1,114 @@
+import { findCondition } from '../../api/conditions.ts';
+import { instanceType } from '../../api/defaults.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { TransferSpec } from '../../api/generated/transfer.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { volumesOf } from '../instance/devices.ts';
+
+export type Disk = Instance | StorageVolume;
+
+/** The source namespace. */
+export interface Origin {
+  readonly instances: readonly Instance[];
+  readonly getProfile: (name: string) => Profile | undefined;
+}
+
+export function isInstance(disk: Disk): disk is Instance {
+  return disk.kind === 'Instance';
+}
+
+export function describeDisk({ kind, metadata }: Pick<Disk, 'kind' | 'metadata'>): string {
+  return `${kind === 'Instance' ? 'instance' : 'volume'} ${metadata.name}`;
+}
+
+/** The names of the instances that name each volume. */
+export function mapUsers({ instances, getProfile }: Origin): ReadonlyMap<string, readonly string[]> {
+  const uses = instances.flatMap((instance) =>
+    volumesOf(expandPresent(instance, getProfile).devices).map((volume) => ({ volume, instance })),
+  );
+  return new Map(
+    [...Map.groupBy(uses, ({ volume }) => volume)].map(([volume, all]) => [
+      volume,
+      all.map(({ instance }) => instance.metadata.name),
+    ]),
+  );
+}
+
+/** A replicator makes a transfer of its own for a volume that several instances name. */
+export function listVolumesAlong({ of, withoutVolumes }: TransferSpec, origin: Origin): readonly string[] {
+  const leftOut = new Set(withoutVolumes);
+  if (of.kind !== 'Instance') return [];
+  return [...mapUsers(origin)]
+    .filter(([volume, users]) => users.includes(of.name) && !leftOut.has(volume))
+    .map(([volume]) => volume);
+}
+
+/** Why an original cannot travel in this way. */
+export function evaluateOriginal(
+  { of, mode }: TransferSpec,
+  original: Disk,
+  origin: Origin,
+): string | undefined {
+  const what = describeDisk(original);
+  if (original.metadata.deletionTimestamp !== undefined) return `${what} is being deleted`;
+  if (original.spec.hold !== undefined) return `${what} is held by another transfer`;
+  if (!isMade(original)) return `${what} has no disk yet`;
+  if (mode !== 'Move') return undefined;
+  const [owner] = original.metadata.ownerReferences ?? [];
+  if (owner !== undefined) return `${what} belongs to ${owner.kind} ${owner.name}, which would recreate it`;
+  if (isInstance(original)) return evaluateLeaving(original, origin);
+  const other = mapUsers(origin)
+    .get(original.metadata.name)
+    ?.find((user) => of.kind !== 'Instance' || user !== of.name);
+  return other && `${what} is also used by instance ${other}, which is not being moved`;
+}
+
+function evaluateLeaving(original: Instance, { getProfile }: Origin): string | undefined {
+  const what = describeDisk(original);
+  if (expandPresent(original, getProfile).security.protectedFromDeletion === true)
+    return `${what} is protected from deletion; set its spec.security.protectedFromDeletion to false first`;
+  return original.spec.statefulStop === true
+    ? `${what} saves its memory state when it stops, which cannot be transferred between clusters; unset spec.statefulStop`
+    : undefined;
+}
+
+/** Why what has the name of the copy cannot be overwritten. */
+export function evaluateExisting(
+  { of, mode }: TransferSpec,
+  original: Disk,
+  existing: Disk,
+): string | undefined {
+  const what = describeDisk(existing);
+  if (existing.metadata.deletionTimestamp !== undefined)
+    return `${what} is being deleted on the target; try again when it is gone`;
+  if (mode !== 'Refresh' && mode !== 'Replicate') {
+    return existing.kind === of.kind
+      ? `${what} already exists on the target; choose another name, or refresh it`
+      : `${what} already exists on the target, and an attached volume cannot be renamed; delete it there, or refresh the instance`;
+  }
+  if (typeOf(existing) !== typeOf(original))
+    return `${what} is of type ${typeOf(existing)} on the target, not ${typeOf(original)}`;
+  if (existing.spec.hold !== undefined) return `${what} is held by another transfer on the target`;
+  return mode === 'Refresh' && isInstance(existing) && !isAtRest(existing)
+    ? `${what} is running on the target; stop it first`
+    : undefined;
+}
+
+function typeOf(disk: Disk): string {
+  return isInstance(disk) ? instanceType(disk.spec) : (disk.spec.contentType ?? 'filesystem');
+}
+
+export function isMade(disk: Disk): boolean {
+  return (isInstance(disk) ? disk.status?.imageDigest : disk.status?.path) !== undefined;
+}
+
+/** Its member has said so of the spec as it is now. One that is offline says nothing, and may run it. */
+export function isAtRest({ metadata, status }: Instance): boolean {
+  if (status?.member === undefined) return true;
+  const running = findCondition(status, 'Running');
+  const isUnsure =
+    ['Starting', 'Stopping', 'Unknown'].includes(status.state ?? '') || status.move !== undefined;
+  return running?.status === 'False' && running.observedGeneration === metadata.generation && !isUnsure;
+}

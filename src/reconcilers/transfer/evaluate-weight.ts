@@ -1,0 +1,59 @@
+import { instanceProfiles } from '../../api/defaults.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import { isJsonObject } from '../../base/json-object.ts';
+import type { Origin } from './evaluate-plan.ts';
+
+// No schema has judged what another cluster answers. To lay profiles over one another takes the product of these numbers,
+// on the one thread of the member that leads, and then on that of the next. The first two are above what the schemas allow.
+const most = { profiles: 50, settings: 1_000, layered: 2_000_000 };
+
+const layered = [
+  'boot',
+  'cloudInit',
+  'config',
+  'devices',
+  'migration',
+  'readiness',
+  'resources',
+  'security',
+] as const;
+
+/** Where a map is copied, each letter of a text would become an entry: gigabytes, for one answer. */
+export function evaluateShape(object: unknown): string | undefined {
+  const open = (value: unknown) => (isJsonObject(value) ? value : {});
+  const { metadata, spec } = open(object);
+  const { labels, annotations } = open(metadata);
+  const parts = [...layered, 'standby'].map((key) => open(spec)[key]);
+  return [object, metadata, labels, annotations, spec, ...parts].some((one) => typeof one === 'string')
+    ? 'an object has a string where a map is expected'
+    : undefined;
+}
+
+export function evaluateInstanceWeight({ spec }: Instance): string | undefined {
+  return instanceProfiles(spec).length > most.profiles
+    ? `an instance has more than ${most.profiles} profiles`
+    : undefined;
+}
+
+export function evaluateProfileWeight(profile: Profile): string | undefined {
+  return countSettings(profile) > most.settings
+    ? `a profile has more than ${most.settings} settings`
+    : undefined;
+}
+
+export function evaluateOriginWeight({ instances, getProfile }: Origin): string | undefined {
+  let count = 0;
+  for (const { spec } of instances) {
+    for (const name of instanceProfiles(spec)) {
+      count += 1 + countSettings(getProfile(name));
+      if (count > most.layered) return 'the instances have too many settings from profiles';
+    }
+  }
+  return undefined;
+}
+
+function countSettings(profile: Profile | undefined): number {
+  const spec = profile?.spec ?? {};
+  return layered.reduce((sum, key) => sum + Object.keys(spec[key] ?? {}).length, 0);
+}

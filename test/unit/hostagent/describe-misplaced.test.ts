@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { describeMisplaced } from '../../../src/hostagent/volume/describe-misplaced.ts';
+import { buildCondition } from '../../support/build-objects.ts';
+
+describe('hostagent/volume/describe-misplaced', () => {
+  const say = (reason: string, status: 'False' | 'True') =>
+    describeMisplaced({
+      ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'StorageVolume' },
+      metadata: { name: 'data' },
+      spec: { pool: 'local' },
+      status: { conditions: [buildCondition('Placed', { reason }), buildCondition('InUse', { status })] },
+    })?.reason;
+
+  it('takes Ready only from an unused volume that is not where its spec says', () => {
+    assert.equal(say('CannotMove', 'False'), 'CannotMove');
+    assert.equal(say('CannotMove', 'True'), undefined);
+    assert.equal(say('Placed', 'False'), undefined);
+  });
+});

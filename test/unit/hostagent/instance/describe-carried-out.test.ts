@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { isRebuildDue } from '../../../../src/hostagent/instance/disk/rebuild-disk.ts';
+import { findRestore } from '../../../../src/hostagent/instance/disk/restore-disk.ts';
+import { describeCarriedOut } from '../../../../src/hostagent/instance/status/describe-carried-out.ts';
+import { buildInstance } from '../../../support/build-objects.ts';
+
+const done = (word: string) => ({ rebuilt: word, restored: { snapshot: word } });
+const build = (wanted: string, told: string) =>
+  buildInstance('web', { spec: { rebuild: wanted, restore: { snapshot: wanted } }, status: done(told) });
+const disk = { pool: 'local', isMade: true, ...done('new') };
+
+describe('hostagent/instance/describe-carried-out', () => {
+  it('tells what was done to the disk', () => {
+    assert.deepEqual(describeCarriedOut(build('new', 'old'), disk), done('new'));
+  });
+
+  it('has no disk erased again for the wishes in an older backup', () => {
+    const old = build('old', 'old');
+    const reported = { ...old, status: describeCarriedOut(old, disk) };
+    assert.deepEqual([isRebuildDue(reported, disk), findRestore(reported, disk)], [false, undefined]);
+  });
+});

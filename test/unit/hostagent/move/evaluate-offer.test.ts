@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { evaluateOffer, type Offer } from '../../../../src/hostagent/move/evaluate-offer.ts';
+
+describe('hostagent/move/evaluate-offer', () => {
+  const offered: Offer = { step: 'Send', state: 'Offered', staysUp: true, isLeftFrozen: false };
+  const cases: readonly (readonly [string, Partial<Offer>, string])[] = [
+    ['offers what runs', { state: undefined }, 'offer'],
+    ['lets one go on whose pause is overdue', { isLeftFrozen: true }, 'goOn, and fails'],
+    ['and one that could not be ended in its pause', { step: 'End' }, 'goOn, and fails'],
+    ['never offers it again', { state: 'Failed' }, 'goOn'],
+    ['fails before it shuts one down', { staysUp: false }, 'wait, and fails'],
+    ['and then does', { staysUp: false, state: 'Failed' }, 'stop'],
+  ];
+  for (const [what, change, want] of cases) {
+    it(what, () => {
+      const { action, failure } = evaluateOffer({ ...offered, ...change });
+      assert.equal(failure === undefined ? action : `${action}, and fails`, want);
+    });
+  }
+});

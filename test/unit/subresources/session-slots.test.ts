@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { isApiError } from '../../../src/api/api-error.ts';
+import { mostSessions, SessionSlots } from '../../../src/subresources/session-slots.ts';
+
+describe('subresources/session-slots', () => {
+  /** Takes as much as there is, and answers how much that was. */
+  function fill(capacity: SessionSlots, namespace: string): readonly (() => void)[] {
+    const taken: (() => void)[] = [];
+    try {
+      for (;;) taken.push(capacity.enter({ metadata: { name: 'a', namespace } }));
+    } catch (error) {
+      assert.ok(isApiError(error, 'TooManyRequests'));
+      return taken;
+    }
+  }
+
+  it('leaves room to others, however many sessions a namespace wants', () => {
+    const capacity = new SessionSlots();
+    assert.equal(fill(capacity, 'blue').length, mostSessions / 2);
+    assert.equal(fill(capacity, 'red').length, mostSessions / 4);
+  });
+
+  it('has the room of those that are over', () => {
+    const capacity = new SessionSlots();
+    for (const leave of fill(capacity, 'blue')) leave();
+    assert.equal(fill(capacity, 'red').length, mostSessions / 2);
+  });
+});
