@@ -49,7 +49,7 @@ function compileRule(acl: NetworkACL, rule: Rule, origin: string, tools: TierToo
   const names = peers.map((peer) => tools.peers.add(peer, namespaces));
   const missing = peers.filter((_, index) => names[index] === undefined);
   for (const { addressSet = '' } of missing) {
-    const meaning = action === 'Allow' ? 'allows nothing' : 'stops everybody';
+    const meaning = action === 'Allow' ? 'allows nothing' : 'blocks all peers';
     tools.problems.push(
       `NetworkAddressSet ${namespaces.ofAcl}/${addressSet} is missing or not ready, so rule ${origin} ${meaning}`,
     );

@@ -15,7 +15,7 @@ import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { sendImage } from '../images/send-image.ts';
 
-export type Fate = 'has its own' | 'is not in this cluster' | 'is restored';
+export type Fate = 'already has its data' | 'is not in this cluster' | 'is restored';
 
 export interface Restoring extends ClusterConnection {
   readonly backup: OpenedBackup;

@@ -276,7 +276,7 @@ describe('daemon: a Git repository', function () {
     await waitForValue('b', '1');
     await waitForValue('c', '1');
     await waitForEvent(
-      /DriftHealed: ConfigMap t\d+\/a had \.data\.value changed by kubectl-edit; GitRepository .*it was put back/,
+      /DriftHealed: ConfigMap t\d+\/a had \.data\.value changed by kubectl-edit; GitRepository .* has reverted it/,
     );
   });
 
@@ -362,7 +362,7 @@ describe('daemon: a Git repository', function () {
         signal,
       );
       await patch({ branch: 'eve' });
-      await assert.rejects(patch({ secretName: 'key' }), /require permission to read the Secret "key"/);
+      await assert.rejects(patch({ secretName: 'key' }), /requires permission to read the Secret "key"/);
     } finally {
       await eve.close();
     }

@@ -371,7 +371,7 @@ describe('daemon: links between two clusters of one member', function () {
     assert.equal(lists, 1, 'a response that was cut off is not downloaded again');
     await suffer(
       (_request, response) => void response.end('{"member":"h1","addresses":["a b"]}'),
-      /not that of a member/,
+      /not from a member/,
     );
     await suffer(
       (_request, response) => void response.writeHead(403).end('{"message":"\\u001b[2J"}'),

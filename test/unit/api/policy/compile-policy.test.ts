@@ -67,7 +67,7 @@ describe('api/policy/compile-policy', () => {
     const sources = castSources({ acls, addressSets, networkAcls: ['base'], nicAcls: { db: ['a'] } });
     assert.deepEqual(compilePolicy(sources).problems, [
       'NetworkACL muster-system/base does not exist, so the NICs that use it drop all traffic',
-      'NetworkAddressSet shop/bad is missing or not ready, so rule shop/a ingress 1 stops everybody',
+      'NetworkAddressSet shop/bad is missing or not ready, so rule shop/a ingress 1 blocks all peers',
     ]);
   });
 
