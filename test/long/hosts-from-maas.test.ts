@@ -160,7 +160,7 @@ describe('long: hosts from MAAS', function () {
   });
 
   it('deletes only what it has made, and a whole cluster only by force', async () => {
-    assert.match(await muster('host delete m2 m9 --yes', 2), /host m9/);
+    assert.match(await muster('host delete m2 m9 --yes', 2), /host m9 was not created/);
     assert.match(await muster('host delete m1 m2 m4 --yes', 2), /delete the cluster/);
     await muster('host delete m1 m2 m4 --yes --force');
     assert.deepEqual(listTaken(), []);

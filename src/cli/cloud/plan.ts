@@ -67,7 +67,7 @@ export function formatPlan({ disks, changes }: CloudPlan): string {
       return `${act} ${path} of ${member} (${humanizeBytes(sizeBytes)}) for ${purpose}`;
     }),
     ...changes.flatMap(({ resource, name, stored, what }) =>
-      what === '' ? [] : [`${stored === undefined ? 'make' : 'change'} ${resource.kind} ${name}: ${what}`],
+      what === '' ? [] : [`${stored === undefined ? 'create' : 'change'} ${resource.kind} ${name}: ${what}`],
     ),
   ];
   return lines.map((line) => `  ${line}\n`).join('');

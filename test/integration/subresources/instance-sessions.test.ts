@@ -126,7 +126,7 @@ describe('daemon: sessions in instances', function () {
     const { apiVersion, kind } = maintenanceReviews;
     for (const [action, member, want] of [
       ['Fail', 'n1', 'quorum is lost; instances healed: 0, down: 1'],
-      ['Fail', 'n2', 'the quorum holds; instances healed: 0, down: 1'],
+      ['Fail', 'n2', 'quorum is kept; instances healed: 0, down: 1'],
       ['Remove', 'n2', 'it will leave when its instances are gone: default/on-n2'],
     ] as const) {
       const api = cluster.api('n1');

@@ -76,7 +76,7 @@ describe('subresources: a part of a log or of an image', function () {
     { query: 'limitBytes=5', status: 200, text: /^one\nt$/ },
     { query: 'limitBytes=8&follow=true', status: 200, text: /^one\ntwo\n$/ },
     { query: 'limitBytes=27&timestamps=true', status: 200, text: /^\S{24} on$/ },
-    { query: 'limitBytes=0', status: 400, text: /limitBytes must be a number from 1 on/ },
+    { query: 'limitBytes=0', status: 400, text: /limitBytes must be a number of at least 1/ },
     { query: 'previous=true', status: 400, text: /previous is not supported/ },
     { query: 'sinceSeconds=60', status: 400, text: /sinceSeconds is not supported/ },
     { query: 'sinceTime=2026-01-01T00:00:00Z', status: 400, text: /sinceTime is not supported/ },

@@ -109,12 +109,12 @@ describe('cli/cloud: the questions', () => {
     assert.deepEqual(evaluate(desired, survey).trimEnd().split('\n'), [
       'format /dev/disk/by-id/sdc of a (200.0GiB) for pool local-disk (btrfs)',
       'format /dev/disk/by-id/sdb of a (900.0GiB) for Ceph',
-      'make StoragePool local-disk: btrfs on a',
-      'make CephCluster ceph: it does NOT survive the loss of its disk until three members have disks',
-      'make StoragePool remote: ceph',
-      'make StoragePool remote-fs: cephfs',
-      'make Network uplink: eth1 of a',
-      'make Network default: OVN, with the uplink uplink',
+      'create StoragePool local-disk: btrfs on a',
+      'create CephCluster ceph: it does NOT survive the loss of its disk until three members have disks',
+      'create StoragePool remote: ceph',
+      'create StoragePool remote-fs: cephfs',
+      'create Network uplink: eth1 of a',
+      'create Network default: OVN, with the uplink uplink',
       'change Profile default: a root disk in the pool "remote" and a NIC on "default"',
     ]);
   });
@@ -220,7 +220,7 @@ describe('cli/cloud: a preseed', () => {
     [ofA('', 'storage: { ceph: [{ find: colour == red }] }'), /"colour == red" is invalid/],
     [
       ofA('', 'storage: { ceph: [{ find: size > 100GiB, find_max: 1 }] }'),
-      /^make StoragePool remote/,
+      /^create StoragePool remote/,
       surveyOf({ ceph: buildCeph(), cephDisks: [buildCephDisk('asdc')] }),
     ],
     [uplink(''), /needs an IPv4 or an IPv6 gateway/],

@@ -31,7 +31,7 @@ describe('daemon/trust: limit of attempts', () => {
     assert.equal(limit.waitMs('b'), 0);
   });
 
-  it('blocks all peers when too many fail together, whatever their addresses', () => {
+  it('stops everybody when too many fail together, whatever their addresses', () => {
     const limit = createAttemptLimit(clock);
     for (let tries = 0; tries < 20; tries += 1) limit.failed(`10.0.0.${tries}`);
     assert.equal(limit.waitMs('192.0.2.1'), 60_000);
