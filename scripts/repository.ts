@@ -8,9 +8,9 @@ import { packagesDirectory } from './package/target.ts';
 import { writeRepository } from './package/write-repository.ts';
 import { readFlags } from './read-flags.ts';
 
-const { key, directory } = readFlags({
+const { key, folder: directory } = readFlags({
   key: { type: 'string' },
-  directory: { type: 'string', default: 'build/repository' },
+  folder: { type: 'string', default: 'build/repository' },
 });
 
 try {

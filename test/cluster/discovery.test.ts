@@ -99,7 +99,7 @@ describe('cluster: muster init --discover', function () {
 
     const stranger = joinBy(2, 'babab babab babab babab');
     assert.equal(await endOf(stranger), 2, stranger.said());
-    assert.match(stranger.said(), /wrong passphrase: first shows another one/);
+    assert.match(stranger.said(), /wrong passphrase: it does not match the one that first shows/);
 
     const joining = [2, 3].map((number) => joinBy(number, passphrase));
     for (const one of joining) assert.equal(await endOf(one), 0, one.said());

@@ -106,7 +106,7 @@ describe('cluster: a directory of manifests', function () {
 
   it('tells of an object that the API refuses, and applies its neighbours', async () => {
     await write('mixed.yaml', [
-      { ...buildInstance('bad'), spec: { image: 'busybox', devices: { nic: { type: 'infiniband' } } } },
+      { ...buildInstance('bad'), spec: { image: 'busybox', devices: { card: { type: 'infiniband' } } } },
       buildInstance('good'),
     ]);
     await waitForWarning(/^mixed\.yaml:1: Instance default\/bad: .*"infiniband": not supported/);

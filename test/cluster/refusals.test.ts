@@ -52,7 +52,7 @@ describe('cluster: refusals', function () {
     },
     {
       name: 'a PCI device',
-      document: instance({ devices: { nic: { type: 'infiniband' } } }),
+      document: instance({ devices: { card: { type: 'infiniband' } } }),
       want: /"infiniband": not supported by this release; supported: "none"/,
     },
     {

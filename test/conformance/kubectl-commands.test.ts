@@ -95,7 +95,7 @@ describe('commands of kubectl', function () {
     const refused = await kubectl.run(['create', 'deployment', 'web', '--image=web']);
     assert.match(
       refused.stderr,
-      /Muster has no deployments, and cannot create them: use an Instance \(kubectl explain instance\) instead of a .*Instance/,
+      /Muster has no deployments, and cannot create them: use an Instance \(kubectl explain instance\) instead of a Deployment/,
     );
   });
 

@@ -309,7 +309,7 @@ function describePools(): void {
 
   it('formats no disk that holds something', async () => {
     run(`mkswap -q ${foreign}`);
-    await assert.rejects(open('foreign', { source: foreign }).apply(createPool), /it holds swap/);
+    await assert.rejects(open('foreign', { source: foreign }).apply(createPool), /it contains swap/);
     await open('foreign', { source: foreign }).apply(deletePool);
     assert.match(run(`blkid -p ${foreign}`), /swap/);
   });

@@ -189,7 +189,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await vm.sh('httpd -p 80 -h /srv');
     await vm.patch({
       devices: {
-        listener: {
+        door: {
           type: 'proxy',
           proxy: { listen: 'tcp:0.0.0.0:8080', connect: `tcp:${address}:80`, nat: true },
         },

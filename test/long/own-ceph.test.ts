@@ -182,7 +182,7 @@ describe('long: the Ceph that one member runs', function () {
     await Promise.all([directory, place].map((dir) => mkdir(dir)));
     await refused(
       'cloud init --anew --preseed ~/cloud.yaml --yes',
-      /for a lost Ceph cluster, but this one is running/,
+      /requires that the Ceph cluster is lost, but it is running/,
     );
     await muster(`backup create nightly ${place} --member n1`);
     await muster('backup run nightly');

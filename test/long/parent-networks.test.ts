@@ -104,7 +104,7 @@ describe('long: networks on the members’ own interfaces', function () {
     await eventually('word of the doctor', 150_000, async () => {
       const said = await runMuster(cluster(), ['doctor']).catch(String);
       assert.match(said, /network told +on n1 a firewall blocks its traffic\n.*iptables -I FORWARD -i told/);
-      assert.match(said, /network told +on n2 no BGP session with .*\n.*port 179/);
+      assert.match(said, /network told +on n2 there is no BGP session with .*\n.*port 179/);
     });
     await on(1, 'nft delete table ip filter');
     await cluster().kubectl(['delete', 'network', 'told']);

@@ -48,7 +48,7 @@ async function findParts(file: FileHandle, boundary: string): Promise<readonly R
   const { buffer } = await file.read(Buffer.alloc(Math.min(size, mostHeadBytes)), { position: 0 });
   const afterHeaders = (from: number): number => buffer.indexOf('\r\n\r\n', from) + 4;
   const between = buffer.indexOf(`\r\n--${boundary}\r\n`);
-  if (between < 0) throw new Error('the export of an image has no second part');
+  if (between < 0) throw new Error('the exported split image has no root file system');
   return [
     { start: afterHeaders(0), end: between },
     { start: afterHeaders(between), end: size - `\r\n--${boundary}--\r\n`.length },

@@ -19,7 +19,7 @@ export async function giveUpLost({ kubeconfig, dryRun, yes }: PlanFlags): Promis
   const survivor = findSurvivor(survey);
   if (survivor !== undefined)
     throw new UsageError(
-      `--anew is for a lost Ceph cluster, but ${survivor}; omit it, or remove Ceph manually`,
+      `--anew requires that the Ceph cluster is lost, but ${survivor}; omit --anew, or remove Ceph manually`,
     );
   if (
     yes !== true &&
@@ -34,7 +34,7 @@ export async function giveUpLost({ kubeconfig, dryRun, yes }: PlanFlags): Promis
 
 /** Whatever is left of it may be the only way to data that no backup has. */
 function findSurvivor({ members, hosts, cephDisks: osds, ceph }: Survey): string | undefined {
-  if (isTrue(ceph?.status, 'Ready')) return 'this one is running';
+  if (isTrue(ceph?.status, 'Ready')) return 'it is running';
   const monitor = members.find(({ status }) => status?.ceph?.monitor !== undefined);
   if (monitor !== undefined) return `${monitor.metadata.name} runs one of its monitors`;
   const uids = new Set(osds.map(({ metadata }) => metadata.uid));

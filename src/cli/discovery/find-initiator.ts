@@ -99,7 +99,8 @@ export async function askForToken(
     await once(socket, 'connect', { signal: AbortSignal.timeout(connectMs) });
     socket.write(`${seal.close('to-initiator', intent)}\n`);
     const answer = await readLine(socket, AbortSignal.timeout(timeoutMs));
-    if (answer === 'wrong') throw new UsageError(`wrong passphrase: ${initiator.name} shows another one`);
+    if (answer === 'wrong')
+      throw new UsageError(`wrong passphrase: it does not match the one that ${initiator.name} shows`);
     const verdict = seal.open('to-joiner', answer);
     if (verdict?.['nonce'] !== nonce) {
       throw new UsageError(

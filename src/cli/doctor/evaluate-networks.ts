@@ -10,7 +10,7 @@ export function evaluateNetworks(networks: readonly Network[]): readonly Finding
         .filter(({ state }) => state !== 'Established')
         .map(({ address, message }) => ({
           member,
-          what: `no BGP session with ${address}`,
+          what: `there is no BGP session with ${address}`,
           help:
             message ??
             "check that the peer's port 179 is reachable, and that it is configured with this member's AS number and password",

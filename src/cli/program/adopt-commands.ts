@@ -17,9 +17,9 @@ export function addAdoptCommands(program: Command): void {
         '--from <socket|url>',
         'the LXD or Incus socket, directory or https://HOST:8443; default: the socket on this host',
       )
-      .option('--cert <file>', 'with an address: a client certificate that the server trusts')
+      .option('--cert <file>', 'client certificate that a remote source server trusts')
       .option('--key <file>', 'the key of that certificate')
-      .option('--server-cert <file>', "with an address: the server's certificate")
+      .option('--server-cert <file>', 'certificate of a remote source server')
       .addOption(listOption('--map <kind/old=new>', 'rename an object, such as pool/default=local'));
   add('plan', 'print the resulting objects as YAML, and what would not be adopted', true).action(
     does(async () => (await load()).showPlan),
@@ -34,7 +34,7 @@ export function addAdoptCommands(program: Command): void {
     )
     .option('--no-snapshots', 'do not adopt snapshots')
     .option('--force', 'kill the originals instead of shutting them down')
-    .option('--target <member>', 'with an address: the target member')
+    .option('--target <member>', 'target member, for a remote source server')
     .addOption(noSizeOption())
     .action(doesInCluster(async () => (await load()).take, longestMs));
   add('undo [instances...]', 'stop the adopted instances, and start the originals again')

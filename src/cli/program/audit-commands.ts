@@ -15,7 +15,7 @@ export function addAuditCommand(program: Command): void {
     .option('--verb <verbs>', 'only these verbs, separated by commas: create, update, patch, delete, ...')
     .option('--since <time>', 'such as 2027-01-31T12:00:00Z, or how long ago: 30m, 2h, 7d')
     .option('--denied', 'only requests that were refused by authentication, authorization or a limit')
-    .option('-f, --follow', 'follow new entries; without --since, show only those')
+    .option('-f, --follow', 'follow new entries; without --since, show only new entries')
     .addOption(
       new Option('-o, --output <form>', 'output format; json prints one object per line')
         .choices(['table', 'json'])

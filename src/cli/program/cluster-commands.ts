@@ -64,7 +64,7 @@ function addLeaveCommands(cluster: Command): void {
     .option('--force', 'remove a lost member, and lose the data that only it has')
     .option(
       '--compromised',
-      "its disk is in other hands: implies --force, and immediately rotates the cluster's keys",
+      "the member's disk may be stolen: implies --force, and immediately rotates the cluster's keys",
     )
     .option('-y, --yes', 'do not ask for confirmation')
     .action(does(async () => (await import('../commands/cluster/cluster-remove.ts')).removeMember));
@@ -98,7 +98,7 @@ function addCertificateCommand(cluster: Command): void {
     .option('--now', 'revoke the old CA as soon as all online members sign with the new one')
     .option('--cancel', 'roll back to the old CA, while it is still trusted')
     .option('--again', 'rotate even if the CA was rotated within the last day')
-    .option('-y, --yes', 'with --now: do not ask, even if that invalidates this kubeconfig')
+    .option('-y, --yes', 'with --now: do not ask, even if the rotation invalidates this kubeconfig')
     .action(does(async () => (await import('../commands/cluster/rotate-authority.ts')).rotateAuthority));
 }
 

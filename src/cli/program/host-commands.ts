@@ -18,7 +18,7 @@ export function addHostCommands(program: Command): void {
       '--new-cluster <kubeconfig>',
       'the kubeconfig given to "create" for a new cluster, even if it was never bootstrapped',
     )
-    .option('--force', 'even if instances, volumes or the whole cluster are lost')
+    .option('--force', 'delete even if instances, volumes or the whole cluster are lost')
     .option('-y, --yes', 'do not ask for confirmation')
     .action(does(async () => (await import('../commands/host/host-delete.ts')).deleteHosts));
   host

@@ -10,7 +10,7 @@ export function addMaintenanceCommands(cluster: Command): void {
       '--action <mode>',
       'for all instances: auto, migrate, refresh-migrate, live-migrate, stop, stateful-stop or force-stop',
     )
-    .option('--force', 'even if the database has no quorum without it')
+    .option('--force', 'evacuate even if the database has no quorum without the member')
     .action(doesInCluster(async () => (await load()).evacuateMember, longestMs));
   addSharedFlags(cluster.command('restore <member>'))
     .description('put a member back into service, and move its instances back')

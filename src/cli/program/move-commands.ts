@@ -65,7 +65,7 @@ export function addMoveCommands(program: Command): void {
     .description(
       "recreate an instance's root disk from its image or another one; snapshots and volumes are kept",
     )
-    .option('-f, --force', 'also if the instance is running')
+    .option('-f, --force', 'rebuild even if the instance is running')
     .addOption(noWaitOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).rebuildInstance, longestMs));

@@ -59,18 +59,21 @@ export function addReplicaModeCommands(project: Command): void {
     .command('promote-replica <namespace>')
     .description('promote a namespace to leader, which starts its instances')
     .option('--force', 'do not check with the other cluster')
-    .option('--heir <link>', 'the cluster that may fence this one and take over; can also be set on a leader')
+    .option(
+      '--heir <link>',
+      'linked cluster that may fence this cluster and take over; can also be set on a leader',
+    )
     .option('--no-heir', "remove the leader's failover target (heir)")
     .action(doesInCluster(async () => (await load()).promoteReplica));
   project
     .command('demote-replica <namespace>')
     .description('demote a namespace to standby, which stops its instances and accepts replicas')
     .option('--from <link>', 'the cluster to accept replicas from; it is remembered')
-    .option('--force', 'even without a source cluster')
+    .option('--force', 'proceed even if no source cluster is set')
     .action(doesInCluster(async () => (await load()).demoteReplica));
   project
     .command('clear-replica <namespace>')
     .description('turn a leader or standby back into an ordinary namespace')
-    .option('--force', 'even if that starts replicas')
+    .option('--force', 'proceed even if replica instances would start')
     .action(doesInCluster(async () => (await load()).clearReplica));
 }

@@ -1,7 +1,7 @@
 /** Says what there is in place of a word that is none of it, and which one was probably meant. */
 export function nameKnown(word: string, known: readonly string[]): string {
   const meant = findMeant(word, known);
-  return `${meant === undefined ? 'valid keys:' : `did you mean ${meant}? Valid keys:`} ${known.join(', ')}`;
+  return `${meant === undefined ? 'available:' : `did you mean ${meant}? Available:`} ${known.join(', ')}`;
 }
 
 function findMeant(word: string, known: readonly string[]): string | undefined {

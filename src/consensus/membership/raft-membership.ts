@@ -102,7 +102,7 @@ export class RaftMembership implements Membership {
     return await this.#change(`giving the member with id ${id} a new one`, signal, async (database) => {
       const peer = this.peers.findById(id);
       if (peer === undefined || id === this.#options.self.id) {
-        throw new ConsensusError('Fenced', `replacing the id ${id}, which is that of no other member`);
+        throw new ConsensusError('Fenced', `replacing the id ${id}, which belongs to no other member`);
       }
       const node = await findNode(database, id, signal);
       if (node !== undefined) {
@@ -143,7 +143,7 @@ export class RaftMembership implements Membership {
       if (peer !== undefined) {
         throw new ConsensusError(
           'Fenced',
-          `removing the Raft node ${id}, which is that of member ${peer.name}`,
+          `removing the Raft node ${id}, which belongs to member ${peer.name}`,
         );
       }
       const node = await findNode(database, id, signal);

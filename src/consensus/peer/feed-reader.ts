@@ -45,7 +45,10 @@ export class FeedReader {
     const next = decodeRevisions(header, payload).filter((committed) => committed.revision > revision);
     const first = next[0];
     if (first !== undefined && first.revision !== revision + 1) {
-      throw new ConsensusError('Closed', `following from revision ${revision} to ${first.revision}: a gap`);
+      throw new ConsensusError(
+        'Closed',
+        `the change feed has a gap between revisions ${revision} and ${first.revision}`,
+      );
     }
     this.#state.apply(next);
     const compacted = header['compacted'] as number | undefined;

@@ -128,5 +128,8 @@ export class Hub {
 }
 
 function notFollowing(): ConsensusError {
-  return new ConsensusError('NotLeader', 'serving members without a direct connection to the leader');
+  return new ConsensusError(
+    'NotLeader',
+    'this member cannot relay: it has no direct connection to the leader',
+  );
 }

@@ -260,7 +260,12 @@ export class LeaderLink {
       leadsPings: false,
       handlers: {
         answer: () =>
-          Promise.reject(new ConsensusError('NotLeader', 'leading on a connection to the leader')),
+          Promise.reject(
+            new ConsensusError(
+              'NotLeader',
+              'this member has become the leader, so it closed its connection to the previous one',
+            ),
+          ),
         push: (frame) => {
           const { topic } = frame.header;
           if (topic === 'successor') this.#successor = frame.header['member'] as string;

@@ -292,7 +292,10 @@ class ServerOfPeers implements PeerServer {
   #leadingTerm(): LeadingTerm {
     const term = this.#options.term();
     if (term !== undefined) return term;
-    throw new ConsensusError('NotLeader', `leading here; ${this.#options.leader() ?? 'nobody known'} does`);
+    throw new ConsensusError(
+      'NotLeader',
+      `this member is not the leader; ${this.#options.leader() ?? 'nobody known'} is`,
+    );
   }
 
   /** A member follows once: an older connection of it is a dead one that was not noticed yet. */

@@ -86,7 +86,7 @@ export class ReplicatedStore implements WritableStore {
   async commit(transaction: Transaction, signal: AbortSignal): Promise<CommitResult> {
     assertWellFormed(transaction);
     if (this.#pending >= pendingLimit) {
-      throw new ConsensusError('Overloaded', `committing beside ${this.#pending} others`);
+      throw new ConsensusError('Overloaded', `too many pending writes: ${this.#pending} are in progress`);
     }
     this.#pending += 1;
     try {

@@ -61,7 +61,7 @@ async function evaluateReset({ config, identity, peers, logger }: StoppedMember)
   const answers = await askStanding({ config, identity, logger }, others);
   const verdict = decideStart(answers, config.epoch ?? 1);
   if (verdict.kind === 'stay down') return verdict.because;
-  if (answers.length === 0) return 'no other member answered, so the cluster may still depend on this one';
+  if (answers.length === 0) return 'no other member answered, so the cluster may still depend on this member';
   throw new OperatorError(
     `${config.name} is a member of its cluster; remove it there first: "muster cluster remove ${config.name}"`,
   );

@@ -12,7 +12,7 @@ export async function runTogether(
       try {
         await part(either);
       } finally {
-        ended.abort(new Error('a companion task has ended'));
+        ended.abort(new Error('a background task of musterd exited'));
       }
     }),
   );

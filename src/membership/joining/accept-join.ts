@@ -162,7 +162,7 @@ async function checkDeclaration(
 ): Promise<void> {
   const declared = (await clusterApi.get(members, { name }, signal))?.spec.address;
   if (declared === undefined || declared === address) return;
-  const message = `the Member ${name} has the address ${declared}; join with that one, or change the Member to ${address}`;
+  const message = `the Member ${name} has the address ${declared}; join with that address, or change the Member to ${address}`;
   throw apiError('Conflict', message);
 }
 

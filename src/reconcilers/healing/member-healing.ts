@@ -43,7 +43,7 @@ function evaluatePresent({ status }: Member): Healing {
   }
   return {
     state: 'Quarantined',
-    message: 'accepts no instances until it has removed those that were healed',
+    message: 'accepts no instances until it has removed its copies of the healed ones',
   };
 }
 

@@ -65,8 +65,8 @@ function choose(draft: Instance, { findPlace, memberOfSnapshot }: PlacementDeps)
 /** As after a recovery, when manifests bring back by name what still runs: a second one would begin without its data. */
 function describeLost(member: string): Outcome {
   const message =
-    `member ${member} has a stray instance with this name: "muster stray adopt" adopts it in place ` +
-    'of this one, and "muster stray discard" removes it';
+    `member ${member} has a stray instance with this name: "muster stray adopt" replaces this ` +
+    'instance with the stray, and "muster stray discard" removes the stray';
   return { kind: 'waiting', reason: 'NameTaken', message, recheckMs: strayRecheckMs };
 }
 

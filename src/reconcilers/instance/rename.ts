@@ -21,7 +21,7 @@ export const takeOver: Step<Draft<Instance>, TakeOverDeps> = {
     if (renamedFrom === undefined || status.imageDigest !== undefined) return settled;
     const former = getInstance(renamedFrom);
     if (former === undefined || isDeleting(former.metadata) || renamedFrom === metadata.name) {
-      const message = `there is no other instance "${renamedFrom}" to rename; remove spec.renamedFrom to create this one from its image`;
+      const message = `there is no other instance "${renamedFrom}" to rename; remove spec.renamedFrom to create this instance from its image`;
       return blocked('InstanceNotFound', message, true);
     }
     const { member, renamedTo } = former.status ?? {};

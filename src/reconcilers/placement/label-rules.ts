@@ -118,7 +118,7 @@ function listRepelling({ namespace, labels }: Traits, ledger: Ledger): readonly 
     const counts = ledger.countBy(key, byKey.get(key) ?? []);
     return {
       holds: (host) => (countAt(host, key, counts) ?? 0) === 0,
-      against: `shares its ${key} with an instance whose antiAffinity selects this one`,
+      against: `shares its ${key} with an instance whose antiAffinity selects this instance`,
     };
   });
 }

@@ -180,7 +180,10 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
   });
 
   it('says which size it needs at least', async () => {
-    await assert.rejects(apply(build('tiny'), { ...create, sizeBytes: 2 ** 20 }), /needs a size of 256MiB/);
+    await assert.rejects(
+      apply(build('tiny'), { ...create, sizeBytes: 2 ** 20 }),
+      /needs a size of at least 256MiB/,
+    );
   });
 
   it('is not made anew when its file is gone, and not taken for another one’s', async () => {
@@ -369,7 +372,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     it('is left alone when it holds something, known or not', async () => {
       const pool = build('disk', disk);
       run('mkfs.ext4', '-q', disk);
-      await assert.rejects(apply(pool, create), /it holds ext4/);
+      await assert.rejects(apply(pool, create), /it contains ext4/);
       run('wipefs', '--all', '--quiet', disk);
       await assert.rejects(apply(pool, create), /it is not empty/);
       run('dd', 'if=/dev/zero', `of=${disk}`, 'bs=1M', 'count=4', 'status=none');

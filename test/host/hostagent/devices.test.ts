@@ -218,7 +218,7 @@ describe('host: devices', function () {
       devices: { key: { type: 'usb', usb: { vendorId: '1050' } }, trust: { type: 'tpm' } },
     });
     assert.match(await untilRefused('NotAllowed'), /the USB device 1050:\*, a TPM/);
-    await patch('web', { devices: { key: null, trust: null, nic: { type: 'gpu' } } });
+    await patch('web', { devices: { key: null, trust: null, card: { type: 'gpu' } } });
     assert.match(await untilRefused('DeviceNotHere'), /no gpu device that matches "card"/);
     await plug('card', null);
     await untilReady();

@@ -23,8 +23,8 @@ describe('host: what is forwarded to an instance', function () {
     tenants.agent.ask({ verb: 'patch', resource: instances, name: { namespace, name }, patch: { spec } });
   const untilSays = (namespace: string, name: string, wanted: RegExp) =>
     tenants.until(namespace, name, ({ status }) => wanted.test(JSON.stringify(status?.conditions)));
-  const plug = async (listener: object | null): Promise<void> => {
-    await patch('blue', 'web', { devices: { listener } });
+  const plug = async (proxyDevice: object | null): Promise<void> => {
+    await patch('blue', 'web', { devices: { door: proxyDevice } });
     await tenants.until(
       'blue',
       'web',
@@ -113,11 +113,11 @@ describe('host: what is forwarded to an instance', function () {
 
   for (const [what, nic, refusal] of [
     ['a route that is not granted', { ipv4Routes: ['192.0.2.0/23'] }, /not grant it the route 192.0.2.0\/23/],
-    ['a part of another’s route', { ipv4Routes: ['192.0.2.4/30'] }, /has a route to 192.0.2.0\/28 already/],
+    ['a part of another’s route', { ipv4Routes: ['192.0.2.4/30'] }, /already has a route to 192.0.2.0\/28/],
     [
       'a part of the host’s subnets',
       { ipv4Routes: ['10.91.173.128/26'] },
-      /has a route to 10.91.173.0\/24 already/,
+      /already has a route to 10.91.173.0\/24/,
     ],
     ['a priority that is not granted', { priority: 1 }, /not grant it the priority 1/],
     ['another’s name', { hostName: 'veth-web' }, /another interface of this member is called veth-web/],
@@ -148,7 +148,7 @@ describe('host: what is forwarded to an instance', function () {
     assert.match(fetch(far, '192.0.2.5:8001'), /refused/);
   });
 
-  for (const [what, listener, refusal] of [
+  for (const [what, proxyDevice, refusal] of [
     [
       'ports beyond the grant',
       proxy('tcp:0.0.0.0:8999-9000', 'tcp:127.0.0.1:80'),
@@ -168,9 +168,9 @@ describe('host: what is forwarded to an instance', function () {
     ['a udp port of the host', proxy('udp:0.0.0.0:53', 'udp:127.0.0.1:53'), /53: Address already in use/],
   ] as const) {
     it(`refuses ${what}`, async () => {
-      await patch('red', 'far', { devices: { listener } });
+      await patch('red', 'far', { devices: { door: proxyDevice } });
       await untilSays('red', 'far', refusal);
-      await patch('red', 'far', { devices: { listener: null } });
+      await patch('red', 'far', { devices: { door: null } });
     });
   }
 
@@ -179,7 +179,7 @@ describe('host: what is forwarded to an instance', function () {
     patch('red', 'far', {
       devices: {
         eth0: nicInfo({ network: 'muster1', ipv4Address }),
-        listener: proxy('tcp:0.0.0.0:8600', `tcp:${ipv4Address}:80`, true),
+        door: proxy('tcp:0.0.0.0:8600', `tcp:${ipv4Address}:80`, true),
       },
     });
 

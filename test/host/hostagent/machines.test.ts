@@ -276,7 +276,11 @@ describe('host: a virtual machine', () => {
   it('grows only after a snapshot with memory', async () => {
     const grow = () => here.desired({ limits: { ...machineLimits, diskBytes: 4 * mebibyte } });
     await here.desired();
-    await memoryOf(here).withSaved(name, () => assert.rejects(grow(), /until its snapshot is taken/), signal);
+    await memoryOf(here).withSaved(
+      name,
+      () => assert.rejects(grow(), /until its snapshot has finished/),
+      signal,
+    );
     await grow();
     assert.equal(await here.readStatus(), 'running');
   });

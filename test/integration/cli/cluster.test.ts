@@ -190,14 +190,17 @@ describe('cli: muster cluster', function () {
     const found = await clusterApi.get(instances, { namespace: 'default', name: 'web' }, signal);
     assert.deepEqual([found?.metadata.uid, found?.metadata.labels], [uid, { tier: 'front' }]);
     assert.deepEqual([found?.status?.member, found?.status?.epoch], ['n2', 2]);
-    await refuse(['stray', 'adopt', 'web'], /the cluster has another instance default\/web: delete it first/);
+    await refuse(
+      ['stray', 'adopt', 'web'],
+      /instance default\/web already exists in the cluster; delete that instance before adopting the stray/,
+    );
   });
 
   it('takes up all others beside one whose name is taken', async () => {
     await reportStrays('web', 'worker');
     await refuse(
       ['stray', 'adopt', '--all'],
-      /the cluster has another instance default\/web: delete it first/,
+      /instance default\/web already exists in the cluster; delete that instance before adopting the stray/,
     );
     const worker = { namespace: 'default', name: 'worker' };
     assert(await clusterApi.get(instances, worker, signal));

@@ -87,7 +87,7 @@ describe('cli: discovery on a local network', function () {
       join(1, 'lusab babad gutih tugad', 'second'),
       join(2, passphrase, 'refused'),
     ]);
-    assert.match(outputs[0], /wrong passphrase: first shows another one/);
+    assert.match(outputs[0], /wrong passphrase: it does not match the one that first shows/);
     assert.match(outputs[1], /first refused this host: the operator declined/);
   });
 

@@ -222,7 +222,7 @@ describe('daemon: init, token, join', function () {
     const elsewhere = await cluster.join('n11', token);
     assert.match(
       elsewhere.stderr,
-      new RegExp(`the Member n11 has the address ${address}; join with that one`),
+      new RegExp(`the Member n11 has the address ${address}; join with that address`),
     );
     const joined = await cluster.join('n11', token, address);
     assert.equal(joined.code, 0, joined.stderr);

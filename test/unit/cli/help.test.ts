@@ -55,11 +55,8 @@ describe('cli: help', () => {
     ['ps', /the closest is: "muster list"/],
     ['exec web ls -la', /^muster: unknown option '-la'\n.*\nWrite -- before a command/],
     ['init debian web', /For what "lxc init" does, use "muster launch --no-start"/],
-    ['lst', /^muster: unknown command "muster lst"; did you mean list\? Valid keys: init, join, /],
-    [
-      'cluster lits',
-      /^muster: unknown command "muster cluster lits"; did you mean list\? Valid keys: list, /,
-    ],
+    ['lst', /^muster: unknown command "muster lst"; did you mean list\? Available: init, join, /],
+    ['cluster lits', /^muster: unknown command "muster cluster lits"; did you mean list\? Available: list, /],
     ['exec', /^muster: missing required argument 'instance'\nUsage: muster exec \[options\] <instance> /],
   ] as const;
   for (const [line, want] of refusals) {

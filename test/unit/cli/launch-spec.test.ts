@@ -19,7 +19,7 @@ describe('cli: muster launch', () => {
     [{ config: ['limits.memory=128Mi'] }, { resources: { memory: '128Mi' } }],
     [{ config: ['limits.memory=1.5GB'] }, { resources: { memory: '1.5G' } }],
     [{ config: ['limits.cpu=two'] }, /^limits\.cpu: "two" is not a number, or a set/],
-    [{ config: ['raw.lxc=x'] }, /^an instance has no setting "raw\.lxc"; valid keys: limits\.cpu, /],
+    [{ config: ['raw.lxc=x'] }, /^an instance has no setting "raw\.lxc"; available: limits\.cpu, /],
     [{ config: ['boot.autostart=true'] }, /is not supported; use the field spec\.running/],
     [{ profile: ['a', 'b'] }, { profiles: ['a', 'b'] }],
     [{ profiles: false }, { profiles: [] }],
@@ -144,7 +144,7 @@ describe('cli: muster config', () => {
     );
     assert.throws(
       () => readConfigKey(spec, 'nonsense'),
-      /an instance has no setting "nonsense"; valid keys: /,
+      /an instance has no setting "nonsense"; available: /,
     );
   });
 });

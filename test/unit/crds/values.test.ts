@@ -136,7 +136,7 @@ const cases: Record<string, readonly Case[]> = {
       refused: ['spec.config.environment.1', 'spec.config.limits.cpu', 'spec.config.raw.lxc'],
     },
     {
-      spec: { image: 'busybox', devices: { nic: { type: 'infiniband' } } },
+      spec: { image: 'busybox', devices: { card: { type: 'infiniband' } } },
       refused: ['spec.devices.card.type'],
     },
     {

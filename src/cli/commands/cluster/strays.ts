@@ -93,7 +93,7 @@ async function makeWay({ clusterApi, signal }: ClusterConnection, name: ObjectNa
   if (current.status?.member !== undefined) {
     const what = formatKey(name);
     throw new UsageError(
-      `the cluster has another instance ${what}: delete it first if you want this one. The stray's disk is kept`,
+      `instance ${what} already exists in the cluster; delete that instance before adopting the stray. The stray's disk is kept`,
     );
   }
   try {

@@ -106,7 +106,7 @@ export async function withFreeAddresses(
   const free = withoutTakenAddresses(spec, others?.map((other) => other.spec) ?? []);
   for (const [name, device] of Object.entries(spec.devices ?? {})) {
     if (!isDeepStrictEqual(device, free.devices?.[name]))
-      console.error(`NIC ${name} gets new addresses: another instance has those in the file`);
+      console.error(`NIC ${name} gets new addresses, because another instance has the addresses in the file`);
   }
   return free;
 }

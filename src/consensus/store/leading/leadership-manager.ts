@@ -119,7 +119,10 @@ export class LeadershipManager {
     this.#isHandingOver = true;
     term.feed.announceSuccessor(heir);
     try {
-      const reason = new ConsensusError('NotLeader', `leading in term ${term.term}, handed over`);
+      const reason = new ConsensusError(
+        'NotLeader',
+        `this member has handed over the leadership of term ${term.term}`,
+      );
       await this.#endTerm(reason, { release: true });
       await transfer();
     } finally {
@@ -138,7 +141,9 @@ export class LeadershipManager {
     this.#closing.abort();
     this.#wake?.();
     await this.#running;
-    await this.#endTerm(new ConsensusError('Closed', 'leading while shutting down'), { release: true });
+    await this.#endTerm(new ConsensusError('Closed', 'this member is shutting down, and stops leading'), {
+      release: true,
+    });
     this.#pollConnection?.close();
   }
 
@@ -202,7 +207,10 @@ export class LeadershipManager {
     const isLeader = leaderId === this.#options.self.id;
     if (isLeader && this.#term === undefined && !this.#isHandingOver) await this.#startTerm();
     else if (!isLeader && this.#term !== undefined) {
-      const reason = new ConsensusError('NotLeader', `leading in term ${this.#term.term}, which is over`);
+      const reason = new ConsensusError(
+        'NotLeader',
+        `this member is no longer the leader: term ${this.#term.term} has ended`,
+      );
       await this.#endTerm(reason, { release: false });
     }
     if (leaderId === this.#databaseLeaderId) return;
@@ -261,7 +269,9 @@ export class LeadershipManager {
     });
     // Closing began while the log was loaded.
     if (this.#closing.signal.aborted) {
-      await term.end(new ConsensusError('Closed', 'leading while shutting down'), { release: true });
+      await term.end(new ConsensusError('Closed', 'this member is shutting down, and stops leading'), {
+        release: true,
+      });
       return;
     }
     this.#term = term;
@@ -290,7 +300,11 @@ export class LeadershipManager {
   #lost(cause: unknown): void {
     const term = this.#term;
     if (term === undefined) return;
-    const reason = new ConsensusError('NotLeader', `leading in term ${term.term}`, { cause });
+    const reason = new ConsensusError(
+      'NotLeader',
+      `this member has lost the leadership of term ${term.term}`,
+      { cause },
+    );
     void this.#endTerm(reason, { release: false });
     this.lookNow();
   }

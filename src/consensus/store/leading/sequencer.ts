@@ -111,7 +111,10 @@ export class Sequencer {
       const bytes = weigh(transaction);
       if (this.#queue.length >= queueLimit || this.#queuedBytes + bytes > queueBytesLimit) {
         this.#options.counters.overloads += 1;
-        throw new ConsensusError('Overloaded', `queueing behind ${this.#queue.length} transactions`);
+        throw new ConsensusError(
+          'Overloaded',
+          `too many pending writes: ${this.#queue.length} transactions are queued`,
+        );
       }
       this.#queue.push({ transaction, transactionId, signal, bytes, resolve, reject });
       this.#queuedBytes += bytes;
@@ -132,7 +135,9 @@ export class Sequencer {
       return Promise.resolve(this.#options.state.revision);
     }
     if (this.#readers.length >= readersLimit) {
-      return Promise.reject(new ConsensusError('Overloaded', `reading behind ${readersLimit} others`));
+      return Promise.reject(
+        new ConsensusError('Overloaded', `too many pending reads: ${readersLimit} are queued`),
+      );
     }
     return new Promise((resolve, reject) => {
       this.#readers.push({ resolve, reject });
@@ -342,7 +347,9 @@ export class Sequencer {
 }
 
 function lost(term: number, cause: unknown): ConsensusError {
-  return new ConsensusError('NotLeader', `leading in term ${term}, which is over`, { cause });
+  return new ConsensusError('NotLeader', `this member is no longer the leader: term ${term} has ended`, {
+    cause,
+  });
 }
 
 function timedOut(signal: AbortSignal): ConsensusError {

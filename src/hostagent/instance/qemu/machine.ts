@@ -284,7 +284,7 @@ export class Machine {
   /** Snapshots come from another worker than changes do, and memory has to be saved with the hardware that is written down. */
   async #change(work: () => Promise<void>): Promise<void> {
     if (this.#isMemoryInUse || this.pauses.isStill)
-      throw new HostError('Busy', 'changing the VM: waiting until its snapshot is taken');
+      throw new HostError('Busy', 'the VM cannot be changed until its snapshot has finished');
     const done = work();
     this.#changed = done.catch(() => undefined);
     await done;

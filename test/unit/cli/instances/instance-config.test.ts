@@ -14,8 +14,8 @@ describe('cli/instances/instance-config', () => {
   }
 
   const refused: readonly [string, RegExp][] = [
-    ['limits.nosuch', /no setting "limits.nosuch"; valid keys: limits.cpu, .*, environment\.\*, user\.\*$/],
-    ['limits.memroy', /no setting "limits.memroy"; did you mean limits.memory\? Valid keys: limits.cpu, /],
+    ['limits.nosuch', /no setting "limits.nosuch"; available: limits.cpu, .*, environment\.\*, user\.\*$/],
+    ['limits.memroy', /no setting "limits.memroy"; did you mean limits.memory\? Available: limits.cpu, /],
     ['limits.mem', /did you mean limits.memory\?/],
     ['boot.autostart', /is not supported; use the field spec.running$/],
     ['environment.1ST', /is not a valid environment variable/],
