@@ -192,7 +192,7 @@ spec:
                       pattern: ^[0-9A-Fa-f:.]+$
                 update:
                   description: >-
-                    Any string; set by "muster cluster upgrade". For each new value, the evacuated host updates its packages and
+                    Set by "muster cluster upgrade", to any string. For each new value, the evacuated host updates its packages and
                     reboots if needed. Requires status.canUpdate.
                   type: string
                   minLength: 1

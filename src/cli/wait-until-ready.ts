@@ -55,7 +55,7 @@ export async function waitUntil<T extends HasConditions>(
     const named = { name, ...(namespace === undefined ? {} : { namespace }) };
     const seen = await clusterApi.get(resource, named, signal);
     if (seen === undefined || seen.metadata.uid !== uid)
-      throw new Error(`${what} was deleted during the import`);
+      throw new Error(`${what} was deleted while this command waited for it`);
     if (isDone(seen)) return seen;
     if (isHopeless(seen)) throw new Error(`${what}: ${explainUnready(seen)}`);
     const { status, message = '' } = findCondition(seen.status, 'Ready') ?? {};

@@ -27,7 +27,7 @@ export function createNetworkState({ clock, find, memberName }: NetworkStateDeps
       const { metadata, spec, status } = asked.object as unknown as Network; // the API server has validated it
       const member = asked.query.get('member') ?? memberName;
       if (status?.members?.some(({ name }) => name === member) !== true)
-        throw apiError('NotFound', `network ${metadata.name} is not on a member "${member}"`);
+        throw apiError('NotFound', `network ${metadata.name} is not on member "${member}"`);
       const found = find();
       if (found === undefined)
         throw apiError('ServiceUnavailable', `member ${memberName} has just started`, {

@@ -99,5 +99,6 @@ async function waitUntilRunning(connection: Connection, instance: Instance, runn
     evaluate: (current) => evaluateRunning(current, running),
     done: running ? 'runs' : 'is stopped',
   });
-  if (left === undefined) throw new Error(`${instance.metadata.name} was deleted during the import`);
+  if (left === undefined)
+    throw new Error(`${instance.metadata.name} was deleted while this command waited for it`);
 }

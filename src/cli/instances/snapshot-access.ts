@@ -62,7 +62,7 @@ export async function waitForSnapshot(
   for (;;) {
     const seen = await clusterApi.get(snapshots, { namespace, name }, signal);
     if (seen === undefined || seen.metadata.uid !== uid)
-      throw new Error(`${name} was deleted during the import`);
+      throw new Error(`${name} was deleted while this command waited for it`);
     if (isTrue(seen.status, 'Ready')) return seen;
     if (isTrue(seen.status, 'Stalled')) throw new Error(`${name}: ${explainSnapshot(seen)}`);
     if (isWorthShowing(performance.now() - startMs)) line.show(`${name}: ${explainSnapshot(seen)}`);

@@ -159,7 +159,7 @@ async function advance(
     signal.throwIfAborted();
     if (isApiError(error, 'AlreadyExists', 'Conflict')) return { waitsFor: 'a concurrent change' };
     const message = briefLine(describeError(error), longestMessage);
-    if (!isLasting(error, status)) return { waitsFor: `retrying after: ${message}`, isTrouble: true };
+    if (!isLasting(error, status)) return { waitsFor: `a retry after: ${message}`, isTrouble: true };
     Object.assign(status, { phase: 'Tidying', failure: message });
     return undefined;
   }

@@ -82,7 +82,7 @@ const messages = {
   kill: 'did not shut down in time and was killed',
   requestStop: 'was asked to shut down',
   freeze: 'was frozen',
-  thaw: 'goes on',
+  thaw: 'was resumed',
   update: 'is running with its new limits',
   plug: 'now has device',
   unplug: 'no longer has device',

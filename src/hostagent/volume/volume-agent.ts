@@ -204,7 +204,7 @@ async function ensureRecord(
 
 function recordSize({ events }: VolumeAgentDeps, stored: StorageVolume, reason: string): void {
   const { pool, size = 'unlimited' } = stored.spec;
-  events.record(stored, 'Normal', reason, `has the size ${size} in pool ${pool}`);
+  events.record(stored, 'Normal', reason, `size in pool ${pool}: ${size}`);
 }
 
 /** Nothing, the files of an image or of a backup, or a snapshot of another volume. */

@@ -129,7 +129,7 @@ async function waitForReferences(deps: NameDeps, signal: AbortSignal): Promise<v
 async function confirm(deps: NameDeps, own: Member | undefined, signal: AbortSignal): Promise<boolean> {
   const renaming = findCondition(own?.status, 'Renamed');
   if (renaming?.status !== 'Unknown') return true;
-  const message = renaming.message.replace(/, .*/, ' before');
+  const message = renaming.message.replace(/[,;] .*/, '');
   return say(deps, { status: 'True', reason: 'Renamed', message }, signal).catch((error: unknown) => {
     deps.logger.debug({ reason: describeError(error) }, 'the new name could not be confirmed yet');
     return false;

@@ -124,7 +124,7 @@ export async function renameInstance(
     evaluate: classifyProgress,
     done: 'has its name',
   }).catch((error: unknown) => cancelRename(connection, from, created, error));
-  if (renamed === undefined) throw new Error(`${name} was deleted during the import`);
+  if (renamed === undefined) throw new Error(`${name} was deleted while this command waited for it`);
   const left = await waitForInstance(connection, former, { evaluate: classifyProgress, done: 'is deleted' });
   // While it names the former one it is not healed, and a saved manifest of it would take over the next of that name.
   if (left === undefined)

@@ -80,7 +80,7 @@ async function awaitLaunch(connection: ClusterConnection, created: Instance): Pr
   const { name } = created.metadata;
   const done = wantsRunning(created.spec) ? 'runs' : 'is created';
   const launched = await waitForInstance(connection, created, { evaluate: classifyProgress, done });
-  if (launched === undefined) throw new Error(`${name} was deleted during the import`);
+  if (launched === undefined) throw new Error(`${name} was deleted while this command waited for it`);
   const { status } = launched;
   const address = status?.addresses?.[0]?.address;
   console.error(`${name} ${done} on ${status?.member ?? ''}${address === undefined ? '' : ` at ${address}`}`);

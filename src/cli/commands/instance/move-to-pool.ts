@@ -27,7 +27,7 @@ export async function moveToPool(
   const changed = await patch({ devices, moveToPool: pool });
   if (wait === false) return;
   const moved = await waitForInstance(connection, changed, { evaluate: evaluateMove, done: 'has moved' });
-  if (moved === undefined) throw new Error(`${name} was deleted during the import`);
+  if (moved === undefined) throw new Error(`${name} was deleted while this command waited for it`);
   const failure = findFailure(moved);
   if (failure !== undefined) {
     // Otherwise it would stay stopped while its member retries.

@@ -43,7 +43,7 @@ export function createSimStorageDriver(
       const pool = requirePool(store, ref);
       await Array.fromAsync(source({ kind: 'index', isChanging }, signal));
       await store.change(() => {
-        reconcileSnapshots(pool, (entry) => !entry.startsWith(`${volume}@`));
+        retainSnapshots(pool, (entry) => !entry.startsWith(`${volume}@`));
         pool.snapshots.push(...offer.snapshots.map((snapshot) => nameOf({ volume, snapshot })));
         if (!isChanging) pool.volumes[volume] = rootfsOf(ref, volume);
       });
@@ -102,7 +102,7 @@ async function applyStep(
     case 'deleteVolume':
       await store.change(() => {
         Reflect.deleteProperty(pool.volumes, step.name);
-        reconcileSnapshots(pool, (entry) => !entry.startsWith(`${step.name}@`));
+        retainSnapshots(pool, (entry) => !entry.startsWith(`${step.name}@`));
       });
       return;
     case 'createSnapshot':
@@ -113,7 +113,7 @@ async function applyStep(
       return;
     case 'deleteSnapshot':
       await store.change(() => {
-        reconcileSnapshots(pool, (entry) => entry !== nameOf(step));
+        retainSnapshots(pool, (entry) => entry !== nameOf(step));
       });
       return;
     case 'restoreSnapshot':
@@ -211,7 +211,7 @@ function hasOrigin({ snapshots, volumes }: SimPool, from: VolumeOrigin): boolean
   }
 }
 
-function reconcileSnapshots(pool: SimPool, isKept: (entry: string) => boolean): void {
+function retainSnapshots(pool: SimPool, isKept: (entry: string) => boolean): void {
   pool.snapshots.splice(0, Infinity, ...pool.snapshots.filter(isKept));
 }
 
