@@ -73,7 +73,7 @@ function Editor({ resource, object, schema }: EditProps & { readonly schema: Sch
     takeSaved(saved, edited);
     // What the API has made of them is what an undo has to find.
     const made = changes.map((change) => ({ ...change, after: valueAt(saved, change.path) }));
-    tell({
+    report({
       text: `Saved ${name}.`,
       undo: isSameResource(resource, secrets) ? undefined : rememberUndo(resource, saved, made),
     });

@@ -35,7 +35,7 @@ export function rememberUndo<T extends KubernetesObject>(
   const undo = async (): Promise<void> => {
     await writeChanges(resource, object, invert(changes));
     if (findUndo(object) === undo) setUndo(object, undefined);
-    tell({ text: `Reverted the change to ${object.metadata.name}.` });
+    report({ text: `Reverted the change to ${object.metadata.name}.` });
   };
   setUndo(object, undo);
   return undo;

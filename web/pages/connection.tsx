@@ -20,7 +20,7 @@ export function Pulse() {
   const told = useRef(member);
   useEffect(() => {
     if (told.current !== member)
-      tell({
+      report({
         text: `${told.current} is unreachable or has lost quorum. Switched to ${member}.`,
         stays: true,
       });

@@ -69,7 +69,7 @@ function askForGrant(resource: typeof builtIn.roleBindings): void {
         roleRef: { apiGroup, kind: 'ClusterRole', name: roles.get(role) ?? role },
         subjects: [{ kind: kind === 'group' ? 'Group' : 'User', name }],
       });
-      tell({
+      report({
         text: `Granted ${role} to ${name} in ${namespaced ? `namespace ${namespace}` : 'the cluster'}.`,
       });
     },

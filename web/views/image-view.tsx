@@ -133,7 +133,7 @@ export const imageView: View<Image> = {
       applies: ({ spec }) => spec.source.remote !== undefined,
       async run(all) {
         await forEach(all, (image) => mergePatch(images, image, { spec: { refresh: crypto.randomUUID() } }));
-        tell({ text: `Checking ${nameAll(all)} for updates.` });
+        report({ text: `Checking ${nameAll(all)} for updates.` });
       },
     },
   ],

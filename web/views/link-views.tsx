@@ -26,7 +26,7 @@ function requesting(
     right: { verb: 'patch' },
     async run(all) {
       await forEach(all, (object) => mergePatch(resource, object, patchFor(new Date().toISOString())));
-      tell({ text: `${look.label} requested for ${nameAll(all)}.` });
+      report({ text: `${look.label} requested for ${nameAll(all)}.` });
     },
   };
 }

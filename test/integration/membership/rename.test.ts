@@ -205,7 +205,7 @@ describe('daemon: renaming a member', function () {
         await sleep(killAfterMs);
         await processes.stop('n2', 'SIGKILL');
         processes.start('n2', cluster.dataDir('n2'));
-        await waitUntilFound(
+        const renamed = await waitUntilFound(
           `it is ${to}`,
           async () => {
             const member = await clusterApi.get(members, { name: to }, signal);
@@ -214,6 +214,8 @@ describe('daemon: renaming a member', function () {
           },
           60_000,
         );
+        const condition = renamed.status?.conditions?.find(({ type }) => type === 'Renamed');
+        assert.equal(condition?.message, `renamed from ${from}`);
         assert.deepEqual([await countNaming(to), await countNaming(from)], [count + 1, 0]);
         from = to;
       }

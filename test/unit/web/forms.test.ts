@@ -18,7 +18,7 @@ describe('web/model/form-texts', () => {
 
   it('leaves the regular expression out of a refusal', () => {
     assert.equal(
-      sayCause(`Invalid value: "lots": spec.memory in body should match '^[0-9]+$'`),
+      describeCause(`Invalid value: "lots": spec.memory in body should match '^[0-9]+$'`),
       'Invalid value: "lots": see the expected format below the field',
     );
     assert.equal(describeCause('required value'), 'Required value');

@@ -154,8 +154,8 @@ function askToDelete({ name, type }: Entry, path: string, address: string, onDon
   const isDirectory = type === 'directory';
   ask({
     title: `Delete ${path}?`,
-    text: isFolder ? 'This permanently deletes the directory and its contents.' : 'This cannot be undone.',
-    prompts: isFolder ? [typeToGoOn(name)] : [],
+    text: isDirectory ? 'This permanently deletes the directory and its contents.' : 'This cannot be undone.',
+    prompts: isDirectory ? [typeToGoOn(name)] : [],
     confirm: 'Delete',
     isDanger: true,
     run: () => request(address, { method: 'DELETE' }).then(onDone),
@@ -168,7 +168,7 @@ function askToUpload(
   onDone: () => void,
 ): void {
   ask({
-    title: `Upload to ${folder}`,
+    title: `Upload to ${directory}`,
     prompts: [
       {
         name: 'files',
