@@ -139,7 +139,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
   it('leaves no word of a rename in the spec, and renames nothing whose restore is due', async () => {
     assert.equal((await cluster().get(instances, 'two')).spec.renamedFrom, undefined);
     await change('two', { profiles: ['late'], restore: { snapshot: 'two.alike' } });
-    await assert.rejects(muster('rename two three'), /a restore of two is due/);
+    await assert.rejects(muster('rename two three'), /a restore of two is pending/);
     await muster('delete two');
   });
 

@@ -49,7 +49,7 @@ describe(`long: musterd killed ${kills} times during a churn (MUSTER_TEST_SEED=$
   const untilWorking = () =>
     eventually('controllers at work', settleMs, async () => {
       const { pid } = await open().pidOf(member());
-      assert(new RegExp(`"pid":${pid},.*controllers work`).test(readFileSync(member().logFile, 'utf8')));
+      assert(new RegExp(`"pid":${pid},.*controllers started`).test(readFileSync(member().logFile, 'utf8')));
     });
 
   async function deleteAll(): Promise<void> {

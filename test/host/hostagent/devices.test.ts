@@ -195,7 +195,7 @@ describe('host: devices', function () {
     await untilSays(['stat', '-c', '%F %t:%T %u %a', '/dev/nothing'], 'character special file 1:3 0 660');
     assert.equal(tries('sh', '-c', 'echo gone >/dev/nothing; cat /dev/nothing'), '');
     await plug('disk', { type: 'unix-block', unixDevice: { source: '/dev/vda' } });
-    assert.match(await untilRefused('NotAllowed'), /does not allow blue\/web the node \/dev\/vda/);
+    assert.match(await untilRefused('NotAllowed'), /does not allow blue\/web the device node \/dev\/vda/);
     await plug('disk', null);
     await untilReady();
   });

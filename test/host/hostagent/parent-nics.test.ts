@@ -206,7 +206,7 @@ describe('host: cards on a parent', function () {
       await lab.keep(bridge);
       await assert.rejects(
         lab.attach(buildNic('thief', bridge, { ipv4Routes: ['10.8.0.0/28'] })),
-        /has a route to 10.8.0.0\/28 already/,
+        /already has a route to 10.8.0.0\/28/,
       );
       await lab.keep(bridge);
       await lab.inside('db', 'ip addr add 10.8.0.3/32 dev eth0; ip addr add 10.7.0.31/32 dev eth0');
