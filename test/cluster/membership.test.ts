@@ -209,7 +209,7 @@ describe('cluster: membership', function () {
     assert.match(await readFile(lost.logFile, 'utf8'), /was removed from the cluster.*musterd reset --yes/);
     assert((await readdir(path.join(lost.dataDirectory, 'pools'))).includes('meanwhile'));
     const reset = ['reset', '--data-dir', lost.dataDirectory];
-    await assert.rejects(runMusterd(lost, reset), /this would remove .*; member n\d says .*Pass --yes/);
+    await assert.rejects(runMusterd(lost, reset), /this would remove .*; member n\d reports .*Pass --yes/);
     await runMusterd(lost, [...reset, '--yes']);
     await waitUntilClean(lost);
     await joinAgain(lost, leader, asked);

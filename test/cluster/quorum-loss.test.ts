@@ -41,7 +41,7 @@ describe('cluster: the loss of the quorum', function () {
     await eventually('the finding', 30_000, () =>
       assert.rejects(
         runMuster(cluster(), ['doctor']),
-        /FAIL +database .*quorum of the voters[^]*FAIL +member n2[^]*FAIL +member n3/,
+        /FAIL +database .*reach(ed)? a quorum[^]*FAIL +member n2[^]*FAIL +member n3/,
       ),
     );
     await cluster().lab.start(member(2));
@@ -74,7 +74,7 @@ describe('cluster: the loss of the quorum', function () {
         path.join(member(3).dataDirectory, 'admin.kubeconfig'),
         'doctor',
       ]),
-      /FAIL +database .*quorum of the voters[^]*recover-from-quorum-loss/,
+      /FAIL +database .*reach(ed)? a quorum[^]*recover-from-quorum-loss/,
     );
     await Promise.all([cluster().lab.start(member(1)), cluster().lab.start(member(2))]);
   });
