@@ -1,6 +1,5 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { rename, writeFile } from 'node:fs/promises';
 import { clientAddressOf, memberAddressOf } from '../../api/cluster/client-address.ts';
 import { virtualAddressOf } from '../../api/cluster/virtual-address-of.ts';
 import type { AuthorityAnswer } from '../../api/cluster/authority.ts';
@@ -16,6 +15,7 @@ import { authorityPlace, readSuccessor } from '../../membership/client/authority
 import { withAuthorities, type TrustingKubeconfig } from '../../membership/client/kubeconfig-authorities.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
 import { findKubeconfigFiles } from '../kubeconfig-files.ts';
+import { replaceKubeconfig } from '../replace-kubeconfig.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 
 /** Writes into the kubeconfig how every member is reached now, so that one that is off costs nobody anything. */
@@ -46,9 +46,7 @@ export async function refreshKubeconfig(flags: GlobalFlags): Promise<void> {
       console.error(`${file} is up to date: ${items.length} members`);
       return;
     }
-    // Whole or not at all: it holds a private key that may be nowhere else.
-    await writeFile(`${file}.new`, formatYaml(written), { mode: 0o600 });
-    await rename(`${file}.new`, file);
+    await replaceKubeconfig(file, formatYaml(written));
     console.error(`${file} now lists ${items.length} members`);
   });
 }

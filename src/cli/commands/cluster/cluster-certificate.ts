@@ -1,4 +1,4 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../../api/api-error.ts';
 import { secrets } from '../../../api/builtin.ts';
@@ -21,6 +21,7 @@ import { withCluster, type ClusterConnection } from '../../cluster-connection.ts
 import { findKubeconfigFiles } from '../../kubeconfig-files.ts';
 import { findOwnFile } from '../kubeconfig-refresh.ts';
 import type { GlobalFlags } from '../../program/flags.ts';
+import { replaceKubeconfig } from '../../replace-kubeconfig.ts';
 import { UsageError } from '../../usage-error.ts';
 
 const condition = 'APICertificateValid';
@@ -74,9 +75,7 @@ async function trust(file: string, anchorPem: string | undefined): Promise<void>
   const config = parseYaml(await readFile(file, 'utf8')) as TrustingKubeconfig; // what was connected with
   const changed = withAuthorities(config, anchorPem === undefined ? {} : { anchorPem });
   if (changed === undefined) return;
-  // Whole or not at all: it holds a private key that may be nowhere else.
-  await writeFile(`${file}.new`, formatYaml(changed), { mode: 0o600 });
-  await rename(`${file}.new`, file);
+  await replaceKubeconfig(file, formatYaml(changed));
 }
 
 async function waitUntilShown(connection: ClusterConnection, fingerprint: string): Promise<void> {
