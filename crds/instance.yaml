@@ -174,8 +174,8 @@ spec:
                   maxLength: 64
                 live:
                   description: >-
-                    Set by a Transfer for a live move; only meaningful with hold. The original keeps running until it is
-                    terminated, and the copy stays frozen.
+                    Set by a Transfer for a live move; only meaningful with hold. The original keeps running until the final
+                    step of the move, and the copy stays frozen until then.
                   type: object
                   required: [step]
                   properties:
@@ -234,7 +234,7 @@ spec:
                   maxLength: 63
                 moveToPool:
                   description: >-
-                    Moves the root disk with its snapshots into this pool on the same member, if the root device names it too. A running
+                    Moves the root disk with its snapshots into this pool on the same member. The root device must name the same pool. A running
                     instance is stopped for the copy. Neither pool may be shared. LXD: lxc move --storage.
                   type: string
                   minLength: 1

@@ -42,7 +42,7 @@ export async function openBackup(
     throw new Error(`${label.id} is encrypted: pass --key-file`);
   // Whoever can write to the place could put one of their own there.
   if (!label.isEncrypted && keyFile !== undefined)
-    throw new Error(`${label.id} is not encrypted; if you expected that, omit --key-file`);
+    throw new Error(`${label.id} is not encrypted; to use it anyway, omit --key-file`);
   const key = keyFile === undefined ? undefined : await parseKey(await readKeyFile(keyFile), keyFile);
   const directory = new BackupDirectory(backupStore, label.id, key);
   const index = await directory.readIndex(signal);

@@ -58,7 +58,7 @@ describe('cluster: where instances go', function () {
     await place('lost', { member: 'n9' }, [waits]);
     assert.match(
       await muster('explain placement lost-0'),
-      /member "n9" does not exist; there is: n1, n2, n3/,
+      /member "n9" does not exist; available: n1, n2, n3/,
     );
     await assert.rejects(muster('launch busybox astray --target @none'), /"none" does not exist/);
   });

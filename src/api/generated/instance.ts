@@ -52,7 +52,7 @@ export interface InstanceSpec {
    */
   renamedFrom?: string | undefined;
   /**
-   * Moves the root disk with its snapshots into this pool on the same member, if the root device names it too. A running instance is stopped for the copy. Neither pool may be shared. LXD: lxc move --storage.
+   * Moves the root disk with its snapshots into this pool on the same member. The root device must name the same pool. A running instance is stopped for the copy. Neither pool may be shared. LXD: lxc move --storage.
    */
   moveToPool?: string | undefined;
   /**
@@ -123,7 +123,7 @@ export interface InstanceSpec {
     | undefined;
 }
 /**
- * Set by a Transfer for a live move; only meaningful with hold. The original keeps running until it is terminated, and the copy stays frozen.
+ * Set by a Transfer for a live move; only meaningful with hold. The original keeps running until the final step of the move, and the copy stays frozen until then.
  */
 export interface InstanceLive {
   /**

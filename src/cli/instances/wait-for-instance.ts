@@ -89,7 +89,7 @@ function refuseUnplaced({ metadata: { name }, status }: Instance): void {
   )
     return;
   throw new Error(
-    `${name}: ${message}; it continues once a member can take it, or cancel with "muster delete ${name}"`,
+    `${name}: ${message}; it continues once a suitable member is available, or cancel with "muster delete ${name}"`,
   );
 }
 

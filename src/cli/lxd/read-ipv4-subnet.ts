@@ -1,7 +1,7 @@
 import { isIPv4 } from 'node:net';
 
 export const ipv4SubnetForm =
-  'the gateway with a prefix from 8 to 30, such as 10.20.30.1/24, or auto, or none';
+  'a gateway address in CIDR notation from /8 to /30, such as 10.20.30.1/24, or auto, or none';
 
 /** What a Network takes as its `ipv4.address`; undefined for all else, which the cluster would refuse once it is there. */
 export function readIPv4Subnet(text: string): string | undefined {

@@ -7,8 +7,8 @@ import { findNearestWay, findUsageHint } from './lxc-words.ts';
 const headings = [
   ['The cluster:', 'init join cloud cluster host adopt backup replicator git'],
   ['Instances:', 'list launch compose info top start stop freeze unfreeze restart delete config device'],
-  ['Their disks:', 'snapshot restore publish export import copy move rename rebuild'],
-  ['Inside them:', 'exec shell log console file'],
+  ['Instance disks:', 'snapshot restore publish export import copy move rename rebuild'],
+  ['Inside instances:', 'exec shell log console file'],
   ['Resources:', 'project storage volume network image remote profile'],
   ['Access:', 'auth audit ui kubeconfig'],
   ['Troubleshooting:', 'doctor explain stray support-bundle'],

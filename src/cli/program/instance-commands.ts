@@ -74,7 +74,10 @@ function addLaunchCommand(program: Command): void {
       listOption('-d, --device <device>', "a device, or an override of a profile's device: root,pool=fast"),
     )
     .addOption(
-      listOption('-p, --profile <profile>', 'a profile, instead of "default"; PORT:PORT is --publish'),
+      listOption(
+        '-p, --profile <profile>',
+        'a profile, instead of "default"; a value such as 8080:80 is treated as --publish',
+      ),
     )
     .addOption(listOption('-e, --env <name=value>', 'an environment variable'))
     .addOption(listOption('--publish <ports>', 'publish a port on the member: 8080:80'))

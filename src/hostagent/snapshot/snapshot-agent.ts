@@ -288,7 +288,8 @@ async function report(
   await commitDraft(deps, resource, stored, draft, signal);
   const before = findCondition(stored.status, readyCondition)?.reason;
   if (ready.reason === 'Taken' && stored.status?.takenAt === undefined) {
-    events.record(stored, 'Normal', 'Taken', `created a snapshot of ${stored.spec.of.name}`);
+    const verb = stored.spec.renamedFrom === undefined ? 'created' : 'renamed';
+    events.record(stored, 'Normal', 'Taken', `${verb} a snapshot of ${stored.spec.of.name}`);
   } else if (['Failed', 'Gone'].includes(ready.reason) && before !== ready.reason) {
     events.record(stored, 'Warning', ready.reason, ready.message);
   }

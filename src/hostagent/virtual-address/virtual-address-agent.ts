@@ -78,7 +78,7 @@ async function keep(
     return {
       status: 'False',
       reason: 'NotReady',
-      message: `its API is not ready, so it releases ${address}`,
+      message: `releasing ${address}: this member's API is not ready`,
     };
   return isHeld(address, links)
     ? { status: 'True', reason: 'Held', message: `it has ${address} on ${choice.link}` }

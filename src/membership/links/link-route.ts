@@ -86,7 +86,7 @@ async function activate(
   if (record.secret === undefined) throw apiError('Forbidden', 'the token has already been used');
   if (!isSameSecret(secret, record.secret)) {
     logger.warn({ link: link.metadata.name, from: log.address }, 'received a wrong token for a link');
-    throw apiError('Forbidden', 'the token is not the one that was issued');
+    throw apiError('Forbidden', 'the link token is invalid');
   }
   const endMs = tokenEndMs(link);
   if (clock.now() >= endMs) throw apiError('Forbidden', `the token expired at ${formatTimestamp(endMs)}`);

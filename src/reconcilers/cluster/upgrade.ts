@@ -72,7 +72,7 @@ function takeUp(
   before: ClusterStatusUpgrade | undefined,
   nowMs: number,
 ): ClusterStatusUpgrade {
-  const begun = { request, state: 'Running', since: formatTimestamp(nowMs), message: 'begins' } as const;
+  const begun = { request, state: 'Running', since: formatTimestamp(nowMs), message: 'starting' } as const;
   if (before === undefined || before.state === 'Completed') return begun;
   const step = before.step === 'Updating' || before.step === 'Rebooting' ? 'Evacuating' : before.step;
   return { ...before, ...begun, step, message: 'goes on' };
@@ -168,5 +168,5 @@ function describeLeft(doing: string, { status }: Member): string {
   const { remaining, instances: [first] = [] } = status?.evacuation ?? {};
   return first === undefined
     ? doing
-    : `${doing}, ${remaining ?? 0} left; ${first.name}: ${first.message ?? 'begins'}`;
+    : `${doing}, ${remaining ?? 0} left; ${first.name}: ${first.message ?? 'starting'}`;
 }

@@ -237,7 +237,7 @@ function firstMissing(
 
 function existing({ listNames }: Lookup): string {
   const names = listNames();
-  return names.length === 0 ? 'there is none' : `there is: ${enumerate(names)}`;
+  return names.length === 0 ? 'there is none' : `available: ${enumerate(names)}`;
 }
 
 function hasCopy({ status }: Image): boolean {

@@ -38,7 +38,7 @@ export function compileProgram(
       filters: checks.map(({ name, run }): Filter => (host) => {
         const result = run(inputFor(host));
         if (typeof result === 'object')
-          return `cannot be judged by the cluster's filter ${name}: ${result.problem.slice(0, longestProblem)}`;
+          return `cannot be evaluated by the cluster's filter ${name}: ${result.problem.slice(0, longestProblem)}`;
         return result === 1 ? undefined : `is refused by the cluster's filter ${name}`;
       }),
       scores: ratings.map(({ name, run }): Score => ({

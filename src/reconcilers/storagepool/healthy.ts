@@ -18,7 +18,7 @@ export const healthy: Step<Parted, ReadyDeps> = {
       .flatMap(({ name, state, warnings }) => {
         const warning =
           state === 'Unavailable' || state === 'Errored'
-            ? { reason: state, message: 'the pool cannot be reached' }
+            ? { reason: state, message: 'the pool is not usable' }
             : warnings?.[0];
         return warning === undefined ? [] : [{ name, ...warning }];
       });

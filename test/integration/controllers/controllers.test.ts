@@ -201,7 +201,7 @@ describe('controllers', function () {
     await cluster.create(instances, buildInstance('web', { spec: { image: 'nope' } }));
     await waitUntil(async () => {
       const web = await cluster.get(instances, 'web');
-      const want = 'False ImageNotFound: image "nope" does not exist; there is: busybox';
+      const want = 'False ImageNotFound: image "nope" does not exist; available: busybox';
       assert.deepEqual([told(web, 'Ready'), told(web, 'Resolved')], [want, want]);
     });
     await cluster.patch(instances, 'web', { spec: { image: 'busybox' } });

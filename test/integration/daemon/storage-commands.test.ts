@@ -111,7 +111,10 @@ describe('daemon: pools and volumes in the words of lxc', function () {
 
   it('does not wait on for an instance that no member can take', async () => {
     const [, , complaint] = await muster('launch busybox huge -c limits.memory=900TiB');
-    assert.match(complaint, /memory.*once a member can take it, or cancel with "muster delete huge"/);
+    assert.match(
+      complaint,
+      /memory.*once a suitable member is available, or cancel with "muster delete huge"/,
+    );
     await succeed('delete -f huge db');
   });
 

@@ -110,7 +110,7 @@ describe('daemon: links between two clusters of one member', function () {
   it('leaves nothing of a token that was tampered with', async () => {
     const changes = [
       [{ fingerprint: 'f'.repeat(64) }, /does not match the token/],
-      [{ secret: 'f'.repeat(64) }, /the token is not the one that was issued/],
+      [{ secret: 'f'.repeat(64) }, /the link token is invalid/],
       [{ type: 'Client certificate' }, /this is not a link/],
     ] as const;
     for (const [change, want] of changes) {

@@ -86,7 +86,7 @@ export async function restoreMember(
   console.error(
     isCordoned(changed)
       ? `${name} is not evacuated, but still cordoned; "kubectl uncordon ${name}" uncordons it and undoes a drain`
-      : `${name} is in service again`,
+      : `${name} is in service`,
   );
 }
 
@@ -153,5 +153,5 @@ function getPatiently({ clusterApi, signal }: ClusterConnection, name: string): 
 function describeProgress({ evacuation, message = '' }: MemberStatus, total: number): string {
   const { remaining = 0, instances: [first] = [] } = evacuation ?? {};
   if (first === undefined) return message;
-  return `${Math.floor((100 * (total - remaining)) / total)} %, ${remaining} left; ${first.name}: ${first.message ?? 'begins'}`;
+  return `${Math.floor((100 * (total - remaining)) / total)} %, ${remaining} left; ${first.name}: ${first.message ?? 'starting'}`;
 }

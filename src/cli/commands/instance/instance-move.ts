@@ -134,8 +134,7 @@ async function cancelMove(connection: ClusterConnection, instance: Instance): Pr
       `${name} has already been handed over; "muster move ${name} --target ${move?.from ?? ''}" moves it back`,
     );
   const desired = readDesiredTarget(instance);
-  if (desired === undefined || isAt(instance, desired))
-    throw new UsageError(`the spec of ${name} requests no move`);
+  if (desired === undefined || isAt(instance, desired)) throw new UsageError(`${name} is not being moved`);
   // Should the hand-over come first, this brings it back. A group that it never reached would bind its next move.
   const placement = { member, ...(desired.startsWith('@') ? { clusterGroup } : {}) };
   await clusterApi.mergePatch(instances, { namespace, name }, { spec: { placement } }, {}, signal);

@@ -234,7 +234,7 @@ export async function deleteNetwork(connection: ClusterConnection, name: string)
     .map((user) => `${user.kind} ${keyOf(user)}`);
   if (users.length > 0) {
     const some = users.slice(0, usersShown).join(', ') + (users.length > usersShown ? ' and others' : '');
-    throw new UsageError(`network "${name}" is used by ${some}; detach or delete them first`);
+    throw new UsageError(`network "${name}" is used by ${some}; detach or delete its users first`);
   }
   await clusterApi.delete(networks, { name }, {}, signal);
   console.error(`Network ${name} will be deleted when nothing uses it`);

@@ -96,8 +96,9 @@ export async function createVolume(
   };
   const created = await makeVolume(connection, name, spec);
   if (target !== undefined) await waitForVolume(connection, created);
-  const where = target ?? 'the member of the first instance that uses it';
-  console.error(`Volume ${name} created on ${where}`);
+  const where =
+    target === undefined ? '; it will be placed with the first instance that uses it' : ` on ${target}`;
+  console.error(`Volume ${name} created${where}`);
 }
 
 export async function changeVolume(

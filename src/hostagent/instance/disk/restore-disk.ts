@@ -88,7 +88,7 @@ export async function killFor(
 ): Promise<boolean> {
   const observed = await driver.observe(hostName, signal);
   if (observed?.state === 'Running') {
-    events.record(stored, 'Normal', reason, `is stopped for ${doing}`);
+    events.record(stored, 'Normal', reason, `stopped before ${doing}`);
     // Asked first, so that its end is not taken for one of its own.
     await driver.apply({ action: 'requestStop', name: hostName }, signal);
     await driver.apply({ action: 'kill', name: hostName }, signal);

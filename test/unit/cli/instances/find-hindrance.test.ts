@@ -4,7 +4,7 @@ import { buildCondition, buildInstance, neverAborted } from '../../../support/bu
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 const ready = buildCondition('Ready');
-const message = 'network "nope" does not exist; there is: musterbr0';
+const message = 'network "nope" does not exist; available: musterbr0';
 
 describe('cli/instances/find-hindrance', () => {
   const cases = [

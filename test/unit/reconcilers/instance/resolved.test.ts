@@ -50,7 +50,7 @@ describe('reconcilers/instance/resolved', () => {
     {
       name: 'names the profiles that there are',
       spec: { profiles: ['default', 'web'] },
-      want: 'ProfileNotFound: profile "web" does not exist; there is: default',
+      want: 'ProfileNotFound: profile "web" does not exist; available: default',
     },
     { name: 'needs no profile for an empty list', spec: { profiles: [], devices: { root } }, profiles: [] },
     {
@@ -61,7 +61,7 @@ describe('reconcilers/instance/resolved', () => {
     {
       name: 'names an image that does not exist',
       spec: { image: 'nope' },
-      want: 'ImageNotFound: image "nope" does not exist; there is: busybox',
+      want: 'ImageNotFound: image "nope" does not exist; available: busybox',
     },
     {
       name: 'refuses an image of another type',
@@ -149,7 +149,7 @@ describe('reconcilers/instance/resolved', () => {
     {
       name: 'names a network that does not exist',
       spec: { devices: { eth0: { type: 'nic', nic: { network: 'wan' } } } },
-      want: 'NetworkNotFound: network "wan" does not exist; there is: lan',
+      want: 'NetworkNotFound: network "wan" does not exist; available: lan',
     },
     {
       name: 'needs no network that only a masked device of a profile has',
@@ -163,7 +163,7 @@ describe('reconcilers/instance/resolved', () => {
     {
       name: 'names a member that does not exist',
       spec: { placement: { member: 'z' } },
-      want: 'MemberNotFound: member "z" does not exist; there is: a',
+      want: 'MemberNotFound: member "z" does not exist; available: a',
     },
     {
       name: 'names a cluster group that does not exist',

@@ -90,7 +90,7 @@ const evacuation = { reason: 'evacuation' } as const;
 const cases: Record<string, readonly (readonly [name: string, given: Case, best: string, message?: string])[]> = {
   'members': [
     ['equals draw lots', {}, 'abc', 'has the same score'],
-    ['fewest instances', { on: 'aabcc' }, 'b', 'on member b; each of a, c has more instances'],
+    ['fewest instances', { on: 'aabcc' }, 'b', 'on member b; a, c have more instances'],
     ['offline', { a: offline }, 'bc', 'a is offline'],
     ['evacuated', { a: { spec: { evacuated: true } } }, 'bc', 'a is evacuated'],
     ['leaving', { a: { deletionTimestamp: '2026-01-01T00:00:00Z' } }, 'bc', 'a is being removed'],
@@ -116,12 +116,12 @@ const cases: Record<string, readonly (readonly [name: string, given: Case, best:
     ['full', { spec: large, on: 'a', to: { member: 'a' } }, '', 'MemberUnavailable: member a does not have enough memory'],
   ],
   'room': [
-    ['memory', { spec: large, on: 'abc' }, '', 'each of a, b, c does not have enough memory (needs 5Gi)'],
+    ['memory', { spec: large, on: 'abc' }, '', 'a, b, c do not have enough memory (needs 5Gi)'],
     ['the host keeps its share', { spec: { resources: { memory: '9Gi' } } }, ''],
     ['to the last byte', { spec: { resources: { memory: '8960Mi' } } }, 'abc'],
     ['overcommitted', { spec: large, on: 'abc', settings: { memoryPercent: 150 } }, 'abc'],
     ['CPUs', { spec: { resources: { cpus: 3 } }, on: 'abc', settings: { cpuPercent: 100 } }, '', '3 more CPUs'],
-    ['disks and volumes', { spec: disk({ size: '80Gi' }), on: 'a' }, 'b', 'each of a, c does not have enough space (needs 80Gi)'],
+    ['disks and volumes', { spec: disk({ size: '80Gi' }), on: 'a' }, 'b', 'a, c do not have enough space (needs 80Gi)'],
     ['no limit needs none', { on: 'aabbcc', others: { spec: large } }, 'abc'],
     ['more than can be counted', { spec: { resources: { memory: '999999Ti' } }, on: 'a' }, ''],
   ],

@@ -19,12 +19,12 @@ describe('reconcilers/storagepool/healthy', () => {
     {
       name: 'does not hold for a part that cannot be asked',
       members: [{ name: 'a', state: 'Unavailable' }],
-      want: { status: 'False', reason: 'Unavailable', message: 'a: the pool cannot be reached' },
+      want: { status: 'False', reason: 'Unavailable', message: 'a: the pool is not usable' },
     },
     {
       name: 'does not hold for a part that could not be made',
       members: [{ name: 'a', state: 'Errored' }],
-      want: { status: 'False', reason: 'Errored', message: 'a: the pool cannot be reached' },
+      want: { status: 'False', reason: 'Errored', message: 'a: the pool is not usable' },
     },
   ] as const;
   for (const { name, members, want } of cases) {
