@@ -96,7 +96,7 @@ const cases: readonly (readonly [string, Case, RegExp])[] = [
         evacuation: { remaining: 2, instances: [{ name: 'web', action: 'Move' }] },
       }),
     ),
-    /2 left; web: begins$/,
+    /2 left; web: starting$/,
   ],
   [
     'trusts no status of an earlier spec',
