@@ -207,14 +207,14 @@ describe('cli/cloud: a preseed', () => {
     [`${forCeph('/dev/sdb')}ceph: { public_network: 10.9.0.0/24 }`, /a has no address in 10.9.0.0\/24/],
     [
       ofA('', 'storage: { ceph: [{ find: size > 100GiB && type == sata }] }'),
-      /^format \S*sdc.*\nformat \S*sdb.*\nmake/,
+      /^format \S*sdc.*\nformat \S*sdb.*\ncreate/,
     ],
     [
       ofA(
         '',
         'storage: { local: [{ find: type != usb && size > 2GiB }], ceph: [{ find: id == sdb || id == sdc }] }',
       ),
-      /sdc.*local-disk.*\n.*sdb.*Ceph\nmake/,
+      /sdc.*local-disk.*\n.*sdb.*Ceph\ncreate/,
     ],
     [ofA('', 'storage: { ceph: [{ find: type == nvme }] }'), /finds 0 empty disks on a/],
     [ofA('', 'storage: { ceph: [{ find: colour == red }] }'), /"colour == red" is invalid/],

@@ -151,7 +151,7 @@ const cases: readonly (readonly [string, Case, RegExp])[] = [
   [
     'begins anew after one that has ended',
     { before: { request: 'old', state: 'Completed', done: ['a'] } },
-    /^Running - begins$/,
+    /^Running - starting$/,
   ],
 ];
 
