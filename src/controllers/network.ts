@@ -51,6 +51,10 @@ export function createNetworkController(world: World, tools: ControllerTools): C
       ...references.listUsers(resource, network.metadata),
       ...listRouted(network, networks.list()),
     ],
+    listInstanceAddresses: () =>
+      references
+        .instancesOf(resource, network.metadata)
+        .flatMap(({ status }) => status?.addresses?.map(({ address }) => address) ?? []),
     listHolders: () => partHolders(network.status?.members, listOnlineMembers()),
   });
   return createController<Network, NetworkDeps>(

@@ -18,6 +18,8 @@ import { findFanBlock } from './fan.ts';
 export interface JoinedDeps {
   readonly listMembers: () => readonly Member[];
   readonly claims: Claims;
+  /** The addresses that the network's instances report. A bridge that was not joined before has leases, but no ports yet. */
+  readonly listInstanceAddresses: () => readonly string[];
 }
 
 const tunnelIds = 2 ** 24 - 1;
@@ -27,10 +29,11 @@ const tunnelIds = 2 ** 24 - 1;
  * own. Members that are offline keep their place. One that lacks something says so in its part, and holds nobody up.
  */
 export const joined: Step<Draft<Network>, JoinedDeps> = {
-  run(draft, { claims, listMembers }) {
+  run(draft, deps) {
+    const { claims } = deps;
     const { metadata, status } = draft;
     status.tunnelId = hasTunnels(draft) ? chooseTunnelId(draft, claims) : undefined;
-    status.nodes = isJoinedBridge(draft) ? listNodes(draft, listMembers(), claims) : undefined;
+    status.nodes = isJoinedBridge(draft) ? listNodes(draft, deps) : undefined;
     claims.add(metadata.name, claimsOfNetwork(draft));
     return findTunnelProblem(draft) ?? settled;
   },
@@ -54,7 +57,8 @@ function findTunnelProblem(network: Draft<Network>): Outcome | undefined {
   return blocked('TunnelIdTaken', message, true);
 }
 
-function listNodes(network: Draft<Network>, members: readonly Member[], claims: Claims): NetworkStatusNode[] {
+function listNodes(network: Draft<Network>, deps: JoinedDeps): NetworkStatusNode[] {
+  const { claims, listMembers, listInstanceAddresses } = deps;
   const { name: scope, uid = '' } = network.metadata;
   const { ipv4Address: subnet, ipv6Address, nodes = [] } = network.status;
   const known = new Map(nodes.map((node) => [node.name, node]));
@@ -65,11 +69,11 @@ function listNodes(network: Draft<Network>, members: readonly Member[], claims: 
     value !== hostOfCidr(subnet ?? '') &&
     isInRanges(ranges, value) &&
     claims.isFreeFor(scope, { scope, value });
-  const used = new Set(nodes.map((node) => node.ipv4Address));
+  const used = new Set([...nodes.map((node) => node.ipv4Address), ...listInstanceAddresses()]);
   const isNew = (value: string | undefined): boolean => fits(value) && !used.has(value);
   // From the top, which people seldom choose for an instance.
   const free = walkRangesDown(ranges).filter(isNew);
-  return members
+  return listMembers()
     .toSorted((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1))
     .map((member) => {
       const { name } = member.metadata;
@@ -85,7 +89,7 @@ function listNodes(network: Draft<Network>, members: readonly Member[], claims: 
     });
 }
 
-/** Of those that are nobody's to sell, and not of the NICs' prefix. */
+/** A locally administered MAC address, outside the prefix of instance NICs. */
 function nodeHwaddr(networkUid: string, { metadata }: Member): string {
   const digest = sha256Hex(`${networkUid}\n${metadata.uid ?? ''}\n${metadata.name}`);
   return `0e${digest.slice(0, 10).replaceAll(/../g, ':$&')}`;

@@ -36,7 +36,7 @@ export function describeJoinedBridge(
 
     async function keepOn(count: number): Promise<void> {
       const listMembers = () => members.slice(0, count).map(({ name }) => buildMember(name));
-      await runStep(joined, network, { claims: new Claims(), listMembers });
+      await runStep(joined, network, { claims: new Claims(), listMembers, listInstanceAddresses: () => [] });
       for (const host of lab.hosts.slice(0, count)) await host.keep(network);
     }
     const untilReaches = (from: string, to: string) =>

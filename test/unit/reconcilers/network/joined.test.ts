@@ -13,7 +13,7 @@ const [a, b, c] = [at('a', '10.20.3.7'), at('b', '10.20.9.4'), at('c', '10.21.3.
 const build = (spec: Partial<Network['spec']> = {}, ipv4Address = '10.9.0.1/24', name = 'lan') =>
   buildNetwork(name, { uid: 'u', spec: { bridge: { mode: 'vxlan' }, ...spec }, status: { ipv4Address } });
 const join = (network: ReturnType<typeof build>, members: readonly Member[], claims = new Claims()) =>
-  runStep(joined, network, { claims, listMembers: () => members });
+  runStep(joined, network, { claims, listMembers: () => members, listInstanceAddresses: () => [] });
 const addressesOf = ({ status }: Network) =>
   status?.nodes?.map(({ name, ipv4Address }) => `${name} ${ipv4Address ?? ''}`);
 
@@ -25,6 +25,16 @@ describe('reconcilers/network/joined', () => {
     assert.deepEqual(addressesOf(network), ['b 10.9.0.254', 'c 10.9.0.252']);
     await join(network, [a, c], claims);
     assert.deepEqual(addressesOf(network), ['a 10.9.0.251', 'c 10.9.0.252']);
+  });
+
+  it('gives no member the address that an instance leased before the bridge was joined', async () => {
+    const network = build();
+    await runStep(joined, network, {
+      claims: new Claims(),
+      listMembers: () => [a, b],
+      listInstanceAddresses: () => ['10.9.0.254', '10.9.0.252'],
+    });
+    assert.deepEqual(addressesOf(network), ['a 10.9.0.253', 'b 10.9.0.251']);
   });
 
   it('gives each member of a fan the first address of its block, and another where two have one block', async () => {
