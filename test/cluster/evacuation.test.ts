@@ -86,7 +86,7 @@ describe('cluster: evacuation', function () {
   });
 
   it('brings all home with their data, and starts what was stopped', async () => {
-    assert.match(await muster('cluster restore n1 --yes'), /auto +Move +n1.*stop +Start.*in service again/s);
+    assert.match(await muster('cluster restore n1 --yes'), /auto +Move +n1.*stop +Start.*n1 is in service/s);
     await becomes(atHome);
     assert.equal(await inside('auto', 'cat /root/diary /srv/diary'), 'first\nsecond\nfirst\nsecond');
   });

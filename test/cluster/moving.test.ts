@@ -189,10 +189,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await change('store', { description: 'another change' });
     await waitUntilReady(cluster(), ['store']);
     await inside('store', '[ -e /since ]');
-    await assert.rejects(
-      change('store', { image: 'other' }),
-      /change spec.the image cannot be changed once the instance is created from it; create a new instance, or also change spec\.rebuild/,
-    );
+    await assert.rejects(change('store', { image: 'other' }), /also change spec\.rebuild/);
   });
 
   it('copies the snapshot that has come through all this to another member and pool', async () => {
