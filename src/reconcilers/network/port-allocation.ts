@@ -57,7 +57,7 @@ export const portAllocation: Step<Draft<NetworkPort>, PortAllocationDeps> = {
     const trouble = refusal ?? findLostRoute(port);
     if (trouble === undefined) return { kind: 'settled', message: addressesOfPort(port).join(', ') };
     // The instance repeats it, and may have several NICs.
-    return { ...trouble, message: `card ${spec.device}: ${trouble.message ?? ''}` };
+    return { ...trouble, message: `NIC ${spec.device}: ${trouble.message ?? ''}` };
   },
 };
 

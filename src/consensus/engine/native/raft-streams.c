@@ -326,7 +326,7 @@ static void *carry(void *arg)
 		if (rv < 0 && errno == EINTR)
 			continue;
 		if (rv <= 0) {
-			complain("a Raft stream hangs and is opened anew");
+			complain("a Raft stream is stuck; reconnecting");
 			break;
 		}
 		if (watched[1].revents != 0) {

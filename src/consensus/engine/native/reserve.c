@@ -69,7 +69,7 @@ bool reserve_give_up(off_t bytes)
 	/* Whoever lets writes in should look at the disk before the next one. */
 	puts("{\"state\":\"full\"}");
 	fflush(stdout);
-	complain("the disk is full: %lld KiB of the room that is set aside are used, and %lld MiB of it are left",
+	complain("the disk is full: using %lld KiB of the reserved space, with %lld MiB left",
 		 (long long)(size - left) / 1024, (long long)left / MEBIBYTE);
 	return true;
 }

@@ -67,7 +67,7 @@ static void close_all(void)
 
 static void open_session(unsigned id, char *fields, size_t length)
 {
-	static const char refusal[] = "the guest agent has no room for another session\n";
+	static const char refusal[] = "the guest agent has reached its limit of sessions\n";
 	struct session *session = find(0);
 	int theirs[STREAMS];
 	bool is_whole = session != NULL;

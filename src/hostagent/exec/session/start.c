@@ -344,7 +344,7 @@ static bool take_console(const struct request *request, struct program *program)
 	int number = 0;
 	struct lxc_container *container = lxc_container_new(request->container, request->containers);
 	if (container == NULL || container->console_getfd(container, &number, &program->in) < 0) {
-		fprintf(stderr, "the console of %s cannot be taken: somebody else may have it\n", request->container);
+		fprintf(stderr, "cannot attach to the console of %s: it may be in use\n", request->container);
 		return false;
 	}
 	program->out = program->in;

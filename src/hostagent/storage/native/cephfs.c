@@ -88,6 +88,6 @@ int open_shifted(const char *directory, long offset)
 	/* A snapshot is a link into its volume, which only root may pass. To this process it becomes a folder. */
 	if (lstat(directory, &entry) == 0 && S_ISLNK(entry.st_mode) &&
 	    (mount("none", dirname(strdup(directory)), "tmpfs", 0, "mode=711") < 0 || mkdir(directory, 0700) < 0))
-		fail("making a folder of", directory);
+		fail("creating a directory in", directory);
 	return tree;
 }

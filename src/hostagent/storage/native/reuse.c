@@ -56,7 +56,7 @@ static void reuse_folder(int snapshot, int volume, int draft, int depth)
 	struct stat was;
 	DIR *entries = fdopendir(dup(snapshot));
 	if (entries == NULL || fstat(snapshot, &was) < 0 || fchown(draft, was.st_uid, was.st_gid) < 0)
-		fail("preparing", "a folder of the draft");
+		fail("preparing", "a temporary directory");
 	for (struct dirent *entry; (entry = readdir(entries)) != NULL;) {
 		const char *name = entry->d_name;
 		if (entry->d_type == DT_REG)

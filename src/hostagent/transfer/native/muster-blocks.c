@@ -219,7 +219,7 @@ int main(int argc, char **argv)
 	if (argc == 4 && strcmp(argv[1], "send") == 0) {
 		send_file(open(argv[2], O_DIRECTORY | O_NOFOLLOW), argv[3]);
 	} else if (argc == 5 && strcmp(argv[1], "receive") == 0) {
-		require(mkdir(argv[2], 0700) == 0 || errno == EEXIST, "making the folder");
+		require(mkdir(argv[2], 0700) == 0 || errno == EEXIST, "creating the directory");
 		receive_file(open(argv[2], O_DIRECTORY | O_NOFOLLOW), argv[3], strtoul(argv[4], NULL, 10));
 	} else {
 		fprintf(stderr, "muster-blocks: use it as src/hostagent/transfer/native/muster-blocks.c says\n");
