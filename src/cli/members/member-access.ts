@@ -1,7 +1,7 @@
-import { isApiError } from '../../api/api-error.ts';
 import type { Member, MemberSpec } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { retryOnConflict } from '../retry-on-conflict.ts';
 import { UsageError } from '../usage-error.ts';
 
 type MemberApi = Pick<ClusterApi, 'get' | 'list' | 'mergePatch'>;
@@ -21,24 +21,17 @@ export async function getMember(
   throw new UsageError(`member "${name}" does not exist; the members are ${names}`);
 }
 
-const attemptsMax = 5;
-
-/** Reads and decides again when somebody has written in between, as the member itself does with its status. */
+/** Calls `decide` again after a conflict, such as with a status update by the member. */
 export async function changeMember(
   clusterApi: MemberApi,
   name: string,
   decide: (member: Member) => MemberChange,
   signal: AbortSignal,
 ): Promise<void> {
-  for (let attempt = 1; ; attempt += 1) {
+  await retryOnConflict(async () => {
     const member = await getMember(clusterApi, name, signal);
     const { resourceVersion } = member.metadata;
     const patch = { metadata: { resourceVersion }, spec: decide(member) };
-    try {
-      await clusterApi.mergePatch(members, { name }, patch, {}, signal);
-      return;
-    } catch (error) {
-      if (!isApiError(error, 'Conflict') || attempt === attemptsMax) throw error;
-    }
-  }
+    await clusterApi.mergePatch(members, { name }, patch, {}, signal);
+  });
 }

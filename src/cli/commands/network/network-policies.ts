@@ -1,4 +1,3 @@
-import { isApiError } from '../../../api/api-error.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { NetworkACL } from '../../../api/generated/network-acl.ts';
 import type { NetworkAddressSet } from '../../../api/generated/network-address-set.ts';
@@ -9,6 +8,7 @@ import type { Resource } from '../../../api/resource.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { formatObject, formatObjects, type Column } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
+import { retryOnConflict } from '../../retry-on-conflict.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntil, waitUntilReady } from '../../wait-until-ready.ts';
 import { nameKnown } from '../../words/name-known.ts';
@@ -22,8 +22,6 @@ import {
 } from './policy-words.ts';
 
 type Policy = NetworkACL | NetworkAddressSet | NetworkForward;
-
-const triesMax = 10;
 
 /** What the three kinds have in common. */
 function openKind<T extends Policy>(resource: Resource<T>, own: readonly Column<T>[] = []) {
@@ -76,20 +74,15 @@ function openKind<T extends Policy>(resource: Resource<T>, own: readonly Column<
       edit: (spec: T['spec']) => object,
     ): Promise<void> {
       const { clusterApi, signal } = connection;
-      for (let tries = 1; ; tries += 1) {
+      await retryOnConflict(async () => {
         const { metadata, spec } = await get(connection, name);
         const patch = { metadata: { resourceVersion: metadata.resourceVersion }, spec: edit(spec) };
-        try {
-          await waitUntilReady(
-            connection,
-            resource,
-            await clusterApi.mergePatch(resource, metadata, patch, {}, signal),
-          );
-          return;
-        } catch (error) {
-          if (!isApiError(error, 'Conflict') || tries === triesMax) throw error;
-        }
-      }
+        await waitUntilReady(
+          connection,
+          resource,
+          await clusterApi.mergePatch(resource, metadata, patch, {}, signal),
+        );
+      });
     },
   };
 }

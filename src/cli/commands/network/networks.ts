@@ -15,6 +15,7 @@ import { readKeyValues } from '../../words/key-values.ts';
 import { nameKnown } from '../../words/name-known.ts';
 import { formatObject, formatObjects, type Column } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
+import { retryOnConflict } from '../../retry-on-conflict.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntilReady } from '../../wait-until-ready.ts';
 import { formatSetting, withSettings } from './network-settings.ts';
@@ -34,7 +35,6 @@ const columns: readonly Column<Network>[] = [
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
 ];
 const usersShown = 5;
-const triesMax = 10;
 
 export async function listNetworks(
   { clusterApi, signal }: ClusterConnection,
@@ -133,28 +133,23 @@ async function change(
   edit: (spec: Network['spec']) => Network['spec'],
 ): Promise<void> {
   const { clusterApi, signal } = connection;
-  for (let tries = 1; ; tries += 1) {
+  await retryOnConflict(async () => {
     const {
       metadata: { resourceVersion },
       spec,
       status: before,
     } = await getNetwork(connection, name);
     const patch = { metadata: { resourceVersion }, spec: mergeDiff(spec, edit(spec)) };
-    try {
-      const changed = await clusterApi.mergePatch(networks, { name }, patch, {}, signal);
-      const { status } = await untilWorks(connection, changed, 'and the change stays until you revert it');
-      const hasLeftSubnet = (['ipv4Address', 'ipv6Address'] as const).some(
-        (field) => before?.[field] !== undefined && before[field] !== status?.[field],
+    const changed = await clusterApi.mergePatch(networks, { name }, patch, {}, signal);
+    const { status } = await untilWorks(connection, changed, 'and the change stays until you revert it');
+    const hasLeftSubnet = (['ipv4Address', 'ipv6Address'] as const).some(
+      (field) => before?.[field] !== undefined && before[field] !== status?.[field],
+    );
+    if (hasLeftSubnet && isTrue(status, 'InUse'))
+      console.error(
+        `Running instances on ${name} still have addresses in the old subnet, and are cut off: restart them`,
       );
-      if (hasLeftSubnet && isTrue(status, 'InUse'))
-        console.error(
-          `Running instances on ${name} still have addresses in the old subnet, and are cut off: restart them`,
-        );
-      return;
-    } catch (error) {
-      if (!isApiError(error, 'Conflict') || tries === triesMax) throw error;
-    }
-  }
+  });
 }
 
 export async function attachNetwork(
