@@ -6,6 +6,7 @@ import { nameSubject, type BackupItem } from '../../backup/backup-index.ts';
 import { subjectResources } from '../../backup/subject-access.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { getMember } from '../members/member-access.ts';
+import { retryOnConflict } from '../retry-on-conflict.ts';
 import { UsageError } from '../usage-error.ts';
 
 const ofStatus = { subresource: 'status' } as const;
@@ -31,8 +32,17 @@ export async function readReplacements(
   return replacements;
 }
 
-/** Gives an instance or a volume to the member that takes the place of its own. Should that return, it keeps its disk as a stray. */
-export async function replaceMember(
+/** Reassigns an instance or volume of a lost member to its replacement. If the lost member returns, it keeps the disk as a stray. */
+export function replaceMember(
+  connection: ClusterConnection,
+  item: BackupItem,
+  replacements: ReadonlyMap<string, string>,
+): Promise<void> {
+  return retryOnConflict(() => reassign(connection, item, replacements));
+}
+
+/** Each write is conditional: if healing reassigned the object meanwhile, two members would otherwise hold the same epoch. */
+async function reassign(
   { clusterApi, signal }: ClusterConnection,
   item: BackupItem,
   replacements: ReadonlyMap<string, string>,
@@ -44,9 +54,19 @@ export async function replaceMember(
   const { metadata, status: { member: lost = '', epoch = 0 } = {} } = instance ?? volume ?? {};
   const member = replacements.get(lost);
   if (member === undefined || metadata?.uid !== item.uid) return;
-  const patch = (change: object, options = {}) =>
-    clusterApi.mergePatch(subjectResources[item.kind], name, change, options, signal);
-  // The spec first: cut short between the two, the status still says that there is something to do.
+  let { resourceVersion } = metadata;
+  const patch = async (change: object, options = {}): Promise<void> => {
+    const conditional = { ...change, metadata: { resourceVersion } };
+    const written = await clusterApi.mergePatch(
+      subjectResources[item.kind],
+      name,
+      conditional,
+      options,
+      signal,
+    );
+    ({ resourceVersion } = written.metadata);
+  };
+  // The spec goes first: after an interruption, the status still names the lost member, so a retry continues.
   if (instance?.spec.placement?.member === lost) await patch({ spec: { placement: { member } } });
   if (volume?.spec.member === lost) await patch({ spec: { member } });
   const ofKind = instance === undefined ? { formerMembers: null } : { evacuation: null };
@@ -54,8 +74,12 @@ export async function replaceMember(
   console.error(`${nameSubject(item)} moves from ${lost} to ${member}`);
 }
 
-/** Lets the cluster forget that a shared pool was made. What is there after all is taken as it is, and nothing of it removed. */
-export async function forgetPool({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
+/** Has the cluster create a shared pool again. Storage that still exists is reused, and nothing in it is removed. */
+export function forgetPool(connection: ClusterConnection, name: string): Promise<void> {
+  return retryOnConflict(() => resetPoolStatus(connection, name));
+}
+
+async function resetPoolStatus({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
   const pool = await clusterApi.get(storagePools, { name }, signal);
   if (pool === undefined || !isSharedDriver(pool.spec.driver))
     throw new UsageError(
@@ -71,7 +95,7 @@ export async function forgetPool({ clusterApi, signal }: ClusterConnection, name
     await clusterApi.mergePatch(
       storagePools,
       { name },
-      { status: { made: null, members: null } },
+      { metadata: { resourceVersion: pool.metadata.resourceVersion }, status: { made: null, members: null } },
       ofStatus,
       signal,
     );
