@@ -23,7 +23,7 @@ Written by \`npm run bench:storage\`; \`-- --only dir,lvm\` updates only those r
 
 The instance is stopped and holds the given amount of incompressible data, from an image that is already in the pool. Nothing changes between the snapshot and the restore.
 "Clone" creates an instance from that snapshot, and "delete" deletes it. "Load" is the host's load average after that driver.
-The target is at most 100 % in each row; [ADR 124](../adr/0124-where-storage-is-slower-than-lxd.md) explains the misses.
+The target is at most 100 % in each row; [ADR 124](../adr/0124-accept-slower-storage-operations-than-lxd-where-they-buy-safety.md) explains the misses.
 
 ## On the host
 
