@@ -93,7 +93,7 @@ static void add_name(const char *host_end, const char *name)
 	fail(cause == EEXIST ? "another interface of this member is called" : "naming interface", name);
 }
 
-/* Where it fails, it has said why, and the container keeps no card that leads nowhere. */
+/* On failure, prints the reason and leaves no unconnected NIC in the container. */
 static void run_for(const char *host_end, char **words)
 {
 	pid_t pid;

@@ -33,8 +33,8 @@ static void copy_node(const char *path)
 	must(mknod(path + 1, S_IFCHR | 0666, node.st_rdev), "making", path);
 }
 
-/* Of sysfs QEMU needs only the number of the card's IOMMU group, which it finds under /ADDRESS. */
-static void show_card(const char *address)
+/* From sysfs, QEMU needs only the number of the device's IOMMU group, which it finds under /ADDRESS. */
+static void show_pci_device(const char *address)
 {
 	char path[300], group[256] = "";
 
@@ -49,7 +49,7 @@ static void show_card(const char *address)
 		copy_node("/dev/vfio/vfio");
 	if (access(path + 1, F_OK) < 0)
 		copy_node(path);
-	/* The card may write anywhere in the guest's memory at any time. */
+	/* The device may write anywhere in the guest's memory at any time. */
 	must(setrlimit(RLIMIT_MEMLOCK, &(struct rlimit){ RLIM_INFINITY, RLIM_INFINITY }), "locking memory for", address);
 }
 
@@ -74,8 +74,8 @@ void enter_jail(const struct options *options)
 	copy_node("/dev/urandom");
 	if (options->has_kvm)
 		copy_node("/dev/kvm");
-	for (unsigned index = 0; index < options->cards.count; index++)
-		show_card(options->cards.items[index]);
+	for (unsigned index = 0; index < options->pci_devices.count; index++)
+		show_pci_device(options->pci_devices.items[index]);
 	for (unsigned index = 0; index < options->shown.count; index++) {
 		const char *file = options->shown.items[index];
 		must(mknod(basename(file), S_IFREG, 0), "showing", file);

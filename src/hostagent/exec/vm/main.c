@@ -2,7 +2,7 @@
  * muster-vm: runs QEMU and its tools, git, kustomize and skopeo, which read what tenants wrote, without any right on this host.
  *
  *   muster-vm jail  JAIL [--etc=FOLDER] [--program=FILE] [--network | --door=PORT...] -- PROGRAM...
- *                                          becomes the program; for doors see doors.c
+ *                                          becomes the program; for --door, see relays.c
  *   muster-vm start JAIL --home=FOLDER [--cgroup=FOLDER]... [--socket=NAME]... [--tap=NAME]... [--tpm] -- QEMU...
  *                                          prints the process id of QEMU, which runs on: see supervise.c
  *   muster-vm end   --home=FOLDER          kills what runs for that folder, and waits until it is gone
@@ -90,12 +90,12 @@ static void read_options(int count, char **words, struct options *options)
 		case 'F': options->file = optarg; break;
 		case 'R': options->rules = optarg; break;
 		case 'Q': options->qemu = atoi(optarg); break;
-		case 'P': add(&options->cards, optarg); break;
+		case 'P': add(&options->pci_devices, optarg); break;
 		case 'U': add(&options->fuse, optarg); break;
 		case 'E': options->etc = optarg; break;
 		case 'X': options->program = optarg; break;
 		case 'W': options->has_network = true; break;
-		case 'D': add(&options->doors, optarg); break;
+		case 'D': add(&options->relays, optarg); break;
 		default: refuse();
 		}
 	}
@@ -119,9 +119,9 @@ int main(int count, char **words)
 	bool can_run = options.user != 0 && optind < count;
 	if (strcmp(words[1], "jail") == 0 && can_run) {
 		enter_jail(&options);
-		if (options.doors.count > 0)
-			open_doors(&options);
-		(options.has_network || options.doors.count > 0 ? run_connected_as : run_as)(options.user, words + optind);
+		if (options.relays.count > 0)
+			open_relays(&options);
+		(options.has_network || options.relays.count > 0 ? run_connected_as : run_as)(options.user, words + optind);
 	}
 	if (options.home == NULL)
 		refuse();

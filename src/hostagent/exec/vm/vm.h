@@ -20,7 +20,7 @@ struct options {
 	const char *disk, *home, *peer, *name, *flags, *below, *file, *rules, *etc, *program;
 	pid_t qemu;
 	bool has_kvm, has_tpm, has_network;
-	struct list shown, cgroups, sockets, taps, cards, fuse, doors;
+	struct list shown, cgroups, sockets, taps, pci_devices, fuse, relays;
 };
 
 /* Ends this process with a sentence where the result is negative. */
@@ -33,8 +33,8 @@ void become_user(uid_t user);
 _Noreturn void run_as(uid_t user, char **words);
 _Noreturn void run_connected_as(uid_t user, char **words);
 
-/* doors.c */
-void open_doors(const struct options *options);
+/* relays.c */
+void open_relays(const struct options *options);
 
 /* descriptors.c */
 int listen_at(const char *name);

@@ -4,9 +4,9 @@
  *
  * /dev/.muster/orders/launch has words that each end with a NUL. The first letter of one says what the rest is:
  *
- *   u, g   user and group, by name or number      d   the folder that it starts in
+ *   u, g   user and group, by name or number      d   the working directory
  *   e      NAME=VALUE                             a   the next word of the command
- *   n      a network card                         v   where a volume is mounted
+ *   n      a NIC                                  v   where a volume is mounted
  *
  * All of this happens inside the container, with no more rights than its root has. What goes wrong is said in its log.
  */

@@ -1,6 +1,6 @@
 /*
- * The only ways out of a jail that has a network of its own: who connects to PORT at its loopback reaches the socket /etc/door-PORT,
- * at which musterd listens. What passes the bytes on is in the jail too, and ends with the program.
+ * The only outbound connections of a jail with its own network namespace. A connection to PORT on its loopback is relayed to the
+ * socket /etc/door-PORT, on which musterd listens. The relay process runs in the jail too, and exits with the program.
  */
 #include "vm.h"
 
@@ -20,12 +20,12 @@
 static void pass_on(int inside, int port)
 {
 	static char bytes[65536];
-	struct sockaddr_un door = { .sun_family = AF_UNIX };
+	struct sockaddr_un target = { .sun_family = AF_UNIX };
 	int outside = socket(AF_UNIX, SOCK_STREAM, 0);
 	struct pollfd ends[] = { { inside, POLLIN, 0 }, { outside, POLLIN, 0 } };
 
-	snprintf(door.sun_path, sizeof door.sun_path, "/etc/door-%d", port);
-	if (connect(outside, (struct sockaddr *)&door, sizeof door) < 0)
+	snprintf(target.sun_path, sizeof target.sun_path, "/etc/door-%d", port);
+	if (connect(outside, (struct sockaddr *)&target, sizeof target) < 0)
 		return;
 	while (poll(ends, 2, -1) > 0) {
 		int from = ends[0].revents == 0;
@@ -51,20 +51,20 @@ static _Noreturn void keep_door(int listening, int port, uid_t user, pid_t progr
 	_exit(EXIT_SUCCESS);
 }
 
-void open_doors(const struct options *options)
+void open_relays(const struct options *options)
 {
 	struct ifreq loopback = { .ifr_name = "lo", .ifr_flags = IFF_UP };
 	pid_t program = getpid();
 
 	must(unshare(CLONE_NEWNET), "leaving", "the network of the host");
-	for (unsigned index = 0; index < options->doors.count; index++) {
-		const char *name = options->doors.items[index];
+	for (unsigned index = 0; index < options->relays.count; index++) {
+		const char *name = options->relays.items[index];
 		struct sockaddr_in any = { .sin_family = AF_INET, .sin_port = htons(atoi(name)) };
-		int listening = must(socket(AF_INET, SOCK_STREAM, 0), "opening door", name);
-		must(ioctl(listening, SIOCSIFFLAGS, &loopback), "opening door", name);
-		must(bind(listening, (struct sockaddr *)&any, sizeof any), "opening door", name);
-		must(listen(listening, 16), "opening door", name);
-		if (must(fork(), "opening door", name) == 0)
+		int listening = must(socket(AF_INET, SOCK_STREAM, 0), "listening on port", name);
+		must(ioctl(listening, SIOCSIFFLAGS, &loopback), "listening on port", name);
+		must(bind(listening, (struct sockaddr *)&any, sizeof any), "listening on port", name);
+		must(listen(listening, 16), "listening on port", name);
+		if (must(fork(), "listening on port", name) == 0)
 			keep_door(listening, atoi(name), options->user, program);
 		close(listening);
 	}
