@@ -166,7 +166,10 @@ describe('cluster: other pools, members and namespaces', function () {
     );
     assert.equal(await inside('sized', 'echo here'), 'here\n');
     assert.equal(await listNames('instances', 'plain'), '');
-    await assert.rejects(muster('copy sized unsized -d root,pool=local'), /size.*everything that was created has been removed/s);
+    await assert.rejects(
+      muster('copy sized unsized -d root,pool=local'),
+      /size.*everything that was created has been removed/s,
+    );
   });
 
   it('copies and moves the files of a privileged container to another namespace', async () => {

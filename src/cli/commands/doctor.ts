@@ -56,7 +56,11 @@ function evaluateFailure(error: unknown): Finding {
     return { subject: 'cluster', state: 'unknown', message: `not checked: ${error.message}` };
   if (isNoQuorum(error)) {
     const message = 'the member that answered has not reached a quorum since it started';
-    return bad('database', `${message}; "musterd cluster list-database" on its host lists the voters`, quorumHelp);
+    return bad(
+      'database',
+      `${message}; "musterd cluster list-database" on its host lists the voters`,
+      quorumHelp,
+    );
   }
   const help = 'check the member in the kubeconfig, or connect to another one';
   return bad('cluster', `does not answer: ${describeError(error)}`, help);
