@@ -322,7 +322,7 @@ function describePools(): void {
     run('zfs create tank/muster-guest/stray');
     await assert.rejects(
       apply({ action: 'removeLeftovers' }, deletePool),
-      /it holds tank\/muster-guest\/stray/,
+      /it contains tank\/muster-guest\/stray/,
     );
     run('zfs destroy tank/muster-guest/stray');
     await apply(deletePool);

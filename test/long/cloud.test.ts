@@ -142,7 +142,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     for (const question of [/IPv6 gateway/, /Name servers/]) await init.answer(question);
     await init.expect(/WIPE the ext4/);
     assert.match(await run(`blkid -p ${diskOf(n2, 2)}`, n2), /ext4/);
-    await init.answer(/Go on/, 'yes');
+    await init.answer(/Continue\?/, 'yes');
     await init.expect(/being formatted/);
     await init.interrupt();
     await run('systemctl kill --kill-whom=main --signal=KILL muster', n2);

@@ -107,7 +107,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
       assert.equal((await cluster().get(members, 'n3')).status?.state, 'Offline'),
     );
     const { stderr } = await tryMuster(cluster(), ['backup', 'run', 'nightly']);
-    assert.match(stderr, /is partial: it lacks \d/);
+    assert.match(stderr, /is partial: \d+ missing/);
     assert.match(stderr, /volume default\/data: member n3 is offline/);
     assert.deepEqual(await listStates(), ['Partial', 'Complete']);
     const unchosen = await tryMuster(cluster(), ['backup', 'verify', place(), ...key()]);
@@ -115,7 +115,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
       /and (\S+) is the newest complete one; choose/.exec(unchosen.stderr)?.[1] ??
       assert.fail(unchosen.stderr);
     assert.match(await cluster().kubectl(['events', '-A', '--types=Warning']), /BackupPartial/);
-    assert.match((await tryMuster(cluster(), ['doctor'])).stdout, /WARN +backup nightly +.*it lacks/);
+    assert.match((await tryMuster(cluster(), ['doctor'])).stdout, /WARN +backup nightly +.*\d+ missing/);
   });
 
   it('restores the store on new hosts, of which one does not come', async () => {
