@@ -17,7 +17,7 @@ import { root } from './root.ts';
 
 const votersFromThreeMembersOn = 3;
 const usage = `Usage: npm start -- [--members N] [--detach]
-  --members N   how many members, 1 to ${maxDemoMembers} (3, or as many as there are)
+  --members N   how many members, 1 to ${maxDemoMembers} (default: 3, or the size of the existing cluster)
   --detach      leave the cluster running; stop it with: npm run stop`;
 
 function readOptions(): { readonly members: number | undefined; readonly detach: boolean } {
@@ -28,7 +28,7 @@ function readOptions(): { readonly members: number | undefined; readonly detach:
   const members = values.members === undefined ? undefined : Number(values.members);
   if (members !== undefined && !(Number.isInteger(members) && members >= 1 && members <= maxDemoMembers)) {
     throw new UsageError(
-      `--members has to be a number from 1 to ${maxDemoMembers}, not "${String(values.members)}"`,
+      `--members must be a number from 1 to ${maxDemoMembers}, not "${String(values.members)}"`,
     );
   }
   return { members, detach: values.detach ?? false };
@@ -45,7 +45,7 @@ async function chooseMemberCount(lab: Lab, asked: number | undefined): Promise<n
   const existing = (await lab.listMembers()).length;
   if (asked !== undefined && existing > asked) {
     throw new UsageError(
-      `the cluster in .muster/ has ${existing} members, and --members ${asked} would leave some behind; ` +
+      `the cluster in .muster/ has ${existing} members, and --members ${asked} would leave some stopped; ` +
         `start it with --members ${existing}, or remove it with: npm run stop -- --purge`,
     );
   }
@@ -66,7 +66,7 @@ async function main(): Promise<void> {
   const count = await chooseMemberCount(lab, options.members);
   const interrupted = onInterrupt();
 
-  say(`Starting ${count} member${count === 1 ? '' : 's'}, each in a network namespace of its own`);
+  say(`Starting ${count} member${count === 1 ? '' : 's'}, each in its own network namespace`);
   await provideLxcfs(lab).catch((error: unknown) => {
     say(`  containers will show the host's memory, CPUs and uptime: ${describeError(error)}`);
   });
@@ -85,19 +85,19 @@ async function main(): Promise<void> {
       objects: await readDemoObjects(path.join(root, 'manifests', 'demo')),
     };
     await waitUntilPrepared(clusterApi, count, (line) => say(`  ${line}`), interrupted);
-    say('  every member has its storage pool and its network');
+    say('  the storage pool and network are ready on every member');
     await linkManifests();
     const state = await waitUntilReady(clusterApi, wanted, (line) => say(`  ${line}`), interrupted);
     say(`\n${formatSummary(state)}`);
     if (options.detach) {
-      say('\nThe cluster goes on running. Stop it with: npm run stop');
+      say('\nThe cluster keeps running. Stop it with: npm run stop');
       return;
     }
     await showEvents(clusterApi, interrupted);
   } catch (error) {
     if (!interrupted.aborted) {
       const logs = members.map(({ logFile }) => path.relative(process.cwd(), logFile)).join(', ');
-      say(`\nThe members go on running; "npm run stop" stops them. Their logs: ${logs}`);
+      say(`\nThe members keep running; "npm run stop" stops them. Their logs: ${logs}`);
       throw error;
     }
   } finally {

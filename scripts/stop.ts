@@ -12,7 +12,7 @@ async function main(): Promise<void> {
   const lab = createDemoLab();
   if (values.member !== undefined) {
     if (values.purge === true)
-      throw new Error('--purge removes the whole cluster: leave it out, or --member');
+      throw new Error('--purge removes the whole cluster, so it cannot be combined with --member');
     return stopOne(lab, values.member);
   }
   console.log('Stopping instances and members');
@@ -36,7 +36,9 @@ async function stopOne(lab: Lab, name: string): Promise<void> {
     throw new Error(`the demo has no member "${name}"; it has ${known}`);
   }
   await stopMember(member);
-  console.log(`The daemon of ${name} is stopped, and its instances go on. "npm start" brings it back.`);
+  console.log(
+    `The daemon of ${name} is stopped, and its instances keep running. "npm start" starts it again.`,
+  );
 }
 
 try {

@@ -14,9 +14,9 @@ export function buildCommandPages(muster: Command, musterd: Command): Map<string
   ]);
   const index = formatPage(source, [
     '# Commands',
-    'What `--help` says of each. These flags go with every command of `muster`:',
+    'These pages show the `--help` text of each command. Every `muster` command accepts these flags:',
     formatFlags(muster),
-    formatRows(['Command', 'What it does'], rows),
+    formatRows(['Command', 'Description'], rows),
   ]);
   return new Map([
     ['index.md', index],

@@ -11,8 +11,8 @@ export function buildKindPages(kinds: readonly KindDefinition[]): Map<string, st
   ]);
   const index = formatPage('crds/', [
     '# Kinds',
-    'Every field of every kind. `kubectl explain` prints the same from your cluster.',
-    formatRows(['Kind', 'Belongs to', 'What it is'], rows),
+    'These pages describe every field of every kind. `kubectl explain` prints the same descriptions.',
+    formatRows(['Kind', 'Scope', 'Description'], rows),
   ]);
   return new Map([['index.md', index], ...sorted.map((kind) => [pageOf(kind), buildPage(kind)] as const)]);
 }
@@ -36,7 +36,7 @@ function buildPage(kind: KindDefinition): string {
   return formatPage(kind.file, [
     `# ${names.kind}`,
     escapeText(description),
-    formatRows(['`apiVersion`', 'Belongs to', 'For kubectl'], [facts]),
+    formatRows(['`apiVersion`', 'Scope', 'Names in kubectl'], [facts]),
     ...Object.entries(properties)
       .filter(([name]) => name !== 'metadata')
       .flatMap(([name, schema]) => describeObject(name, schema, '##')),
