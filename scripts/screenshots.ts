@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { addVisitorHost, launchChromium, startForwarder } from '../test/support/browser/chromium.ts';
 import { Visit } from '../test/support/browser/visit.ts';
 import { startTestCluster } from '../test/support/cluster.ts';
+import { eventually } from '../test/support/eventually.ts';
 import { root } from './root.ts';
 import { setScene } from './screenshots/scene.ts';
 import { readFlags } from './read-flags.ts';
@@ -25,7 +26,11 @@ const pictures: Readonly<Record<string, Picture>> = {
     path: 'instances/default/web-1',
     async prepare(visit) {
       await visit.find('link', 'Console').click();
-      await visit.find('textbox', 'Terminal input').press('Enter');
+      // The console ignores keys until it has connected.
+      await eventually('login prompt', 30_000, async () => {
+        await visit.find('textbox', 'Terminal input').press('Enter');
+        await visit.find('region', 'Console').filter({ hasText: 'login:' }).waitFor({ timeout: 3_000 });
+      });
     },
   },
   log: { path: 'instances/default/web-1/log' },
