@@ -172,9 +172,10 @@ describe('long: a backup of the demo is restored on new hosts', function () {
     });
   });
 
-  it('is a cluster like any other again', async () => {
-    await muster('launch', 'busybox', 'new');
+  it('places new instances and makes complete backups once the lost member is removed', async () => {
+    await assert.rejects(muster('launch', 'busybox', 'new'), /has not reported since: n3/);
     await muster('cluster', 'remove', 'n3', '--yes');
+    await waitUntilReady(cluster(), ['new']);
     assert.match(await muster('backup', 'run', 'nightly'), /is complete: the store and 8 disks and images/);
   });
 });

@@ -73,7 +73,7 @@ function describeLost(member: string): Outcome {
 function describeUnreported(members: readonly string[]): Outcome {
   const message =
     `the database was recovered, and this instance may still run on a member that has not reported since: ${enumerate(members)}. ` +
-    `Start it, delete it if it is lost, or skip it with "kubectl annotate member NAME ${assumeNoStraysAnnotation}=true"`;
+    `Start that member, remove it if it is lost, or skip it with "kubectl annotate member NAME ${assumeNoStraysAnnotation}=true"`;
   return { kind: 'waiting', reason: 'MembersNotReported', message, recheckMs: unreportedRecheckMs };
 }
 
