@@ -37,16 +37,18 @@ describe('long: adoptions that are not the plain case', function () {
     }
     await lxc('snapshot one first');
     await refused('take one', /one, two share volume log, and must be adopted together/);
+    await insideOld('two', 'touch /log/lines');
     const written = [];
     for (let afterMs = 500, isDone = false; !isDone; afterMs *= 1.3) {
       if (await runsThere('two')) {
+        // A guest that is shutting down has unmounted /log, and would write to its root disk instead.
         const { code } = await old().tryClient(
           'exec',
           'two',
           '--',
           'sh',
           '-c',
-          `echo ${afterMs} >> /log/lines`,
+          `cd /log && test -e lines && echo ${afterMs} >> lines`,
         );
         if (code === 0) written.push(afterMs);
       }
