@@ -92,7 +92,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       await refused('take db', /no instance "db"; it has: .*DB/);
       await refused('take DB', /"nesting":true[^]*--grant-host-access/);
       await refused('take', /--all/);
-      await refused('confirm web', /was not adopted/);
+      await refused('confirm web', /web: not adopted; run "muster adopt take" first/);
       assert.deepEqual(await cluster().list(instances), []);
     });
 
