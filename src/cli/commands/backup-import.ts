@@ -41,7 +41,7 @@ import {
   withImage,
   withoutRootSize,
 } from './instance/instance-import.ts';
-import { importVolume } from './storage/volume-copies.ts';
+import { importVolume } from './storage/volume-export.ts';
 
 interface DryRunFlags {
   readonly dryRun?: boolean;

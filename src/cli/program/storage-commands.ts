@@ -178,7 +178,12 @@ function addVolumeCopyCommands(volume: Command): void {
     .option('--volume-only', 'omit its snapshots')
     .addOption(whoseOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).exportVolume, longestMs));
+    .action(
+      doesInCluster(
+        async () => (await import('../commands/storage/volume-export.ts')).exportVolume,
+        longestMs,
+      ),
+    );
   volume
     .command('import <pool> <file> [name]')
     .description('import a volume from a Muster, LXD or Incus export, a tarball or an ISO image')
