@@ -2,23 +2,24 @@
 const table = {
   base: [],
   api: ['base'],
+  lxd: ['api', 'base'],
   consensus: ['base'],
-  apiserver: ['api', 'base', 'consensus'],
+  apiserver: ['api', 'base', 'consensus', 'lxd'],
   runtime: ['api', 'base'],
   reconcilers: ['api', 'base'],
   controllers: ['reconcilers', 'runtime', 'api', 'base'],
   hostagent: ['api', 'base', 'runtime'],
-  subresources: ['api', 'apiserver', 'base', 'consensus', 'hostagent', 'runtime'],
+  subresources: ['api', 'apiserver', 'base', 'consensus', 'hostagent', 'lxd', 'runtime'],
   manifests: ['api', 'base', 'runtime'],
   backup: ['api', 'base', 'runtime'],
   membership: ['api', 'apiserver', 'base', 'consensus', 'reconcilers', 'runtime'],
   // What the command line takes along.
   'membership/client': ['api', 'base', 'membership/pki', 'runtime'],
   'membership/pki': ['api', 'base'],
-  cli: ['api', 'backup', 'base', 'membership/client', 'runtime'],
+  cli: ['api', 'backup', 'base', 'lxd', 'membership/client', 'runtime'],
   daemon: [
     ...['api', 'apiserver', 'base', 'consensus', 'controllers', 'hostagent', 'manifests', 'membership'],
-    ...['backup', 'reconcilers', 'runtime', 'subresources'],
+    ...['backup', 'lxd', 'reconcilers', 'runtime', 'subresources'],
   ],
 };
 // Every mandatory package has one home, so that it can be replaced and its types do not spread.

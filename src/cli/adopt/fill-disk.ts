@@ -3,7 +3,7 @@ import type { FillNews, FillOrder } from '../../api/instance/adoption.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { sendContent } from '../../runtime/send-content.ts';
-import type { Described } from '../lxd/lxd-objects.ts';
+import type { Described } from '../../lxd/lxd-objects.ts';
 import { openProgressLine } from '../progress-line.ts';
 import { chooseWay, locateOriginal, readIdBase } from './locate-original.ts';
 import { resourceOf } from './new-side.ts';

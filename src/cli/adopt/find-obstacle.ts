@@ -1,4 +1,4 @@
-import { isApplication } from '../lxd/translate-instance.ts';
+import { isApplication } from '../../lxd/translate-instance.ts';
 import { describeDisk, type Group } from './choose-groups.ts';
 import { chooseWay } from './locate-original.ts';
 import type { Adoption } from './open-adoption.ts';

@@ -3,7 +3,7 @@ import type { Instance, InstanceDevice } from '../../api/generated/instance.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { instances, networks, profiles } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
-import type { LxdNetwork, Values } from '../lxd/lxd-objects.ts';
+import type { LxdNetwork, Values } from '../../lxd/lxd-objects.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitUntil, waitUntilReady } from '../wait-until-ready.ts';
 import { describeDisk } from './choose-groups.ts';

@@ -1,6 +1,6 @@
 import { isJsonObject } from '../../base/json-object.ts';
-import type { Described, Values } from '../lxd/lxd-objects.ts';
-import { keptKey } from '../lxd/translate-config.ts';
+import type { Described, Values } from '../../lxd/lxd-objects.ts';
+import { keptKey } from '../../lxd/translate-config.ts';
 
 /** The original settings of a source object that `muster adopt` changed. They are stored in that object, in the same write. */
 export interface Kept {

@@ -1,5 +1,5 @@
 import { readIdRanges } from '../import/lxd/parse-index.ts';
-import type { Described } from '../lxd/lxd-objects.ts';
+import type { Described } from '../../lxd/lxd-objects.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
 import { defaultProject } from './read-inventory.ts';

@@ -1,5 +1,5 @@
-import type { LxdVolume } from '../lxd/lxd-objects.ts';
-import { mapName, mapNames, namedKinds, type NamedKind } from '../lxd/map-name.ts';
+import type { LxdVolume } from '../../lxd/lxd-objects.ts';
+import { mapName, mapNames, namedKinds, type NamedKind } from '../../lxd/map-name.ts';
 import { UsageError } from '../usage-error.ts';
 import { defaultProject, type Inventory, type OldProject } from './read-inventory.ts';
 

@@ -1,8 +1,8 @@
 import { cloudInitIdAnnotation } from '../../api/instance/adoption.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
-import type { Described, LxdInstance, Values } from '../lxd/lxd-objects.ts';
-import { keptKey } from '../lxd/translate-config.ts';
+import type { Described, LxdInstance, Values } from '../../lxd/lxd-objects.ts';
+import { keptKey } from '../../lxd/translate-config.ts';
 import { keepAndChange, readKept } from './kept-config.ts';
 import { LxdError } from './lxd-api.ts';
 import type { Adoption } from './open-adoption.ts';

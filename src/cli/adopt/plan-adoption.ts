@@ -10,12 +10,12 @@ import {
 } from '../../api/generated/resources.ts';
 import { adoptionHold } from '../../api/instance/adoption.ts';
 import { defaultClusterGroup } from '../../api/names.ts';
-import type { LxdDevices, LxdInstance } from '../lxd/lxd-objects.ts';
-import { translateAcl } from '../lxd/translate-acl.ts';
-import { describe } from '../lxd/translate-config.ts';
-import type { Naming } from '../lxd/translate-devices.ts';
-import { translateInstance, translateProfile, translateVolume } from '../lxd/translate-instance.ts';
-import { translatePool } from '../lxd/translate-pool.ts';
+import type { LxdDevices, LxdInstance } from '../../lxd/lxd-objects.ts';
+import { translateAcl } from '../../lxd/translate-acl.ts';
+import { describe } from '../../lxd/translate-config.ts';
+import type { Naming } from '../../lxd/translate-devices.ts';
+import { translateInstance, translateProfile, translateVolume } from '../../lxd/translate-instance.ts';
+import { translatePool } from '../../lxd/translate-pool.ts';
 import { configAsItWas } from './kept-config.ts';
 import { nameOldVolume } from './names.ts';
 import { findNetworkHome, planNetworks, type NetworkPlan } from './plan-networks.ts';

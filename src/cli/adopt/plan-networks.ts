@@ -1,10 +1,10 @@
 import { networkACLs, networks } from '../../api/generated/resources.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { describeParentNetwork } from '../init/extract-networks.ts';
-import type { LxdNetwork, Values } from '../lxd/lxd-objects.ts';
-import { mapName } from '../lxd/map-name.ts';
-import { translateAcl } from '../lxd/translate-acl.ts';
-import { translateNetwork } from '../lxd/translate-network.ts';
+import { describeParentNetwork } from '../../lxd/describe-parent-network.ts';
+import type { LxdNetwork, Values } from '../../lxd/lxd-objects.ts';
+import { mapName } from '../../lxd/map-name.ts';
+import { translateAcl } from '../../lxd/translate-acl.ts';
+import { translateNetwork } from '../../lxd/translate-network.ts';
 import { UsageError } from '../usage-error.ts';
 import { configAsItWas, readKept } from './kept-config.ts';
 import { planObject, type Planned, type PlannedBridge, type Planning } from './plan.ts';

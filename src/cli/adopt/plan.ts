@@ -2,7 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
-import type { LxdImage, LxdInstance, LxdVolume } from '../lxd/lxd-objects.ts';
+import type { LxdImage, LxdInstance, LxdVolume } from '../../lxd/lxd-objects.ts';
 import { oldNameAnnotation, sourceLabel } from './marks.ts';
 import { formatOldName, type NameOf, type OldName } from './names.ts';
 import type { Inventory } from './read-inventory.ts';

@@ -8,8 +8,8 @@ import type {
   LxdProfile,
   LxdVolume,
   PerMember,
-} from '../lxd/lxd-objects.ts';
-import { proxyKeys, translateProxyKeys, type ProxyChange } from '../lxd/proxy-keys.ts';
+} from '../../lxd/lxd-objects.ts';
+import { proxyKeys, translateProxyKeys, type ProxyChange } from '../../lxd/proxy-keys.ts';
 import { UsageError } from '../usage-error.ts';
 import { LxdError, type LxdApi } from './lxd-api.ts';
 

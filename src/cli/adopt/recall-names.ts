@@ -12,7 +12,7 @@ import {
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import type { NamedKind } from '../lxd/map-name.ts';
+import type { NamedKind } from '../../lxd/map-name.ts';
 import { UsageError } from '../usage-error.ts';
 import { oldNameAnnotation, sourceLabel } from './marks.ts';
 import { createNames } from './names.ts';

@@ -6,7 +6,7 @@ import { systemClock } from '../../base/clock.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { fitSnapshots, type FittedSnapshot } from '../import/fit-snapshots.ts';
 import { waitForSnapshot } from '../instances/snapshot-access.ts';
-import type { LxdSnapshot } from '../lxd/lxd-objects.ts';
+import type { LxdSnapshot } from '../../lxd/lxd-objects.ts';
 import { pathOf } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';

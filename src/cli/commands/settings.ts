@@ -5,7 +5,7 @@ import { readSecret } from '../../base/read-secret.ts';
 import { findPasswordProblem, trustPasswordPlace } from '../../membership/client/trust-password.ts';
 import { formatYaml } from '../yaml.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
-import { translateProxyKeys } from '../lxd/proxy-keys.ts';
+import { translateProxyKeys } from '../../lxd/proxy-keys.ts';
 import { changeCluster } from '../members/change-cluster.ts';
 import { clusterChangeFor, isClusterSetting, readClusterSetting } from '../members/cluster-setting-edit.ts';
 import { readKeyValues } from '../words/key-values.ts';

@@ -1,7 +1,7 @@
 import { explainConfig, instanceConfigPrefixes } from '../../api/instance/config-keys.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { isJsonObject } from '../../base/json-object.ts';
-import { setByPath } from '../lxd/key-tables.ts';
+import { setByPath } from '../../lxd/key-tables.ts';
 import {
   publishForm,
   readMount,
@@ -9,7 +9,7 @@ import {
   volumeForm,
   type NamedDevice,
 } from '../instances/docker-words.ts';
-import { splitWords } from '../words/split-words.ts';
+import { splitWords } from '../../base/split-words.ts';
 import type { Note, Variables } from './interpolate.ts';
 
 export interface Surroundings {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { formatTarHeader, tarEnd, tarPadding } from '../../base/tar.ts';
 import type { ExportedDisk } from '../../api/formats/export-index.ts';
-import type { LxdInstance, LxdSnapshot, LxdVolume } from '../lxd/lxd-objects.ts';
+import type { LxdInstance, LxdSnapshot, LxdVolume } from '../../lxd/lxd-objects.ts';
 import type { Range, Spool } from './scratch-file.ts';
 import type { LeaveOut } from './tree-writer.ts';
 

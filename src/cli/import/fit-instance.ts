@@ -1,8 +1,8 @@
 import type { InstanceDevice, InstanceSpec } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import type { LxdDevices, LxdInstance } from '../lxd/lxd-objects.ts';
-import { translateInstance, isApplication } from '../lxd/translate-instance.ts';
+import type { LxdDevices, LxdInstance } from '../../lxd/lxd-objects.ts';
+import { translateInstance, isApplication } from '../../lxd/translate-instance.ts';
 import { UsageError } from '../usage-error.ts';
 import { readKeyValues } from '../words/key-values.ts';
 import { showText } from './tar/entry.ts';

@@ -1,6 +1,6 @@
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
-import type { LxdSnapshot } from '../lxd/lxd-objects.ts';
-import { mapNames } from '../lxd/map-name.ts';
+import type { LxdSnapshot } from '../../lxd/lxd-objects.ts';
+import { mapNames } from '../../lxd/map-name.ts';
 
 export interface FittedSnapshot {
   /** The snapshot's original name and its new one. */

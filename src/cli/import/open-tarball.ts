@@ -1,5 +1,5 @@
 import { machine } from 'node:os';
-import type { LxdInstance } from '../lxd/lxd-objects.ts';
+import type { LxdInstance } from '../../lxd/lxd-objects.ts';
 import { packMetadata, spooledDisk, type Backup, type Disk, type Reading } from './backup.ts';
 import { within } from './lxd/layout.ts';
 import { openContent, type Source } from './open-content.ts';

@@ -1,6 +1,6 @@
 import { unescape } from 'node:querystring';
 import { toKernelArchitecture } from '../../api/image/architecture.ts';
-import type { LxdInstance, Values } from '../lxd/lxd-objects.ts';
+import type { LxdInstance, Values } from '../../lxd/lxd-objects.ts';
 
 type Fields = ReadonlyMap<string, string>;
 

@@ -1,4 +1,4 @@
-import { ipv4SubnetForm, readIPv4Subnet } from '../lxd/read-ipv4-subnet.ts';
+import { ipv4SubnetForm, readIPv4Subnet } from '../../lxd/read-ipv4-subnet.ts';
 import type { HostDefaults } from './addresses.ts';
 import type { Asker } from './asker.ts';
 import { findUnderlayProblem } from './fan-keys.ts';

@@ -1,20 +1,11 @@
 import type { Network } from '../../api/generated/network.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
-import { UsageError } from '../usage-error.ts';
-import { integer } from '../lxd/key-tables.ts';
+import { describeParentNetwork } from '../../lxd/describe-parent-network.ts';
+import type { Values } from '../../lxd/lxd-objects.ts';
 import type { Preseed, PreseedProfile } from './preseed.ts';
 
-type Values = Readonly<Record<string, string>>;
 type Spec = Network['spec'];
-
-const types: ReadonlyMap<string, Spec['type']> = new Map([
-  ['bridged', 'host-bridge'],
-  ['ipvlan', 'ipvlan'],
-  ['macvlan', 'macvlan'],
-  ['physical', 'physical'],
-  ['routed', 'routed'],
-] as const);
 
 /** In LXD a NIC names an interface of the host by itself. Here a Network does, and is made for each such NIC of the profiles. */
 export function extractNetworks({ networks, profiles }: Preseed): {
@@ -43,40 +34,6 @@ export function extractNetworks({ networks, profiles }: Preseed): {
     ),
   }));
   return { profiles: changed, specs };
-}
-
-/** With what the NIC needs of it: who writes the preseed may write Networks. */
-export function describeParentNetwork(device: Values, namespace: string, where: string): Spec {
-  const { nictype = '', parent, vlan } = device;
-  const type = types.get(nictype);
-  if (type === undefined)
-    throw new UsageError(
-      `${where}: the nictype "${nictype}" is not supported by this release; use one of ${[...types.keys()].join(', ')}`,
-    );
-  if (parent === undefined && type !== 'routed') throw new UsageError(`${where}: parent is missing`);
-  if (vlan !== undefined && integer().read(vlan) === undefined)
-    throw new UsageError(`${where}: vlan: "${vlan}" is not an integer`);
-  return {
-    type,
-    ...(parent === undefined ? {} : { parent }),
-    ...(vlan === undefined ? {} : { vlan: Number(vlan) }),
-    ...grantTo(device, type, [`${namespace}/*`]),
-  };
-}
-
-function grantTo(device: Values, type: Spec['type'], instances: string[]): Partial<Spec> {
-  const listOf = (...keys: readonly string[]): string[] =>
-    keys.flatMap((key) => device[key]?.match(/[^\s,]+/g) ?? []);
-  const routes = (
-    type === 'routed' ? listOf('ipv4.address', 'ipv6.address', 'ipv4.routes', 'ipv6.routes') : []
-  ).map((one) => (one.includes('/') ? one : `${one}/${one.includes(':') ? 128 : 32}`));
-  const vlans = listOf('vlan.tagged');
-  return {
-    ...(type === 'ipvlan' || type === 'physical' || vlans.length > 0
-      ? { unfilteredInstances: instances }
-      : {}),
-    ...(routes.length + vlans.length === 0 ? {} : { grants: [{ instances, routes, vlans }] }),
-  };
 }
 
 function nameOf(words: string): string {

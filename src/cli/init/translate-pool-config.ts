@@ -1,4 +1,4 @@
-import { isPoolSetting, readPoolSettings } from '../commands/storage/pool-settings.ts';
+import { isPoolSetting, readPoolSettings } from '../../lxd/pool-settings.ts';
 import { UsageError } from '../usage-error.ts';
 import type { PreseedPool } from './preseed.ts';
 

@@ -12,12 +12,12 @@ import {
   refuseClientSecret,
   setByPath,
   type KeyTable,
-} from '../lxd/key-tables.ts';
-import { proxyKeys, translateProxyKeys } from '../lxd/proxy-keys.ts';
+} from '../../lxd/key-tables.ts';
+import { proxyKeys, translateProxyKeys } from '../../lxd/proxy-keys.ts';
 import type { Preseed, PreseedNetwork, PreseedPool, PreseedProfile, PreseedProject } from './preseed.ts';
 import { extractNetworks } from './extract-networks.ts';
 import { translatePoolConfig } from './translate-pool-config.ts';
-import { translateDevice } from '../lxd/translate-device.ts';
+import { translateDevice } from '../../lxd/translate-device.ts';
 
 export const trustPasswordKey = 'core.trust_password';
 const maasKeys = ['maas.api.url', 'maas.api.key', 'maas.machine'];

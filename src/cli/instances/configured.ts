@@ -2,7 +2,7 @@ import type { Profile, ProfileSpec } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';
-import { nameKnown } from '../words/name-known.ts';
+import { nameKnown } from '../../base/name-known.ts';
 import { reportHindrance } from './find-hindrance.ts';
 import { getInstance } from './instance-access.ts';
 import { warnOfGit } from './warn-of-git.ts';

@@ -4,9 +4,9 @@ import {
   findConfigProblems,
   instanceConfigPrefixes,
 } from '../../api/instance/config-keys.ts';
-import { instanceKeys, profileKeys, readKey, setByPath } from '../lxd/key-tables.ts';
+import { instanceKeys, profileKeys, readKey, setByPath } from '../../lxd/key-tables.ts';
 import { UsageError } from '../usage-error.ts';
-import { nameKnown } from '../words/name-known.ts';
+import { nameKnown } from '../../base/name-known.ts';
 
 type Setting = readonly [key: string, value: string | undefined];
 

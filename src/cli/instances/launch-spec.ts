@@ -1,5 +1,5 @@
 import type { InstanceDevice, InstancePlacement, InstanceSpec } from '../../api/generated/instance.ts';
-import { translateDevice } from '../lxd/translate-device.ts';
+import { translateDevice } from '../../lxd/translate-device.ts';
 import { readKeyValues } from '../words/key-values.ts';
 import { UsageError } from '../usage-error.ts';
 import { publishForm, readMount, readPublish, toName, volumeForm, type NamedDevice } from './docker-words.ts';

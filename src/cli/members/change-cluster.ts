@@ -4,7 +4,7 @@ import { clusters } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { putObject } from '../init/put-object.ts';
-import { checkOneLogin, proxySecretPlace, type ProxyChange } from '../lxd/proxy-keys.ts';
+import { checkOneLogin, proxySecretPlace, type ProxyChange } from '../../lxd/proxy-keys.ts';
 
 /** Patches the Cluster's spec, and keeps the Secret of the proxy credentials in step with the URLs that they came with. */
 export async function changeCluster(

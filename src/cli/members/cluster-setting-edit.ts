@@ -1,10 +1,10 @@
 import { acmeSettings } from '../../api/cluster/acme.ts';
 import { clusterSettings } from '../../api/defaults.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
-import { clientSecretKey, clusterKeys, refuseClientSecret, setByPath } from '../lxd/key-tables.ts';
-import { proxyKeys } from '../lxd/proxy-keys.ts';
+import { clientSecretKey, clusterKeys, refuseClientSecret, setByPath } from '../../lxd/key-tables.ts';
+import { proxyKeys } from '../../lxd/proxy-keys.ts';
 import { UsageError } from '../usage-error.ts';
-import { nameKnown } from '../words/name-known.ts';
+import { nameKnown } from '../../base/name-known.ts';
 
 /** Whether a word, where a member could be named, is a setting of the whole cluster instead. */
 export function isClusterSetting(word: string): boolean {

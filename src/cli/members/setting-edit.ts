@@ -1,7 +1,7 @@
 import { memberSettings } from '../../api/defaults.ts';
 import type { Member, MemberSpec } from '../../api/generated/member.ts';
 import { UsageError } from '../usage-error.ts';
-import { nameKnown } from '../words/name-known.ts';
+import { nameKnown } from '../../base/name-known.ts';
 import type { MemberChange } from './member-access.ts';
 
 const schedulings: readonly NonNullable<MemberSpec['scheduling']>[] = ['all', 'group', 'manual'];

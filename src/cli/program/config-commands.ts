@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { instanceKeys } from '../lxd/key-tables.ts';
+import { instanceKeys } from '../../lxd/key-tables.ts';
 import { addDeviceCommands } from './device-commands.ts';
 import { does, doesInCluster, longestMs, namespaceOption } from './flags.ts';
 

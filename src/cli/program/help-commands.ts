@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { findSubcommand } from '../completion/candidates.ts';
-import { nameKnown } from '../words/name-known.ts';
+import { nameKnown } from '../../base/name-known.ts';
 import { findNearestWay, findUsageHint } from './lxc-words.ts';
 
 /** The program has over fifty commands, which nobody reads as one list. */

@@ -7,7 +7,7 @@ import { planAdoption } from '../../../src/cli/adopt/plan-adoption.ts';
 import { planHostAccess } from '../../../src/cli/adopt/plan-host-access.ts';
 import type { Inventory, OldProject } from '../../../src/cli/adopt/read-inventory.ts';
 import { recallNames } from '../../../src/cli/adopt/recall-names.ts';
-import type { LxdDevices, LxdInstance } from '../../../src/cli/lxd/lxd-objects.ts';
+import type { LxdDevices, LxdInstance } from '../../../src/lxd/lxd-objects.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 
 const server = { product: 'lxd', id: 'abc', name: 'n1', pid: 1, isClustered: true };

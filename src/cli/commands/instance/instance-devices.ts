@@ -4,7 +4,7 @@ import { profiles } from '../../../api/generated/resources.ts';
 import { isJsonObject } from '../../../base/json-object.ts';
 import { formatYaml } from '../../yaml.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
-import { translateDevice, translateUnset } from '../../lxd/translate-device.ts';
+import { translateDevice, translateUnset } from '../../../lxd/translate-device.ts';
 import { openConfigured, type Configured } from '../../instances/configured.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { readKeyValues } from '../../words/key-values.ts';

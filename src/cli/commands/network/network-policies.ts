@@ -11,7 +11,7 @@ import type { OutputFlags } from '../../program/flags.ts';
 import { retryOnConflict } from '../../retry-on-conflict.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntil, waitUntilReady } from '../../wait-until-ready.ts';
-import { nameKnown } from '../../words/name-known.ts';
+import { nameKnown } from '../../../base/name-known.ts';
 import {
   parseAction,
   parseDirection,

@@ -12,13 +12,13 @@ import { findHindrance } from '../../instances/find-hindrance.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { requireExisting } from '../../instances/require-existing.ts';
 import { readKeyValues } from '../../words/key-values.ts';
-import { nameKnown } from '../../words/name-known.ts';
+import { nameKnown } from '../../../base/name-known.ts';
 import { formatObject, formatObjects, type Column } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
 import { retryOnConflict } from '../../retry-on-conflict.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntilReady } from '../../wait-until-ready.ts';
-import { formatSetting, withSettings } from './network-settings.ts';
+import { formatSetting, withSettings } from '../../../lxd/network-settings.ts';
 
 interface TargetFlags {
   readonly target?: string;

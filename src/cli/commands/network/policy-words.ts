@@ -5,7 +5,7 @@ import type { Action, Direction } from '../../../api/policy/compiled-policy.ts';
 import type { Peer } from '../../../api/policy/peer-sets.ts';
 import { UsageError } from '../../usage-error.ts';
 import { readKeyValues } from '../../words/key-values.ts';
-import { nameKnown } from '../../words/name-known.ts';
+import { nameKnown } from '../../../base/name-known.ts';
 import { splitList } from '../../words/split-list.ts';
 
 const actions = { allow: 'Allow', drop: 'Drop', reject: 'Reject' } as const;

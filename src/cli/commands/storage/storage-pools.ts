@@ -10,7 +10,7 @@ import type { OutputFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntilMade } from '../../wait-until-ready.ts';
 import { readKeyValues } from '../../words/key-values.ts';
-import { readPoolSettings } from './pool-settings.ts';
+import { readPoolSettings } from '../../../lxd/pool-settings.ts';
 
 const columns: readonly Column<StoragePool>[] = [
   { title: 'NAME', cell: ({ metadata }) => metadata.name },

@@ -28,7 +28,8 @@ import {
 } from '../../volume-access.ts';
 import { waitUntilReady } from '../../wait-until-ready.ts';
 import { removeSnapshot } from '../instance/instance-snapshots.ts';
-import { readVolumePatch, readVolumeSettings } from './volume-settings.ts';
+import { readVolumePatch, readVolumeSettings } from '../../../lxd/volume-settings.ts';
+import { readKeyValues } from '../../words/key-values.ts';
 import { plainLine } from '../../../base/plain-line.ts';
 
 const columns: readonly Column<StorageVolume>[] = [
@@ -88,7 +89,9 @@ export async function createVolume(
   words: readonly string[],
   { target, type }: TargetFlags & { readonly type?: 'block' | 'filesystem' },
 ): Promise<void> {
-  const { size = type === 'block' ? '10GiB' : undefined, ...settings } = readVolumeSettings(words);
+  const { size = type === 'block' ? '10GiB' : undefined, ...settings } = readVolumeSettings(
+    readKeyValues(words),
+  );
   await requirePlace(connection, pool, target);
   const spec = {
     ...{ pool, size, ...settings, contentType: type },
@@ -109,7 +112,7 @@ export async function changeVolume(
   flags: TargetFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
-  const spec = readVolumePatch(words);
+  const spec = readVolumePatch(readKeyValues(words));
   const { name } = (await getVolume(connection, pool, volume, flags)).metadata;
   const changed = await clusterApi.mergePatch(storageVolumes, { namespace, name }, { spec }, {}, signal);
   if (changed.status?.member === undefined) return;

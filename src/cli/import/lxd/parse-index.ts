@@ -1,5 +1,5 @@
 import { isJsonObject } from '../../../base/json-object.ts';
-import type { LxdDevices, LxdInstance, LxdSnapshot, LxdVolume, Values } from '../../lxd/lxd-objects.ts';
+import type { LxdDevices, LxdInstance, LxdSnapshot, LxdVolume, Values } from '../../../lxd/lxd-objects.ts';
 import { parseYaml } from '../../yaml.ts';
 import { showText } from '../tar/entry.ts';
 import type { IdRange } from '../tar/owners.ts';

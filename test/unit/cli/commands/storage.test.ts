@@ -15,7 +15,7 @@ import {
   snapshotVolume,
   unsetVolumeKey,
 } from '../../../../src/cli/commands/storage/storage-volumes.ts';
-import { translateUnset } from '../../../../src/cli/lxd/translate-device.ts';
+import { translateUnset } from '../../../../src/lxd/translate-device.ts';
 import { requireProfileKeys } from '../../../../src/cli/instances/instance-config.ts';
 import { getVolumeFor } from '../../../../src/cli/volume-access.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Profile } from '../../../../src/api/generated/profile.ts';
 import { fitInstance, type FitFlags, type Here } from '../../../../src/cli/import/fit-instance.ts';
 import { fitSnapshots } from '../../../../src/cli/import/fit-snapshots.ts';
-import type { LxdInstance } from '../../../../src/cli/lxd/lxd-objects.ts';
+import type { LxdInstance } from '../../../../src/lxd/lxd-objects.ts';
 
 describe('an instance of elsewhere in this cluster', () => {
   const usual: Profile = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { readPoolSettings } from '../../../../src/cli/commands/storage/pool-settings.ts';
+import { readPoolSettings } from '../../../src/lxd/pool-settings.ts';
 
-describe('cli/commands/pool-settings', () => {
+describe('lxd/pool-settings', () => {
   it('makes fields of LXD’s keys', () => {
     assert.deepEqual(
       readPoolSettings({

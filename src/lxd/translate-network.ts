@@ -1,4 +1,4 @@
-import type { Network } from '../../api/generated/network.ts';
+import type { Network } from '../api/generated/network.ts';
 import { list, networkKeys, text } from './key-tables.ts';
 import type { LxdNetwork, Translation } from './lxd-objects.ts';
 import { describe, translateConfig } from './translate-config.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import type { Values } from '../../../../src/cli/lxd/lxd-objects.ts';
-import { mapName, mapNames } from '../../../../src/cli/lxd/map-name.ts';
-import { translateAcl } from '../../../../src/cli/lxd/translate-acl.ts';
-import { plainNaming, translateDevices } from '../../../../src/cli/lxd/translate-devices.ts';
-import { translateInstance } from '../../../../src/cli/lxd/translate-instance.ts';
-import { translateNetwork } from '../../../../src/cli/lxd/translate-network.ts';
-import { translatePool } from '../../../../src/cli/lxd/translate-pool.ts';
+import type { Values } from '../../../src/lxd/lxd-objects.ts';
+import { mapName, mapNames } from '../../../src/lxd/map-name.ts';
+import { translateAcl } from '../../../src/lxd/translate-acl.ts';
+import { plainNaming, translateDevices } from '../../../src/lxd/translate-devices.ts';
+import { translateInstance } from '../../../src/lxd/translate-instance.ts';
+import { translateNetwork } from '../../../src/lxd/translate-network.ts';
+import { translatePool } from '../../../src/lxd/translate-pool.ts';
 
 describe('cli: the objects of LXD', () => {
   for (const [kind, name, mapped] of [

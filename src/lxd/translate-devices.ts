@@ -1,6 +1,6 @@
-import type { InstanceDevice } from '../../api/generated/instance.ts';
+import type { InstanceDevice } from '../api/generated/instance.ts';
 import { translateDevice } from './translate-device.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../base/usage-error.ts';
 import type { LxdDevices, Translation, Values } from './lxd-objects.ts';
 import { mapName } from './map-name.ts';
 

@@ -1,4 +1,4 @@
-import { UsageError } from '../../usage-error.ts';
+import { UsageError } from '../base/usage-error.ts';
 
 type Key = readonly [field: string, read?: (value: string, key: string) => unknown];
 

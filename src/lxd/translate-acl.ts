@@ -2,7 +2,7 @@ import type {
   NetworkACLIngressRule,
   NetworkACLIngressRulePort,
   NetworkACLSpec,
-} from '../../api/generated/network-acl.ts';
+} from '../api/generated/network-acl.ts';
 import type { LxdAcl, Translation, Values } from './lxd-objects.ts';
 import { describe } from './translate-config.ts';
 

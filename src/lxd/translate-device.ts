@@ -1,7 +1,6 @@
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../base/usage-error.ts';
 import { flag, integer, list } from './key-tables.ts';
-
-type Values = Readonly<Record<string, string>>;
+import type { Values } from './lxd-objects.ts';
 
 const ownerFields = { gid: 'gid', mode: 'mode', uid: 'uid' };
 const unixFields = { ...ownerFields, path: 'path', required: 'required', source: 'source' };

@@ -1,9 +1,9 @@
-import { secrets, type Secret } from '../../api/builtin.ts';
-import { encodeSecretText } from '../../api/formats/secret-text.ts';
-import type { ClusterProxy } from '../../api/generated/cluster.ts';
-import { systemNamespace } from '../../api/names.ts';
-import { parseProxy, type ProxyCredentials } from '../../base/net/outbound/choose-proxy.ts';
-import { UsageError } from '../usage-error.ts';
+import { secrets, type Secret } from '../api/builtin.ts';
+import { encodeSecretText } from '../api/formats/secret-text.ts';
+import type { ClusterProxy } from '../api/generated/cluster.ts';
+import { systemNamespace } from '../api/names.ts';
+import { parseProxy, type ProxyCredentials } from '../base/net/outbound/choose-proxy.ts';
+import { UsageError } from '../base/usage-error.ts';
 
 /** LXD's keys, and their fields in the Cluster's `spec.proxy`. */
 export const proxyKeys: ReadonlyMap<string, 'http' | 'https' | 'ignoreHosts'> = new Map([

@@ -5,13 +5,13 @@ import { planAdoption } from '../../../src/cli/adopt/plan-adoption.ts';
 import { readInventory } from '../../../src/cli/adopt/read-inventory.ts';
 import { parsePreseed } from '../../../src/cli/init/parse-preseed.ts';
 import { translateObjects } from '../../../src/cli/init/translate.ts';
-import { checkOneLogin, translateProxyKeys } from '../../../src/cli/lxd/proxy-keys.ts';
+import { checkOneLogin, translateProxyKeys } from '../../../src/lxd/proxy-keys.ts';
 import { clusterChangeFor } from '../../../src/cli/members/cluster-setting-edit.ts';
 
 const translate = (values: Readonly<Record<string, string | undefined>>) =>
   translateProxyKeys(new Map(Object.entries(values)));
 
-describe('cli/lxd/translateProxyKeys', () => {
+describe('lxd/translateProxyKeys', () => {
   it('takes the forms that LXD takes', () => {
     assert.deepEqual(
       translate({

@@ -1,28 +1,27 @@
-import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
-import { flag, readKey, setByPath, snapshotKeys, text } from '../../lxd/key-tables.ts';
-import { readKeyValues } from '../../words/key-values.ts';
-import { nameKnown } from '../../words/name-known.ts';
-import { UsageError } from '../../usage-error.ts';
+import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import { flag, readKey, setByPath, snapshotKeys, text } from './key-tables.ts';
+import { nameKnown } from '../base/name-known.ts';
+import { UsageError } from '../base/usage-error.ts';
 
 const keys = new Map(
   Object.entries({ size: text('size'), 'security.shared': flag('shared'), ...snapshotKeys }),
 );
 
 /** From LXD's keys of a volume, a merge patch of its spec. An empty value takes a key away. */
-export function readVolumePatch(words: readonly string[]): object {
-  return read(words, null);
+export function readVolumePatch(values: ReadonlyMap<string, string>): object {
+  return read(values, null);
 }
 
 /** The same for a new volume. */
 export function readVolumeSettings(
-  words: readonly string[],
+  values: ReadonlyMap<string, string>,
 ): Pick<StorageVolume['spec'], 'shared' | 'size' | 'snapshots'> {
-  return read(words, undefined);
+  return read(values, undefined);
 }
 
-function read(words: readonly string[], empty: null | undefined): object {
+function read(values: ReadonlyMap<string, string>, empty: null | undefined): object {
   const spec = {};
-  for (const [key, given] of readKeyValues(words)) {
+  for (const [key, given] of values) {
     const rule = keys.get(key);
     if (rule === undefined)
       throw new UsageError(`a volume has no setting "${key}"; ${nameKnown(key, [...keys.keys()])}`);

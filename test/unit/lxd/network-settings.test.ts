@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { formatSetting, withSettings } from '../../../../src/cli/commands/network/network-settings.ts';
+import { formatSetting, withSettings } from '../../../src/lxd/network-settings.ts';
 
-describe('cli/commands/network-settings', () => {
+describe('lxd/network-settings', () => {
   const cases: readonly (readonly [key: string, text: string, target?: string])[] = [
     ['ipv4.nat', 'false'],
     ['peers', 'red,blue'],

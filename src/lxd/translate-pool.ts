@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
+import type { StoragePoolSpec } from '../api/generated/storage-pool.ts';
 import { integer, text } from './key-tables.ts';
 import type { LxdPool, Translation } from './lxd-objects.ts';
 import { describe, translateConfig, type ConfigRules } from './translate-config.ts';

@@ -1,4 +1,4 @@
-import { sha256Hex } from '../../base/sha256-hex.ts';
+import { sha256Hex } from '../base/sha256-hex.ts';
 
 export const namedKinds = [
   'acl',

@@ -1,5 +1,5 @@
-import { UsageError } from '../usage-error.ts';
-import { splitWords } from '../words/split-words.ts';
+import { UsageError } from '../base/usage-error.ts';
+import { splitWords } from '../base/split-words.ts';
 import { ipv4SubnetForm, readIPv4Subnet } from './read-ipv4-subnet.ts';
 
 /** Maps LXD's flat keys to fields. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { translateDevice } from '../../../../src/cli/lxd/translate-device.ts';
+import { translateDevice } from '../../../src/lxd/translate-device.ts';
 
-describe('cli/lxd/translate-device', () => {
+describe('lxd/translate-device', () => {
   it('reads flags as LXD writes them', () => {
     assert.deepEqual(translateDevice({ type: 'disk', readonly: 'Yes', required: 'off' }, 'data'), {
       type: 'disk',

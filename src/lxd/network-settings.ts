@@ -1,7 +1,7 @@
-import type { Network } from '../../../api/generated/network.ts';
-import { list, networkKeys, readKey, setByPath } from '../../lxd/key-tables.ts';
-import { UsageError } from '../../usage-error.ts';
-import { nameKnown } from '../../words/name-known.ts';
+import type { Network } from '../api/generated/network.ts';
+import { list, networkKeys, readKey, setByPath } from './key-tables.ts';
+import { UsageError } from '../base/usage-error.ts';
+import { nameKnown } from '../base/name-known.ts';
 
 // Not for a preseed: that brings no ACLs, and a network that names a missing one passes nothing.
 const keys: typeof networkKeys.keys = { ...networkKeys.keys, 'security.acls': list('acls') };

@@ -1,6 +1,6 @@
-import type { InstanceSpec } from '../../api/generated/instance.ts';
-import type { Profile } from '../../api/generated/profile.ts';
-import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { InstanceSpec } from '../api/generated/instance.ts';
+import type { Profile } from '../api/generated/profile.ts';
+import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { instanceKeys, profileKeys, snapshotKeys, text } from './key-tables.ts';
 import type { LxdDevices, LxdInstance, LxdProfile, LxdVolume, Translation, Values } from './lxd-objects.ts';
 import { describe, translateConfig, type ConfigRules } from './translate-config.ts';
