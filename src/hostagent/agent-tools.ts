@@ -42,6 +42,23 @@ export async function commitDraft<T extends Reconcilable>(
   return commit(clusterApi, { resource, stored, draft, fieldManager }, signal);
 }
 
+/** Changes only these fields of the status. */
+export async function commitStatus<T extends Reconcilable>(
+  tools: Pick<AgentTools, 'clusterApi'>,
+  resource: Resource<T>,
+  stored: T,
+  changes: Partial<NonNullable<T['status']>>,
+  signal: AbortSignal,
+): Promise<T> {
+  return commitDraft(
+    tools,
+    resource,
+    stored,
+    { ...stored, status: { ...stored.status, ...changes } },
+    signal,
+  );
+}
+
 /** Writes one condition of ours into the draft. */
 export function say(
   draft: Reconcilable,

@@ -9,7 +9,7 @@ import { cephKeysSecret, cephName } from '../../api/storage/ceph.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { commitDraft, uidOf, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { commitStatus, uidOf, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import { findOwnIp } from '../member/find-own-ip.ts';
 import { createVersionReader } from '../member/program-versions.ts';
@@ -84,13 +84,7 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
     }
     const stored = members.get(memberName) ?? member;
     const told = isEnding && pass.report.message === undefined ? undefined : pass.report;
-    await commitDraft(
-      deps,
-      resource,
-      stored,
-      { ...stored, status: { ...stored.status, ceph: told } },
-      signal,
-    );
+    await commitStatus(deps, resource, stored, { ceph: told }, signal);
     return { recheckMs: lookEveryMs };
   };
 }

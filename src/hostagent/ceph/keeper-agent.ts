@@ -6,7 +6,7 @@ import { cephClusters as resource } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isThere } from '../../base/is-there.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { commitDraft, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { commitStatus, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import { askCeph, placeOf, type CephTools } from './ceph-tools.ts';
 import {
   chooseLayout,
@@ -52,7 +52,7 @@ export function createKeeperAgent(deps: KeeperDeps): Reconcile {
     const report = await look({ ...deps, isScrubDue }, cluster, signal);
     const stored = cephClusters.get(cephName);
     if (stored?.status?.keeper !== memberName) return undefined;
-    await commitDraft(deps, resource, stored, { ...stored, status: { ...stored.status, report } }, signal);
+    await commitStatus(deps, resource, stored, { report }, signal);
     const isAwaited = ({ metadata, status }: CephDisk): boolean =>
       metadata.deletionTimestamp !== undefined || status?.osd === undefined;
     const isBusy =

@@ -1,8 +1,14 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import { defaultNamespace } from '../../api/names.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 
 /** An instance's name on this host. Neither part can hold an underscore. */
 export function instanceHostName(namespace: string, name: string): string {
   return `${namespace}_${name}`;
+}
+
+export function hostNameOf({ metadata: { namespace = defaultNamespace, name } }: Instance): string {
+  return instanceHostName(namespace, name);
 }
 
 export function parseInstanceHostName(

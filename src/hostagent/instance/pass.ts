@@ -2,18 +2,20 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { InstanceObservation } from './driver.ts';
 import type { DiskRecord } from './instance-records.ts';
 import type { InstancePlan } from './plan.ts';
-import type { Resolution } from './spec/resolve-instance.ts';
+import type { Resolution, InstanceWorld } from './spec/resolve-instance.ts';
 
 /** One reconcile of an instance: the object as last written, and the facts gathered so far. */
 export interface Pass {
   stored: Instance;
   readonly hostName: string;
+  readonly world: InstanceWorld;
   resolution: Resolution;
   observed: InstanceObservation | undefined;
   plan: InstancePlan;
   /** See `findHold`. */
   readonly hold?: string | undefined;
   disk?: DiskRecord;
+  rootfs?: string;
   /** The progress of its disk's creation. */
   progress?: string;
   isDiskJustBegun?: boolean;

@@ -10,7 +10,7 @@ import type { InstanceParts, Resolution } from './spec/resolve-instance.ts';
 import type { Restart, RestartPolicy } from './start/restart-policy.ts';
 import { withoutTiedMemory } from './backend/memory-ties.ts';
 
-interface PlanDeps {
+export interface PlanDeps {
   readonly clock: Clock;
   readonly restarts: RestartPolicy;
 }

@@ -1,20 +1,24 @@
 import assert from 'node:assert/strict';
 import { uidOf } from '../agent-tools.ts';
-import { attachDevice, isTrouble } from '../device/attach-device.ts';
+import { attachDevice, isTrouble, type DeviceDrivers } from '../device/attach-device.ts';
 import type { Attachment, DeviceTrouble } from '../device/driver.ts';
-import { writeTemplates } from '../image/template/write-templates.ts';
-import { prepareSeed } from './cloud-init/prepare-seed.ts';
+import { writeTemplates, type TemplateDeps } from '../image/template/write-templates.ts';
+import { prepareSeed, type SeedDeps } from './cloud-init/prepare-seed.ts';
 import type { InstanceStep } from './driver.ts';
-import type { InstanceAgentDeps } from './instance-agent-deps.ts';
 import type { Pass } from './pass.ts';
 import type { PlannedStep } from './plan.ts';
 import { hasEndedByItself } from './plan-with-restarts.ts';
 import type { InstanceParts } from './spec/resolve-instance.ts';
-import { findStartObstacle } from './start/start-obstacle.ts';
+import type { BootOrder } from './start/boot-order.ts';
+import { findStartObstacle, type StartObstacleDeps } from './start/start-obstacle.ts';
+
+export type PrepareStepDeps = TemplateDeps &
+  SeedDeps &
+  StartObstacleDeps & { readonly bootOrder: BootOrder; readonly devices: DeviceDrivers };
 
 /** Makes ready what a step needs. Undefined when it has to wait, as the plan of the pass then says. */
 export async function prepareStep(
-  deps: InstanceAgentDeps,
+  deps: PrepareStepDeps,
   pass: Pass,
   planned: PlannedStep,
   signal: AbortSignal,
@@ -34,7 +38,7 @@ export async function prepareStep(
 }
 
 async function prepareStart(
-  deps: InstanceAgentDeps,
+  deps: PrepareStepDeps,
   pass: Pass,
   planned: Extract<PlannedStep, { action: 'start' }>,
   parts: InstanceParts,

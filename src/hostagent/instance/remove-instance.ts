@@ -8,13 +8,25 @@ import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, say, uidOf } from '../agent-tools.ts';
 import { isDiskFull } from '../exec/host-error.ts';
 import type { RemovalScope } from './disk/instance-disks.ts';
-import type { InstanceAgentDeps } from './instance-agent-deps.ts';
 import { rememberObject, type InstanceRecord, type InstanceRecords } from './instance-records.ts';
-import { instanceHostName, volumeName } from './names.ts';
+import type { Uses } from './instance-tools.ts';
+import { hostNameOf, volumeName } from './names.ts';
 import { planRemoval } from './plan.ts';
+import type { RestartPolicy } from './start/restart-policy.ts';
+import type { CommitReportDeps } from './status/commit-report.ts';
+import type { ReadyProbes } from './status/ready-probes.ts';
 import { ownsContainer } from './strays/owns-container.ts';
+import type { StrayList } from './strays/stray-list.ts';
 
-type RemoveDeps = Pick<InstanceAgentDeps, 'clock' | 'disks' | 'driver' | 'records'>;
+export type RemoveDeps = Uses<'clock' | 'disks' | 'driver' | 'records'>;
+
+export type RemoveDeletedDeps = RemoveDeps &
+  CommitReportDeps &
+  Uses<'events'> & {
+    readonly readyProbes: ReadyProbes;
+    readonly restarts: RestartPolicy;
+    readonly strays: StrayList;
+  };
 
 // It is going to be deleted: there is nothing that a clean shutdown would save.
 const deletionGraceMs = 0;
@@ -23,12 +35,12 @@ const diskRecheckMs = 200;
 
 /** An instance that is being deleted: the finalizer goes when nothing of it is left on this host. */
 export async function removeDeleted(
-  deps: InstanceAgentDeps,
+  deps: RemoveDeletedDeps,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
-  const { name, namespace = 'default', finalizers = [] } = stored.metadata;
-  const hostName = instanceHostName(namespace, name);
+  const { finalizers = [] } = stored.metadata;
+  const hostName = hostNameOf(stored);
   const uid = uidOf(stored);
   try {
     const record = await deps.records.get(volumeName(hostName, uid));
@@ -55,7 +67,7 @@ export async function removeDeleted(
 }
 
 async function reportFailure(
-  deps: InstanceAgentDeps,
+  deps: RemoveDeletedDeps,
   stored: Instance,
   problem: string,
   signal: AbortSignal,

@@ -2,10 +2,12 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { uidOf } from '../agent-tools.ts';
 import type { DeviceSpec, DeviceTrouble } from '../device/driver.ts';
 import type { InstanceStep } from './driver.ts';
-import type { InstanceAgentDeps } from './instance-agent-deps.ts';
+import type { Uses } from './instance-tools.ts';
 import type { Pass } from './pass.ts';
 import type { PlannedStep } from './plan.ts';
-import { prepareStep } from './prepare-step.ts';
+import { prepareStep, type PrepareStepDeps } from './prepare-step.ts';
+
+export type TakeStepsDeps = PrepareStepDeps & Uses<'disks'>;
 
 /** Of what runs. Each of them is of use without the others. */
 const changes: ReadonlySet<PlannedStep['action']> = new Set(['freeze', 'plug', 'thaw', 'unplug', 'update']);
@@ -14,7 +16,7 @@ const changes: ReadonlySet<PlannedStep['action']> = new Set(['freeze', 'plug', '
  * Takes the steps of the pass's plan. False when some had to be left out, which the pass then says; what failed is thrown. One
  * change that cannot be made holds up no other.
  */
-export async function takeSteps(deps: InstanceAgentDeps, pass: Pass, signal: AbortSignal): Promise<boolean> {
+export async function takeSteps(deps: TakeStepsDeps, pass: Pass, signal: AbortSignal): Promise<boolean> {
   const troubles: DeviceTrouble[] = [];
   const failures: unknown[] = [];
   const failedDevices = new Set<string>();
@@ -55,7 +57,7 @@ function listDisks({ hostName, resolution }: Pass, planned: PlannedStep): readon
 }
 
 async function take(
-  { bootOrder, driver, events }: InstanceAgentDeps,
+  { bootOrder, driver, events }: TakeStepsDeps,
   { observed, stored }: Pass,
   step: InstanceStep,
   signal: AbortSignal,
@@ -88,7 +90,7 @@ const messages = {
   unplug: 'no longer has device',
 } as const;
 
-function record(events: InstanceAgentDeps['events'], about: Instance, step: InstanceStep): void {
+function record(events: TakeStepsDeps['events'], about: Instance, step: InstanceStep): void {
   const { action } = step;
   if (action in reasons) {
     const known = action as keyof typeof reasons; // checked in the line above

@@ -2,9 +2,8 @@ import { isApiError } from '../../api/api-error.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
 import { findRunLease, isUnclaimed, runLeaseMs, type RunLease } from '../../api/healing/run-lease.ts';
-import { defaultNamespace } from '../../api/names.ts';
 import { commitDraft, type AgentTools } from '../agent-tools.ts';
-import { instanceHostName } from '../instance/names.ts';
+import { hostNameOf } from '../instance/names.ts';
 import type { Guard, GuardReport } from './guard.ts';
 
 export interface RunLeasesDeps extends Pick<AgentTools, 'clusterApi' | 'memberName'> {
@@ -92,8 +91,4 @@ async function describeHeld(
     if (isApiError(error, 'Conflict', 'Forbidden', 'NotFound')) return false;
     throw error;
   }
-}
-
-function hostNameOf({ metadata: { namespace = defaultNamespace, name } }: Instance): string {
-  return instanceHostName(namespace, name);
 }

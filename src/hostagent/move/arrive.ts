@@ -6,25 +6,39 @@ import { readLiveLimits } from '../../api/placement/live-move.ts';
 import { findKeptPool, listComingVolumes, type Move } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { commitDraft, uidOf } from '../agent-tools.ts';
+import { commitStatus, uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import { rootSizeOf } from '../instance/disk/root-size.ts';
-import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
 import {
   rememberObject,
   type DiskRecord,
   type FoundRecord,
   type InstanceRecord,
 } from '../instance/instance-records.ts';
-import { instanceHostName, volumeName } from '../instance/names.ts';
+import type { Uses, Watches } from '../instance/instance-tools.ts';
+import { hostNameOf, volumeName } from '../instance/names.ts';
 import { resolveInstance, type InstanceParts } from '../instance/spec/resolve-instance.ts';
-import { worldOf } from '../instance/spec/world-of.ts';
+import { worldOf, type WorldDeps } from '../instance/spec/world-of.ts';
 import { listInstanceIds } from '../instance/strays/list-instance-ids.ts';
+import type { StrayList } from '../instance/strays/stray-list.ts';
 import type { ReportProgress } from '../jobs.ts';
+import type { OpenRemoteSource } from '../transfer/remote-source.ts';
 import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
-import type { CopyPass } from './arrivals.ts';
-import { dropEarlierMachine, receiveLive } from './receive-live.ts';
-import { claimSpare, removeCopy } from './spare-disk.ts';
+import type { VolumeCopies } from '../volume/volume-copies.ts';
+import type { CopyPass, Arrivals } from './arrivals.ts';
+import { dropEarlierMachine, receiveLive, type ReceiveLiveDeps } from './receive-live.ts';
+import { claimSpare, removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
+
+export type ArriveDeps = ReceiveLiveDeps &
+  RemoveCopyDeps &
+  WorldDeps &
+  Uses<'events' | 'wake'> &
+  Watches<'instances'> & {
+    readonly arrivals: Arrivals;
+    readonly openRemoteSource: OpenRemoteSource;
+    readonly strays: StrayList;
+    readonly volumeCopies: Pick<VolumeCopies, 'receive'>;
+  };
 
 const progressRecheckMs = 1_000;
 
@@ -37,7 +51,7 @@ interface Arriving {
 
 /** The target's part of a move: fetches the disk of an instance that is still another member's, and says how far that is. */
 export async function arrive(
-  deps: InstanceAgentDeps,
+  deps: ArriveDeps,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
@@ -55,24 +69,17 @@ export async function arrive(
     done: { ...move, phase: pass.isLast ? 'Copied' : 'Stopping', message: undefined },
     failed: { ...move, phase: 'Failed', message: failure },
   };
-  await commitDraft(
-    deps,
-    resource,
-    stored,
-    { ...stored, status: { ...stored.status, move: next[kind] } },
-    signal,
-  );
+  await commitStatus(deps, resource, stored, { move: next[kind] }, signal);
   if (kind === 'failed') events.record(stored, 'Warning', 'MoveFailed', `cannot move to ${failure}`);
   return kind === 'working' ? { recheckMs: progressRecheckMs } : undefined;
 }
 
 function describePass(
-  deps: InstanceAgentDeps,
+  deps: ArriveDeps,
   stored: Instance,
   { from = '', attempt = '', phase = 'Pending' }: Move,
 ): CopyPass {
-  const { name, namespace = 'default' } = stored.metadata;
-  const hostName = instanceHostName(namespace, name);
+  const hostName = hostNameOf(stored);
   const isLast = phase === 'Finishing';
   const isShared = findKeptPool(stored) !== undefined;
   return {
@@ -93,7 +100,7 @@ function describePass(
 
 /** Its root disk stays in its shared pool, and is not touched here before the hand-over. */
 async function makeWay(
-  deps: InstanceAgentDeps,
+  deps: ArriveDeps,
   arriving: Arriving,
   report: ReportProgress,
   signal: AbortSignal,
@@ -105,7 +112,7 @@ async function makeWay(
 }
 
 async function copy(
-  deps: InstanceAgentDeps,
+  deps: ArriveDeps,
   arriving: Arriving,
   report: ReportProgress,
   signal: AbortSignal,
@@ -158,7 +165,7 @@ async function copy(
 }
 
 /** What would keep it from starting here is better found before it is stopped there. */
-function requireParts(deps: InstanceAgentDeps, stored: Instance): InstanceParts {
+function requireParts(deps: ArriveDeps, stored: Instance): InstanceParts {
   const comingVolumes = listComingVolumes(stored.status?.move);
   const resolution = resolveInstance(stored, { ...worldOf(deps, stored.metadata), comingVolumes });
   if (resolution.kind === 'blocked') throw new HostError('Unavailable', resolution.message);
@@ -188,7 +195,7 @@ function isBegunIn(pool: string, record: FoundRecord | undefined): boolean {
 
 /** Nothing is overwritten that is not known to be a spare copy. */
 async function ensureSpace(
-  deps: InstanceAgentDeps,
+  deps: ArriveDeps,
   { stored, hostName }: Arriving,
   signal: AbortSignal,
 ): Promise<void> {

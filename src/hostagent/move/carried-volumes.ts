@@ -3,15 +3,15 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { isHandedOver, listComingVolumes } from '../../api/placement/move.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { HostError } from '../exec/host-error.ts';
-import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
+import type { Uses, Watches } from '../instance/instance-tools.ts';
 import { resolveInstance } from '../instance/spec/resolve-instance.ts';
-import { worldOf } from '../instance/spec/world-of.ts';
+import { worldOf, type WorldDeps } from '../instance/spec/world-of.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
 
 /** On the source, with the instance stopped: whether nothing changes its volumes any more, nor can begin to. */
 export async function areVolumesStill(
-  { disks, driver, informers }: InstanceAgentDeps,
+  { disks, driver, informers }: Uses<'disks' | 'driver'> & Watches<'volumes'>,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -26,7 +26,7 @@ export async function areVolumesStill(
 }
 
 /** On the target: volumes are handed over a moment after their instance, which is no trouble to report. */
-export function awaitsVolumes(deps: InstanceAgentDeps, stored: Instance): boolean {
+export function awaitsVolumes(deps: WorldDeps, stored: Instance): boolean {
   const move = stored.status?.move;
   const isOnItsWay = (name: string): boolean => {
     const volume = deps.informers.volumes.get(keyBeside(stored, name));

@@ -3,8 +3,10 @@ import { formatKey } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
 import { killFor } from '../instance/disk/restore-disk.ts';
-import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
-import { instanceHostName, volumeName } from '../instance/names.ts';
+import type { Uses, Watches } from '../instance/instance-tools.ts';
+import { hostNameOf, volumeName } from '../instance/names.ts';
+
+export type GiveBackDeps = Uses<'disks' | 'driver' | 'events' | 'records' | 'wake'> & Watches<'instances'>;
 
 const underWay: WorkResult = { recheckMs: 500 };
 
@@ -13,17 +15,16 @@ const underWay: WorkResult = { recheckMs: 500 };
  * Undefined when nothing that the heir has is another's.
  */
 export async function giveBack(
-  deps: InstanceAgentDeps,
+  deps: GiveBackDeps,
   heir: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { disks, records } = deps;
-  const { name, namespace = 'default' } = heir.metadata;
   const former = findFormer(deps, heir);
   if (former === undefined) return undefined;
-  const hostName = instanceHostName(namespace, name);
+  const hostName = hostNameOf(heir);
   const volume = volumeName(hostName, uidOf(heir));
-  const to = volumeName(instanceHostName(namespace, former.metadata.name), uidOf(former));
+  const to = volumeName(hostNameOf(former), uidOf(former));
   if (disks.isBusy(to)) return underWay;
   // The heir gets its record before anything is renamed, and loses it when everything is back.
   const record = await records.get(volume);
@@ -37,7 +38,7 @@ export async function giveBack(
   return underWay;
 }
 
-function findFormer({ informers }: InstanceAgentDeps, heir: Instance): Instance | undefined {
+function findFormer({ informers }: GiveBackDeps, heir: Instance): Instance | undefined {
   const former = informers.instances.get(
     formatKey({ ...heir.metadata, name: heir.status?.renamedFrom ?? '' }),
   );

@@ -2,16 +2,15 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { commitDraft } from '../agent-tools.ts';
-import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
-import { lookAfterUnknown } from '../instance/strays/look-after-strays.ts';
+import { commitStatus } from '../agent-tools.ts';
+import { lookAfterUnknown, type StrayDeps } from '../instance/strays/look-after-strays.ts';
 
 /**
  * The source's part after the hand-over. Its copy is kept until the end of the move, which brings the key back. A deletion
  * waits until the source ends the move: of an object that was gone it could not tell whether it was deleted or lost.
  */
 export async function leave(
-  deps: InstanceAgentDeps,
+  deps: StrayDeps,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
@@ -20,12 +19,6 @@ export async function leave(
   // This writes down that the copy may go, however long that takes.
   const result = await lookAfterUnknown(deps, { namespace, name }, signal);
   if (isHandedOver(stored.status?.move))
-    await commitDraft(
-      deps,
-      instances,
-      stored,
-      { ...stored, status: { ...stored.status, move: undefined } },
-      signal,
-    );
+    await commitStatus(deps, instances, stored, { move: undefined }, signal);
   return result;
 }

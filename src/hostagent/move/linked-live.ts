@@ -2,7 +2,12 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { deviceId } from '../../api/instance/device-names.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import { findLiveReport, type LiveReport, type LiveRequest } from '../../api/link/live-transfer.ts';
+import {
+  findLiveReport,
+  findLiveRequest,
+  type LiveReport,
+  type LiveRequest,
+} from '../../api/link/live-transfer.ts';
 import { isHeld } from '../../api/placement/evacuation.ts';
 import { readLiveLimits } from '../../api/placement/live-move.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -10,31 +15,50 @@ import { briefLine } from '../../base/plain-line.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
-import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
-import { instanceHostName, volumeName } from '../instance/names.ts';
+import type { Uses } from '../instance/instance-tools.ts';
+import { hostNameOf, volumeName } from '../instance/names.ts';
 import {
   resolveInstance,
   type InstanceParts,
   type InstanceWorld,
 } from '../instance/spec/resolve-instance.ts';
-import { detachRemovedNics } from '../instance/spec/removed-nics.ts';
+import { detachRemovedNics, type DetachNicsDeps } from '../instance/spec/removed-nics.ts';
 import { worldOf } from '../instance/spec/world-of.ts';
-import { commitReport } from '../instance/status/commit-report.ts';
+import { commitReport, type CommitReportDeps } from '../instance/status/commit-report.ts';
 import type { ReportProgress } from '../jobs.ts';
+import type { OpenLinkedSource } from '../transfer/remote-source.ts';
+import type { Arrivals } from './arrivals.ts';
 import { evaluateOffer, type Offer } from './evaluate-offer.ts';
-import { dropEarlierMachine, receiveLive } from './receive-live.ts';
+import { dropEarlierMachine, receiveLive, type ReceiveLiveDeps } from './receive-live.ts';
+
+export type LinkedLiveDeps = CommitReportDeps &
+  DetachNicsDeps &
+  ReceiveLiveDeps &
+  Uses<'records' | 'wake'> & { readonly arrivals: Arrivals; readonly openLinkedSource: OpenLinkedSource };
 
 type Said = Omit<LiveReport, 'run'>;
 
 const recheckMs = 500;
 const longestMessage = 1_000;
 
+/** Does this member's part of a live move between clusters. Returns undefined if the instance can be reconciled as usual. */
+export async function moveLiveOverLink(
+  deps: LinkedLiveDeps,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const request = findLiveRequest(stored);
+  return (
+    request && (request.step === 'Receive' ? receiveFromLink : sendToLink)(deps, stored, request, signal)
+  );
+}
+
 /**
  * The source of a live move to another cluster. Its copy runs only after `Ended`, and that is said only of a machine that was ended
  * before it ran again. So this host may let it go on at any time, and asks nobody. Undefined when it is like any held instance.
  */
-export async function sendToLink(
-  deps: InstanceAgentDeps,
+async function sendToLink(
+  deps: LinkedLiveDeps,
   stored: Instance,
   { step }: LiveRequest,
   signal: AbortSignal,
@@ -50,7 +74,7 @@ export async function sendToLink(
 }
 
 async function reconcileOffer(
-  deps: InstanceAgentDeps,
+  deps: LinkedLiveDeps,
   stored: Instance,
   said: Pick<Offer, 'state' | 'step'>,
   signal: AbortSignal,
@@ -81,13 +105,13 @@ function describeOffer(stored: Instance, { getProfile }: InstanceWorld): Said {
   return { state: 'Offered', bandwidth, maxPauseMilliseconds };
 }
 
-async function thaw({ driver }: InstanceAgentDeps, stored: Instance, signal: AbortSignal): Promise<void> {
+async function thaw({ driver }: LinkedLiveDeps, stored: Instance, signal: AbortSignal): Promise<void> {
   if (stored.spec.frozen !== true) await driver.apply({ action: 'thaw', name: hostNameOf(stored) }, signal);
 }
 
 /** The target: fetches the machine once, and keeps it frozen until its hold is taken away. */
-export async function receiveFromLink(
-  deps: InstanceAgentDeps,
+async function receiveFromLink(
+  deps: LinkedLiveDeps,
   stored: Instance,
   desired: LiveRequest,
   signal: AbortSignal,
@@ -115,7 +139,7 @@ export async function receiveFromLink(
 }
 
 async function fetchMachine(
-  deps: InstanceAgentDeps,
+  deps: LinkedLiveDeps,
   {
     stored,
     desired,
@@ -145,7 +169,7 @@ async function fetchMachine(
 
 /** The cache may be older than an earlier musterd's word, on which the original has been ended. */
 async function requireExpected(
-  { clusterApi }: InstanceAgentDeps,
+  { clusterApi }: LinkedLiveDeps,
   { metadata, spec }: Instance,
   signal: AbortSignal,
 ): Promise<void> {
@@ -160,7 +184,7 @@ async function requireExpected(
 }
 
 async function requireOwnDisk(
-  { disks, records }: InstanceAgentDeps,
+  { disks, records }: LinkedLiveDeps,
   volume: string,
   parts: InstanceParts,
 ): Promise<void> {
@@ -173,16 +197,12 @@ async function requireOwnDisk(
     );
 }
 
-function hostNameOf({ metadata: { name, namespace = 'default' } }: Instance): string {
-  return instanceHostName(namespace, name);
-}
-
 function fail(message: string): Said {
   return { state: 'Failed', message };
 }
 
 async function report(
-  deps: InstanceAgentDeps,
+  deps: LinkedLiveDeps,
   stored: Instance,
   said: Said,
   signal: AbortSignal,

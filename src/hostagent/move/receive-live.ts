@@ -2,10 +2,15 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { HostError } from '../exec/host-error.ts';
 import { rootSizeOf } from '../instance/disk/root-size.ts';
 import type { LiveSource } from '../instance/driver.ts';
-import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
+import type { Uses } from '../instance/instance-tools.ts';
 import { buildSpec } from '../instance/plan-with-restarts.ts';
 import type { InstanceParts } from '../instance/spec/resolve-instance.ts';
+import type { FindHeirObstacle } from '../instance/start/heirs.ts';
 import { askNamespace } from '../instance/start/start-obstacle.ts';
+
+export type ReceiveLiveDeps = Uses<'clock' | 'clusterApi' | 'disks' | 'driver'> & {
+  readonly findHeirObstacle: FindHeirObstacle;
+};
 
 const volumeRecheckMs = 100;
 
@@ -18,7 +23,7 @@ interface Arriving {
 
 /** Ends with the machine frozen here and at its source. The member that the API names afterwards thaws its own, as any pass would. */
 export async function receiveLive(
-  deps: InstanceAgentDeps,
+  deps: ReceiveLiveDeps,
   arriving: Arriving,
   source: LiveSource,
   signal: AbortSignal,
@@ -40,7 +45,7 @@ export async function receiveLive(
 
 /** What an earlier try has received is older than what the source is by now, and must never be thawed. */
 export async function dropEarlierMachine(
-  { driver }: InstanceAgentDeps,
+  { driver }: ReceiveLiveDeps,
   name: string,
   signal: AbortSignal,
 ): Promise<void> {
@@ -50,7 +55,7 @@ export async function dropEarlierMachine(
 }
 
 async function makeVolume(
-  { clock, disks }: InstanceAgentDeps,
+  { clock, disks }: ReceiveLiveDeps,
   { parts, volume }: Arriving,
   signal: AbortSignal,
 ): Promise<string> {

@@ -4,10 +4,9 @@ import { isHealedSince } from '../../api/healing/run-lease.ts';
 import { isHeldStill } from '../../api/placement/move.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
-import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
 import type { DiskRecord } from '../instance/instance-records.ts';
 import { instanceHostName, volumeName } from '../instance/names.ts';
-import { removeCopy } from './spare-disk.ts';
+import { removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
 
 const cacheRecheckMs = 500;
 
@@ -16,7 +15,7 @@ const cacheRecheckMs = 500;
  * may be older than the move, so the API itself has to agree. Undefined when the instance can go on.
  */
 export async function settleCopy(
-  deps: InstanceAgentDeps,
+  deps: RemoveCopyDeps,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
@@ -42,7 +41,7 @@ export async function settleCopy(
 
 /** A volume that has its name at the hand-over is whole, also where a power failure has cost the record its last change. */
 async function findWhole(
-  { disks }: InstanceAgentDeps,
+  { disks }: RemoveCopyDeps,
   { status }: Instance,
   volume: string,
   disk: DiskRecord | undefined,

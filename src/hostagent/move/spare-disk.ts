@@ -1,18 +1,20 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { commitDraft, uidOf } from '../agent-tools.ts';
+import { commitStatus, uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
-import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
+import type { Uses } from '../instance/instance-tools.ts';
 import { volumeName } from '../instance/names.ts';
-import { removeForGood } from '../instance/remove-instance.ts';
+import { removeForGood, type RemoveDeps } from '../instance/remove-instance.ts';
+
+export type RemoveCopyDeps = RemoveDeps & Uses<'clusterApi' | 'memberName'>;
 
 const removalRecheckMs = 500;
 
 /** Before the first byte goes into a shared pool, and after the record by which this member will give the claim up. */
 export async function claimSpare(
-  deps: InstanceAgentDeps,
+  deps: Uses<'clusterApi' | 'memberName'>,
   stored: Instance,
   pool: string,
   signal: AbortSignal,
@@ -26,7 +28,7 @@ export async function claimSpare(
 
 /** As `removeForGood`. A disk in a shared pool is deleted, too, if the API itself calls it this member's spare. */
 export async function removeCopy(
-  deps: InstanceAgentDeps,
+  deps: RemoveCopyDeps,
   hostName: string,
   record: InstanceRecord,
   signal: AbortSignal,
@@ -47,7 +49,7 @@ export async function removeCopy(
 }
 
 async function findOwnerOfSpare(
-  { clusterApi, disks, memberName }: InstanceAgentDeps,
+  { clusterApi, disks, memberName }: RemoveCopyDeps,
   { disk, move, object, uid }: InstanceRecord,
   signal: AbortSignal,
 ): Promise<Instance | undefined> {
@@ -61,16 +63,10 @@ async function findOwnerOfSpare(
 }
 
 async function reportSpare(
-  deps: InstanceAgentDeps,
+  deps: Uses<'clusterApi'>,
   current: Instance,
   spareDisk: InstanceStatus['spareDisk'],
   signal: AbortSignal,
 ): Promise<void> {
-  await commitDraft(
-    deps,
-    instances,
-    current,
-    { ...current, status: { ...current.status, spareDisk } },
-    signal,
-  );
+  await commitStatus(deps, instances, current, { spareDisk }, signal);
 }

@@ -6,18 +6,24 @@ import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { say, uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
-import { commitReport } from '../instance/status/commit-report.ts';
-import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
+import type { Uses, Watches } from '../instance/instance-tools.ts';
+import type { BootOrder } from '../instance/start/boot-order.ts';
+import { commitReport, type CommitReportDeps } from '../instance/status/commit-report.ts';
 import { rememberObject, type DiskRecord, type InstanceRecord } from '../instance/instance-records.ts';
-import { instanceHostName, volumeName } from '../instance/names.ts';
+import { hostNameOf, instanceHostName, volumeName } from '../instance/names.ts';
 import { ownsContainer } from '../instance/strays/owns-container.ts';
 import { planEnd } from '../instance/plan.ts';
 import { stopGraceOf } from '../instance/plan-with-restarts.ts';
 import { resolveInstance } from '../instance/spec/resolve-instance.ts';
 import { describeCarriedOut } from '../instance/status/describe-carried-out.ts';
-import { detachRemovedNics } from '../instance/spec/removed-nics.ts';
+import { detachRemovedNics, type DetachNicsDeps } from '../instance/spec/removed-nics.ts';
 import { worldOf } from '../instance/spec/world-of.ts';
 import { areVolumesStill } from './carried-volumes.ts';
+
+export type HandoverDeps = CommitReportDeps &
+  DetachNicsDeps &
+  Uses<'clock' | 'disks' | 'records' | 'wake'> &
+  Watches<'instances'> & { readonly bootOrder: BootOrder };
 
 const recheckMs = 500;
 const stopped: InstanceStatus = {
@@ -40,12 +46,11 @@ interface Progress extends WorkResult {
 
 /** Stops an instance whose disk goes to another member or to another instance, and then lets the disk go. */
 export async function stopForHandover(
-  deps: InstanceAgentDeps,
+  deps: HandoverDeps,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult> {
-  const { name, namespace = 'default' } = stored.metadata;
-  const hostName = instanceHostName(namespace, name);
+  const hostName = hostNameOf(stored);
   const held = { stored, hostName, volume: volumeName(hostName, uidOf(stored)) };
   // Others must not wait for its start.
   deps.bootOrder.note(uidOf(stored), false);
@@ -61,7 +66,7 @@ export async function stopForHandover(
   return result;
 }
 
-async function advance(deps: InstanceAgentDeps, held: Held, signal: AbortSignal): Promise<Progress> {
+async function advance(deps: HandoverDeps, held: Held, signal: AbortSignal): Promise<Progress> {
   const move = held.stored.status?.move;
   if (move?.live === true) return letRun(deps, held, move, signal);
   const waitMs = await stop(deps, held, signal);
@@ -75,12 +80,7 @@ async function advance(deps: InstanceAgentDeps, held: Held, signal: AbortSignal)
 }
 
 /** The target fetches a running machine, which pauses by itself at the end. Held still, it is not thawed here. */
-async function letRun(
-  deps: InstanceAgentDeps,
-  held: Held,
-  move: Move,
-  signal: AbortSignal,
-): Promise<Progress> {
+async function letRun(deps: HandoverDeps, held: Held, move: Move, signal: AbortSignal): Promise<Progress> {
   // The store takes either this failure or the hand-over, never both.
   if (held.stored.status?.state === 'Running' && deps.driver.memory?.isOverdue(held.hostName) === true)
     throw new HostError('Unavailable', 'it was not handed over within migration.maxPauseMilliseconds');
@@ -92,7 +92,7 @@ async function letRun(
 
 /** Undefined once it does not run; else when to look again. */
 async function stop(
-  deps: InstanceAgentDeps,
+  deps: HandoverDeps,
   { stored, hostName, volume }: Held,
   signal: AbortSignal,
 ): Promise<number | undefined> {
@@ -115,7 +115,7 @@ async function stop(
 
 /** Written down before it is said: from then on the target may start the instance, whatever becomes of this process. */
 async function release(
-  deps: InstanceAgentDeps,
+  deps: HandoverDeps,
   held: Held,
   move: Move,
   signal: AbortSignal,
@@ -134,11 +134,7 @@ async function release(
 }
 
 /** Gives the disk the name of the instance that takes it over, which finds it as if it had just been made. */
-async function renameRootVolume(
-  deps: InstanceAgentDeps,
-  held: Held,
-  signal: AbortSignal,
-): Promise<WorkResult> {
+async function renameRootVolume(deps: HandoverDeps, held: Held, signal: AbortSignal): Promise<WorkResult> {
   const { disks, informers, records } = deps;
   const { stored, volume } = held;
   const { namespace = 'default' } = stored.metadata;
@@ -162,7 +158,7 @@ async function renameRootVolume(
 }
 
 async function requireRecord(
-  { records }: InstanceAgentDeps,
+  { records }: HandoverDeps,
   { volume }: Held,
 ): Promise<InstanceRecord & { readonly disk: DiskRecord }> {
   const record = await records.get(volume);
@@ -171,7 +167,7 @@ async function requireRecord(
 }
 
 async function report(
-  deps: InstanceAgentDeps,
+  deps: HandoverDeps,
   stored: Instance,
   changes: InstanceStatus,
   signal: AbortSignal,

@@ -8,13 +8,14 @@ import { say, uidOf } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { isRebuildDue } from '../instance/disk/rebuild-disk.ts';
 import { findRestore } from '../instance/disk/restore-disk.ts';
-import type { InstanceAgentDeps } from '../instance/instance-agent-deps.ts';
 import { rememberObject, type InstanceRecord } from '../instance/instance-records.ts';
-import { instanceHostName, volumeName } from '../instance/names.ts';
-import { commitReport } from '../instance/status/commit-report.ts';
+import { hostNameOf, volumeName } from '../instance/names.ts';
+import { commitReport, type CommitReportDeps } from '../instance/status/commit-report.ts';
 import { promoteCopy } from '../standby/promote-copy.ts';
 import { claimVolume } from '../storage/shared/claim-volume.ts';
-import { removeCopy } from './spare-disk.ts';
+import { removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
+
+export type TakeUpDeps = CommitReportDeps & RemoveCopyDeps;
 
 const soon: WorkResult = { recheckMs: 500 };
 
@@ -29,15 +30,14 @@ interface Given {
  * can go on.
  */
 export async function takeUpDisk(
-  deps: InstanceAgentDeps,
+  deps: TakeUpDeps,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const pool = findPool(stored);
   if (pool === undefined) return undefined;
-  const { name, namespace = 'default' } = stored.metadata;
   try {
-    return await takeUp(deps, { stored, pool, hostName: instanceHostName(namespace, name) }, signal);
+    return await takeUp(deps, { stored, pool, hostName: hostNameOf(stored) }, signal);
   } catch (error) {
     if (isHostError(error) && !signal.aborted)
       await reportFailure(deps, stored, describeError(error), signal);
@@ -51,11 +51,7 @@ function findPool(stored: Instance): string | undefined {
   return isFromCopy && stored.metadata.deletionTimestamp === undefined ? standby?.pool : sharedPool;
 }
 
-async function takeUp(
-  deps: InstanceAgentDeps,
-  given: Given,
-  signal: AbortSignal,
-): Promise<WorkResult | undefined> {
+async function takeUp(deps: TakeUpDeps, given: Given, signal: AbortSignal): Promise<WorkResult | undefined> {
   const { stored, hostName, pool } = given;
   const volume = volumeName(hostName, uidOf(stored));
   const found = await deps.records.get(volume);
@@ -72,7 +68,7 @@ async function takeUp(
 }
 
 async function obtain(
-  deps: InstanceAgentDeps,
+  deps: TakeUpDeps,
   { stored, hostName, pool }: Given,
   volume: string,
   signal: AbortSignal,
@@ -96,7 +92,7 @@ function isErasureDue({ disk }: InstanceRecord, stored: Instance): boolean {
 
 /** A member that is cut off from the cluster may still reach the pool, and its cache does not hear of a healing. */
 async function isStillOwn(
-  { clusterApi, memberName }: InstanceAgentDeps,
+  { clusterApi, memberName }: TakeUpDeps,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -108,7 +104,7 @@ async function isStillOwn(
 
 /** Such as a mount that was taken over since, or what a move had copied when its source failed. */
 async function dropEarlierStay(
-  deps: InstanceAgentDeps,
+  deps: TakeUpDeps,
   { stored, hostName }: Given,
   record: InstanceRecord,
   signal: AbortSignal,
@@ -120,7 +116,7 @@ async function dropEarlierStay(
 }
 
 async function reportFailure(
-  deps: InstanceAgentDeps,
+  deps: TakeUpDeps,
   stored: Instance,
   message: string,
   signal: AbortSignal,

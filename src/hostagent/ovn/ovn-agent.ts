@@ -9,7 +9,7 @@ import { parentOn } from '../../api/network/parent-network.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { commitDraft, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { commitStatus, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import { networkInterfaceName } from '../network/names.ts';
 import { findOwnIp } from '../member/find-own-ip.ts';
 import { ensureOwnKey, ensureTlsFiles, type TlsFiles } from './credentials.ts';
@@ -155,5 +155,5 @@ async function notify(
   const known = stored.status?.ovn;
   const certificate = known?.publicKey === report?.publicKey ? known?.certificate : undefined;
   const ovn = report && { ...report, certificate };
-  await commitDraft(deps, resource, stored, { ...stored, status: { ...stored.status, ovn } }, signal);
+  await commitStatus(deps, resource, stored, { ovn }, signal);
 }

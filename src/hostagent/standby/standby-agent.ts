@@ -6,7 +6,7 @@ import { keyOf, parseKey } from '../../api/resource.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { commitDraft, type Reconcile } from '../agent-tools.ts';
+import { commitStatus, type Reconcile } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import { instanceHostName, ownerOfVolume } from '../instance/names.ts';
 import type { Arrivals } from '../move/arrivals.ts';
@@ -105,13 +105,7 @@ async function refresh(
     kind === 'done'
       ? { member: memberName, pool, copy: round }
       : { ...standby, message: `member ${memberName}: ${message}` };
-  await commitDraft(
-    deps,
-    instances,
-    stored,
-    { ...stored, status: { ...stored.status, standby: told } },
-    signal,
-  );
+  await commitStatus(deps, instances, stored, { standby: told }, signal);
   if (kind === 'done') return undefined;
   await fetches.drop(key);
   return { recheckMs: retryMs };

@@ -6,9 +6,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
 import { createInstanceDisks } from '../../../src/hostagent/instance/disk/instance-disks.ts';
-import type { InstanceAgentDeps } from '../../../src/hostagent/instance/instance-agent-deps.ts';
 import type { Pass } from '../../../src/hostagent/instance/pass.ts';
-import { takeSteps } from '../../../src/hostagent/instance/take-steps.ts';
+import { takeSteps, type TakeStepsDeps } from '../../../src/hostagent/instance/take-steps.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
 import { locateSnapshot } from '../../../src/hostagent/snapshot/locate-snapshot.ts';
@@ -106,7 +105,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       volumeRecords: { get: () => record },
       bootOrder: { waitMs: () => 0, note: ignore },
       devices: { disk: { attach: () => [] } },
-    } as unknown as InstanceAgentDeps & RestoreVolumeDeps & SnapshotAgentDeps; // likewise
+    } as unknown as TakeStepsDeps & RestoreVolumeDeps & SnapshotAgentDeps; // likewise
     const id = locateSnapshot(snapshot)?.volume ?? '';
     return {
       ...{ clock, jobs, starting, told, work },

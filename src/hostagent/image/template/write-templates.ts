@@ -11,11 +11,15 @@ import { isJsonObject } from '../../../base/json-object.ts';
 import { uidOf } from '../../agent-tools.ts';
 import type { DeviceTrouble } from '../../device/driver.ts';
 import { DiskWriteError, openDisk, type ContainerDisk } from '../../instance/disk/open-disk.ts';
-import type { InstanceAgentDeps } from '../../instance/instance-agent-deps.ts';
+import type { Uses, Watches } from '../../instance/instance-tools.ts';
 import type { Pass } from '../../instance/pass.ts';
 import type { ImageTemplate } from '../image-metadata.ts';
+import type { KeptTemplates } from './kept-templates.ts';
 import { TemplateError, type TemplateValue, type Variables } from './parse-expression.ts';
 import { renderTemplate } from './render-template.ts';
+
+export type TemplateDeps = Uses<'clock' | 'driver' | 'events'> &
+  Watches<'images' | 'profiles'> & { readonly templates: Pick<KeptTemplates, 'find'> };
 
 /** Holds the uid of the instance that the templates were written for. On the disk, it follows every copy, move and restore. */
 const markPath = '/var/lib/muster/instance-id';
@@ -26,7 +30,7 @@ const longestWritingMs = 60_000;
  * Warning and no reason to stay down: the instance has to run to be repaired.
  */
 export async function writeTemplates(
-  { clock, driver, events, informers, templates }: InstanceAgentDeps,
+  { clock, driver, events, informers, templates }: TemplateDeps,
   { stored, hostName, disk: record }: Pass,
   signal: AbortSignal,
 ): Promise<DeviceTrouble | undefined> {
@@ -69,7 +73,7 @@ export async function writeTemplates(
 
 /** Undefined while they are on their way. */
 async function findPresent(
-  templates: InstanceAgentDeps['templates'],
+  templates: TemplateDeps['templates'],
   origin: Image | undefined,
 ): Promise<readonly ImageTemplate[] | undefined> {
   return origin?.status?.templates === undefined ? [] : templates.find(origin.status.digest);

@@ -4,13 +4,13 @@ import { HostError } from '../../exec/host-error.ts';
 import { buildCloudSeed, seedDirectory } from '../backend/build-cloud-seed.ts';
 import { DiskWriteError, openDisk, type ContainerDisk } from '../disk/open-disk.ts';
 import type { CloudSeed } from '../driver.ts';
-import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
 import { rememberObject } from '../instance-records.ts';
+import type { Uses } from '../instance-tools.ts';
 import type { Pass } from '../pass.ts';
 import type { InstanceParts } from '../spec/resolve-instance.ts';
 import { buildNetworkConfig, planSeed, seedFileNames } from './plan-seed.ts';
 
-type SeedDeps = Pick<InstanceAgentDeps, 'clock' | 'driver' | 'events' | 'records'>;
+export type SeedDeps = Uses<'clock' | 'driver' | 'events' | 'records'>;
 
 /**
  * Holds the instance ID of the seed, and so says that the container gets one without `spec.cloudInit`. Disks from before

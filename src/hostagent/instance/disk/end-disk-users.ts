@@ -2,7 +2,7 @@ import { formatKey } from '../../../api/resource.ts';
 import type { AgentTools } from '../../agent-tools.ts';
 import { listVolumeUsers } from '../../volume/volume-users.ts';
 import type { InstanceDriver } from '../driver.ts';
-import type { InstanceInformers } from '../instance-agent-deps.ts';
+import type { InstanceInformers } from '../instance-tools.ts';
 import { parseInstanceHostName } from '../names.ts';
 
 interface EndDiskUsersDeps extends Pick<AgentTools, 'events'>, Pick<InstanceInformers, 'instances'> {

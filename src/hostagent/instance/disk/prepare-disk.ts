@@ -11,7 +11,7 @@ import { describeError } from '../../../base/describe-error.ts';
 import { uidOf } from '../../agent-tools.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { fewestIds, mostIds } from '../../id-map.ts';
-import type { InstanceInformers } from '../instance-agent-deps.ts';
+import type { InstanceInformers } from '../instance-tools.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../../snapshot/find-snapshot-origin.ts';
 import { making, type DiskOrigin, type InstanceDisks } from './instance-disks.ts';
 import {

@@ -1,20 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
 import type { Pass } from '../pass.ts';
-import { takeSteps } from '../take-steps.ts';
-import { listSoundDevices, type InstanceWorld } from './resolve-instance.ts';
+import { takeSteps, type TakeStepsDeps } from '../take-steps.ts';
+import { listSoundDevices } from './resolve-instance.ts';
 
 /**
  * An instance whose spec cannot be carried out keeps the devices that it has. Its network follows the spec all the same, and
  * lends an address that was given up to a neighbour. So nat that is not asked for any more ends before anything can fail.
  */
-export async function endStaleNat(
-  deps: InstanceAgentDeps,
-  pass: Pass,
-  world: InstanceWorld,
-  signal: AbortSignal,
-): Promise<void> {
-  const { hostName: name, observed, stored } = pass;
+export async function endStaleNat(deps: TakeStepsDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+  const { hostName: name, observed, stored, world } = pass;
   const { runsWith, state } = observed ?? {};
   if (state !== 'Running' || runsWith === undefined) return;
   const proxies = runsWith.devices.filter((device) => 'natRules' in device);

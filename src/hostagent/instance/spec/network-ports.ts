@@ -11,7 +11,7 @@ import { buildNetworkHost } from '../../device/nic.ts';
 import { withPort } from '../../device/with-port.ts';
 import type { NetworkHost } from '../../network/driver.ts';
 import type { InstanceDriver } from '../driver.ts';
-import type { InstanceInformers } from '../instance-agent-deps.ts';
+import type { InstanceInformers } from '../instance-tools.ts';
 import type { StrayList } from '../strays/stray-list.ts';
 
 /** What DHCP and DNS of a network have to know of the instances on this host, strays that run included. */

@@ -11,9 +11,11 @@ import { buildNetworkHost } from '../../device/nic.ts';
 import { withPort } from '../../device/with-port.ts';
 import { networkInterfaceName, networkLabel } from '../../network/names.ts';
 import type { InstanceObservation, InstanceStep } from '../driver.ts';
-import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
+import type { Uses } from '../instance-tools.ts';
 import type { InstanceWorld } from './resolve-instance.ts';
-import { worldOf } from './world-of.ts';
+import { worldOf, type WorldDeps } from './world-of.ts';
+
+export type DetachNicsDeps = WorldDeps & Uses<'driver' | 'events'>;
 
 type NicWorld = Pick<InstanceWorld, 'getNetwork' | 'getPort' | 'getProfile'>;
 
@@ -22,7 +24,7 @@ type NicWorld = Pick<InstanceWorld, 'getNetwork' | 'getPort' | 'getProfile'>;
  * the same: they give the NIC's addresses to others, and no longer hold it to what they allow. So such a NIC has to go.
  */
 export async function detachRemovedNics(
-  deps: InstanceAgentDeps,
+  deps: DetachNicsDeps,
   stored: Instance,
   observed: InstanceObservation | undefined,
   signal: AbortSignal,

@@ -4,13 +4,27 @@ import { readReplicaState } from '../../../api/link/replica.ts';
 import { clusterName } from '../../../api/names.ts';
 import { findCpuBaseline } from '../../../api/placement/live-move.ts';
 import { formatKey } from '../../../api/resource.ts';
-import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
+import type { Uses, Watches } from '../instance-tools.ts';
 import type { InstanceWorld } from './resolve-instance.ts';
 import { movesAlone } from '../../../api/placement/move.ts';
 
+export type WorldDeps = Uses<'memberName'> &
+  Watches<
+    | 'clusterVolumes'
+    | 'clusters'
+    | 'images'
+    | 'members'
+    | 'namespaces'
+    | 'networks'
+    | 'pools'
+    | 'ports'
+    | 'profiles'
+    | 'volumes'
+  > & { readonly cgroupVersion?: InstanceWorld['cgroupVersion'] };
+
 /** What an instance can refer to, as the caches of this member have it. */
 export function worldOf(
-  { cgroupVersion, informers, memberName }: InstanceAgentDeps,
+  { cgroupVersion, informers, memberName }: WorldDeps,
   { namespace = 'default', name }: Instance['metadata'],
 ): InstanceWorld {
   const inNamespace = (of: string): string => formatKey({ namespace, name: of });

@@ -7,8 +7,15 @@ import { heldReason, readReplicaState } from '../../../api/link/replica.ts';
 import { isHeldStill } from '../../../api/placement/move.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import type { DeviceTrouble } from '../../device/driver.ts';
+import type { Guard } from '../../lease/guard.ts';
 import { mayRun } from '../../lease/run-leases.ts';
-import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
+import type { Uses } from '../instance-tools.ts';
+import type { FindHeirObstacle } from './heirs.ts';
+
+export type StartObstacleDeps = Uses<'clock' | 'clusterApi' | 'memberName'> & {
+  readonly findHeirObstacle: FindHeirObstacle;
+  readonly guard: Pick<Guard, 'list' | 'nowMs'>;
+};
 
 const startAnswerMs = 15_000;
 const restartAnswerMs = 1_000;
@@ -18,13 +25,7 @@ const restartAnswerMs = 1_000;
  * start. After a crash it is started also while the API is away, unless its lease has ended: it ran here until a moment ago.
  */
 export async function findStartObstacle(
-  {
-    clock,
-    clusterApi,
-    findHeirObstacle,
-    guard,
-    memberName,
-  }: Pick<InstanceAgentDeps, 'clock' | 'clusterApi' | 'findHeirObstacle' | 'guard' | 'memberName'>,
+  { clock, clusterApi, findHeirObstacle, guard, memberName }: StartObstacleDeps,
   stored: Instance,
   { isRestart }: { readonly isRestart: boolean },
   signal: AbortSignal,
@@ -54,7 +55,7 @@ export async function findStartObstacle(
 
 /** A member that has just started does not wait for its list of namespaces, and a replica must not run even for a moment. */
 export async function askNamespace(
-  clusterApi: InstanceAgentDeps['clusterApi'],
+  clusterApi: StartObstacleDeps['clusterApi'],
   name: string,
   signal: AbortSignal,
 ): Promise<Namespace | undefined> {

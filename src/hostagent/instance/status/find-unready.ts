@@ -1,9 +1,11 @@
 import { findCondition } from '../../../api/conditions.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
-import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
+import type { Uses } from '../instance-tools.ts';
 import type { Pass } from '../pass.ts';
 import type { InstanceFacts } from './instance-status.ts';
-import type { Question } from './ready-probes.ts';
+import type { Question, ReadyProbes } from './ready-probes.ts';
+
+export type UnreadyDeps = Uses<'driver'> & { readonly readyProbes: ReadyProbes };
 
 const cloudInitFailed = 4;
 // Its own "status" command reads the same files, and starts a Python for it each time.
@@ -22,7 +24,7 @@ const defaultSeed: Question = { ...cloudInit, command: ['sh', '-c', defaultSeedS
 
 /** What is missing inside an instance that runs: cloud-init's result, then the port, then the command. */
 export async function findUnready(
-  { driver, readyProbes }: Pick<InstanceAgentDeps, 'driver' | 'readyProbes'>,
+  { driver, readyProbes }: UnreadyDeps,
   pass: Pass,
   hasAddresses: boolean,
 ): Promise<InstanceFacts['unready']> {

@@ -7,13 +7,13 @@ import { say } from '../../agent-tools.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { describeMoving } from '../../move/describe-moving.ts';
 import type { InstanceObservation } from '../driver.ts';
-import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
+import type { Uses } from '../instance-tools.ts';
 import type { Pass } from '../pass.ts';
-import { describeWait, isWantedUp } from '../plan-with-restarts.ts';
+import { describeWait, isWantedUp, type PlanDeps } from '../plan-with-restarts.ts';
 import type { Resolution } from '../spec/resolve-instance.ts';
 import { findChanges } from '../spec/spec-changes.ts';
-import { commitReport } from './commit-report.ts';
-import { findUnready } from './find-unready.ts';
+import { commitReport, type CommitReportDeps } from './commit-report.ts';
+import { findUnready, type UnreadyDeps } from './find-unready.ts';
 import {
   addressRecheckMs,
   missingAddresses,
@@ -24,6 +24,8 @@ import {
 } from './instance-status.ts';
 import { describeCarriedOut } from './describe-carried-out.ts';
 
+export type ReportStatusDeps = CommitReportDeps & PlanDeps & UnreadyDeps & Uses<'disks' | 'events'>;
+
 const blockedRecheckMs = 2_000;
 const hardwareRecheckMs = 3_000;
 const progressRecheckMs = 2_000;
@@ -31,7 +33,7 @@ const firstProgressMs = 300;
 
 /** Writes what a pass has come to, and answers when to look again. */
 export async function reportStatus(
-  deps: InstanceAgentDeps,
+  deps: ReportStatusDeps,
   pass: Pass,
   failure: unknown,
   signal: AbortSignal,
@@ -75,13 +77,13 @@ export async function reportStatus(
   return Math.min(recheckAfter(facts, pass, clock.now()), recheckStalledMs(ready, status) ?? Infinity);
 }
 
-function recordStop({ events }: InstanceAgentDeps, before: Instance, state: string): void {
+function recordStop({ events }: ReportStatusDeps, before: Instance, state: string): void {
   const wasUp = ['Frozen', 'Running', 'Stopping'].includes(before.status?.state ?? '');
   if (wasUp && state === 'Stopped') events.record(before, 'Normal', 'Stopped', 'has stopped');
 }
 
 async function gatherFacts(
-  deps: InstanceAgentDeps,
+  deps: ReportStatusDeps,
   pass: Pass,
   failure: string | undefined,
   signal: AbortSignal,

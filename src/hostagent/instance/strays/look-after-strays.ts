@@ -6,18 +6,21 @@ import type { WorkResult } from '../../../runtime/work-queue.ts';
 import { listDiscards } from '../../../api/healing/strays.ts';
 import { evaluateCopy } from '../../move/evaluate-copy.ts';
 import { mayBeTwin } from '../../move/may-be-twin.ts';
-import { removeCopy } from '../../move/spare-disk.ts';
+import { removeCopy, type RemoveCopyDeps } from '../../move/spare-disk.ts';
 import { isForsaken } from '../../storage/shared/find-orphans.ts';
 import type { InstanceObservation } from '../driver.ts';
-import type { InstanceAgentDeps } from '../instance-agent-deps.ts';
 import type { RemovalScope } from '../disk/instance-disks.ts';
 import { restoreObject, type FoundRecord } from '../instance-records.ts';
+import type { Uses, Watches } from '../instance-tools.ts';
 import { listInstanceIds } from './list-instance-ids.ts';
 import { evaluateStray, type StrayVerdict } from './evaluate-stray.ts';
 import { instanceHostName, volumeName } from '../names.ts';
 import { ownsContainer } from './owns-container.ts';
 import { planRemoval } from '../plan.ts';
 import { removeFromHost } from '../remove-instance.ts';
+import type { StrayList } from './stray-list.ts';
+
+export type StrayDeps = RemoveCopyDeps & Uses<'logger'> & Watches<'members'> & { readonly strays: StrayList };
 
 // The API may be ahead of our cache for a moment.
 const cacheRecheckMs = 500;
@@ -31,7 +34,7 @@ const stopGraceMs = 30_000;
  * while it does not answer, everything stays as it is.
  */
 export async function lookAfterUnknown(
-  deps: InstanceAgentDeps,
+  deps: StrayDeps,
   name: ObjectName,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
@@ -51,7 +54,7 @@ export async function lookAfterUnknown(
  * there is none.
  */
 export async function lookAfterStrays(
-  deps: InstanceAgentDeps,
+  deps: StrayDeps,
   hostName: string,
   current: Instance | undefined,
   signal: AbortSignal,
@@ -90,7 +93,7 @@ interface Stray extends Partial<RemovalScope> {
 }
 
 async function findStrays(
-  deps: InstanceAgentDeps,
+  deps: StrayDeps,
   hostName: string,
   placedId: string | undefined,
   signal: AbortSignal,
@@ -111,7 +114,7 @@ async function findStrays(
   return found;
 }
 
-function factsOf({ informers, memberName }: InstanceAgentDeps, { id, record, observed }: Stray) {
+function factsOf({ informers, memberName }: StrayDeps, { id, record, observed }: Stray) {
   const known = record === 'unreadable' ? undefined : record;
   const isDiscarded = listDiscards(informers.members.get(memberName)).includes(id);
   return {
@@ -123,7 +126,7 @@ function factsOf({ informers, memberName }: InstanceAgentDeps, { id, record, obs
 }
 
 async function carryOut(
-  deps: InstanceAgentDeps,
+  deps: StrayDeps,
   hostName: string,
   stray: Stray,
   { fate }: StrayVerdict,
@@ -141,7 +144,7 @@ async function carryOut(
 }
 
 async function remove(
-  deps: InstanceAgentDeps,
+  deps: StrayDeps,
   hostName: string,
   { id, record, isForAll = false }: Stray,
   signal: AbortSignal,
@@ -171,7 +174,7 @@ async function remove(
 
 /** It must not run here, but its data may be the only one there is. Looked at until it stands still: it may be rebooting. */
 async function stopHere(
-  { clock, driver, logger }: InstanceAgentDeps,
+  { clock, driver, logger }: StrayDeps,
   { observed, record }: Stray,
   signal: AbortSignal,
 ): Promise<number | undefined> {

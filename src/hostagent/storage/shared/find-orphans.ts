@@ -1,7 +1,7 @@
 import { instances, members } from '../../../api/generated/resources.ts';
 import { isUnheard } from '../../../api/healing/is-unheard.ts';
 import { uidOf, type AgentTools } from '../../agent-tools.ts';
-import { instanceHostName, ownerOfVolume, parseInstanceHostName, volumeName } from '../../instance/names.ts';
+import { hostNameOf, ownerOfVolume, parseInstanceHostName, volumeName } from '../../instance/names.ts';
 import { mostStrays } from '../../member/describe-strays.ts';
 
 /**
@@ -16,8 +16,7 @@ export async function findOrphans(
   const left = new Set(volumes.filter((name) => parseInstanceHostName(ownerOfVolume(name)) !== undefined));
   if (left.size === 0) return [];
   for (const instance of (await clusterApi.list(instances, {}, signal)).items) {
-    const { name, namespace = 'default' } = instance.metadata;
-    left.delete(volumeName(instanceHostName(namespace, name), uidOf(instance)));
+    left.delete(volumeName(hostNameOf(instance), uidOf(instance)));
   }
   if (left.size === 0) return [];
   const others = (await clusterApi.list(members, {}, signal)).items.filter(

@@ -11,21 +11,9 @@ import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
-import type { DeviceDrivers } from '../device/attach-device.ts';
-import type { KeptTemplates } from '../image/template/kept-templates.ts';
-import type { Arrivals } from '../move/arrivals.ts';
-import type { OpenLinkedSource, OpenRemoteSource } from '../transfer/remote-source.ts';
-import type { Guard } from '../lease/guard.ts';
-import type { VolumeCopies } from '../volume/volume-copies.ts';
-import type { BootOrder } from './start/boot-order.ts';
 import type { InstanceDriver } from './driver.ts';
-import type { FindHeirObstacle } from './start/heirs.ts';
 import type { InstanceDisks } from './disk/instance-disks.ts';
 import type { InstanceRecords } from './instance-records.ts';
-import type { OwnReports } from './status/own-reports.ts';
-import type { ReadyProbes } from './status/ready-probes.ts';
-import type { RestartPolicy } from './start/restart-policy.ts';
-import type { StrayList } from './strays/stray-list.ts';
 
 export interface InstanceInformers {
   /** The instances placed on this member. */
@@ -51,25 +39,17 @@ export interface InstanceInformers {
   readonly members: Informer<Member>;
 }
 
-export interface InstanceAgentDeps extends AgentTools {
-  readonly informers: InstanceInformers;
+/** What most steps share. A step adds what only it needs to its own type. */
+interface InstanceTools extends AgentTools {
   readonly driver: InstanceDriver;
-  readonly cgroupVersion?: 'v1' | 'v2' | undefined;
-  readonly guard: Pick<Guard, 'list' | 'nowMs'>;
   readonly disks: InstanceDisks;
   readonly records: InstanceRecords;
-  readonly templates: Pick<KeptTemplates, 'find'>;
-  readonly ownReports: OwnReports;
-  readonly arrivals: Arrivals;
-  readonly volumeCopies: Pick<VolumeCopies, 'receive'>;
-  readonly openRemoteSource: OpenRemoteSource;
-  readonly openLinkedSource: OpenLinkedSource;
-  readonly findHeirObstacle: FindHeirObstacle;
-  readonly strays: StrayList;
-  readonly restarts: RestartPolicy;
-  readonly devices: DeviceDrivers;
-  readonly bootOrder: BootOrder;
-  readonly readyProbes: ReadyProbes;
   /** Requeues an instance, by its name on this host. */
   readonly wake: (hostName: string) => void;
+}
+
+export type Uses<Name extends keyof InstanceTools> = Pick<InstanceTools, Name>;
+
+export interface Watches<Name extends keyof InstanceInformers> {
+  readonly informers: Pick<InstanceInformers, Name>;
 }

@@ -1,0 +1,136 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import { isApiError } from '../../api/api-error.ts';
+import type { WorkResult } from '../../runtime/work-queue.ts';
+import { uidOf } from '../agent-tools.ts';
+import { endStaleNat } from './spec/end-stale-nat.ts';
+import { findHold } from './start/find-hold.ts';
+import { lookAfterStrays, type StrayDeps } from './strays/look-after-strays.ts';
+import { hostNameOf, volumeName } from './names.ts';
+import { ownsContainer } from './strays/owns-container.ts';
+import type { Pass } from './pass.ts';
+import { planWithRestarts, type PlanDeps } from './plan-with-restarts.ts';
+import { assignCloudInitId, type SeedDeps } from './cloud-init/prepare-seed.ts';
+import { prepareDisk, type PrepareDiskDeps } from './disk/prepare-disk.ts';
+import { resolveInstance } from './spec/resolve-instance.ts';
+import { takeSteps, type TakeStepsDeps } from './take-steps.ts';
+import { reportStatus, type ReportStatusDeps } from './status/report-status.ts';
+import { withHostNodes } from './spec/with-host-nodes.ts';
+import { detachRemovedNics, type DetachNicsDeps } from './spec/removed-nics.ts';
+import { worldOf } from './spec/world-of.ts';
+import { isHeld } from '../../api/placement/evacuation.ts';
+import { findBootEntry } from './start/boot-order.ts';
+
+export type ConvergeDeps = DetachNicsDeps & PrepareDiskDeps & ReportStatusDeps & StrayDeps & TakeStepsDeps;
+
+/** Each step adds what it learns to the pass. An error skips the remaining steps, and is reported in the status. */
+const steps: readonly ((deps: ConvergeDeps, pass: Pass, signal: AbortSignal) => Promise<void>)[] = [
+  observeInstance,
+  endStaleNat,
+  prepareRootDisk,
+  applyPlan,
+  initializeStoppedDisk,
+];
+
+// Define, start, and one more to verify the result.
+const roundsMax = 3;
+
+/** Brings the instance on this host to its desired state, and reports its status. */
+export async function converge(
+  deps: ConvergeDeps,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<WorkResult> {
+  const { driver } = deps;
+  const hostName = hostNameOf(stored);
+  const world = worldOf(deps, stored.metadata);
+  const pass: Pass = {
+    stored,
+    hostName,
+    world,
+    resolution: await withHostNodes(resolveInstance(stored, world), world.hostAccess),
+    hold: findHold(stored, world),
+    observed: undefined,
+    plan: { steps: [] },
+  };
+  let failure: unknown;
+  try {
+    for (const step of steps) await step(deps, pass, signal);
+  } catch (error) {
+    signal.throwIfAborted();
+    if (isApiError(error)) throw error;
+    failure = error;
+    // The observation itself may be what failed.
+    pass.observed = await driver.observe(hostName, signal).catch(() => pass.observed);
+  }
+  if (await detachRemovedNics(deps, stored, pass.observed, signal))
+    pass.observed = await driver.observe(hostName, signal);
+  updateBootOrder(deps, pass);
+  const recheckMs = await reportStatus(deps, pass, failure, signal);
+  // The queue's own backoff decides when a failure is tried again.
+  if (failure !== undefined) throw failure as Error;
+  return { recheckMs };
+}
+
+/** Sets `pass.observed`. If an orphaned instance has the same name, blocks the pass, so that later steps do nothing. */
+async function observeInstance(deps: StrayDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+  const { driver, records, strays } = deps;
+  const { hostName, stored } = pass;
+  const id = volumeName(hostName, uidOf(stored));
+  const look = async (): Promise<boolean> => {
+    const observed = await driver.observe(hostName, signal);
+    const isFree = observed === undefined || (await ownsContainer(records, observed, hostName, id));
+    pass.observed = isFree ? observed : undefined;
+    return isFree;
+  };
+  const isFree = await look();
+  // Also one that is deleted, and whose disk could not be reached then.
+  const hasOthers = strays.has(hostName) || (await records.listOf(hostName)).some((other) => other !== id);
+  if (isFree && !hasOthers) return;
+  await lookAfterStrays(deps, hostName, stored, signal);
+  if (await look()) return;
+  const message = 'this member has a stray instance with this name: see "muster stray list"';
+  pass.resolution = { kind: 'blocked', reason: 'NameTaken', message };
+}
+
+/** Sets `pass.rootfs` if the disk is ready, and otherwise its progress or the reason why it is blocked. */
+async function prepareRootDisk(deps: PrepareDiskDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+  if (pass.resolution.kind !== 'resolved') return;
+  const prepared = await prepareDisk(deps, pass.stored, pass.hostName, pass.resolution.parts, signal);
+  if (prepared.kind === 'blocked') pass.resolution = prepared;
+  else if (prepared.kind === 'ready') {
+    pass.disk = prepared.disk;
+    pass.rootfs = prepared.rootfs;
+  } else {
+    pass.progress = prepared.progress;
+    pass.isDiskJustBegun = prepared.isJustBegun === true;
+  }
+}
+
+async function applyPlan(deps: PlanDeps & TakeStepsDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+  if (pass.progress !== undefined) return;
+  // Observing after each round detects, within the same pass, an instance that exits right after its start.
+  for (let round = 0; round < roundsMax; round += 1) {
+    pass.plan = planWithRestarts(deps, pass, pass.rootfs);
+    if (pass.plan.steps.length === 0) return;
+    if (!(await takeSteps(deps, pass, signal))) return;
+    pass.observed = await deps.driver.observe(pass.hostName, signal);
+    if (pass.plan.wait !== undefined) return;
+  }
+}
+
+/** An instance that starts gets its cloud-init ID with its seed. */
+async function initializeStoppedDisk(deps: SeedDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+  if (pass.observed?.state === 'Stopped') await assignCloudInitId(deps, pass, signal);
+}
+
+function updateBootOrder({ bootOrder, informers }: ConvergeDeps, pass: Pass): void {
+  const entry = isHeld(pass.stored) ? findBootEntry(pass.stored, informers.profiles) : undefined;
+  if (entry !== undefined) bootOrder.expect(entry);
+  else if (!keepsBootPlace(pass)) bootOrder.note(uidOf(pass.stored), false);
+}
+
+/** An instance that will start soon keeps its place in the boot order: after a boot, pools and networks take a moment. */
+function keepsBootPlace({ observed, plan, resolution }: Pass): boolean {
+  if (observed?.state === 'Running') return false;
+  return plan.wait !== undefined || (resolution.kind === 'blocked' && resolution.reason.endsWith('NotReady'));
+}
