@@ -11,13 +11,15 @@ import { deletion, findQuietMs, type DeletionDeps } from '../reconcilers/instanc
 import { findRootDisk, networksOf } from '../reconcilers/instance/devices.ts';
 import { finalizer, held, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
 import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
-import { move, retryMove, withMove, type MoveDeps } from '../reconcilers/instance/move.ts';
+import { move, retryMove } from '../reconcilers/instance/move.ts';
 import { takeOver, type TakeOverDeps } from '../reconcilers/instance/rename.ts';
 import { summarizeUnknown } from '../reconcilers/instance/unknown.ts';
 import { unpin } from '../reconcilers/instance/unpin.ts';
 import { summarizeUnplaced, placement, type PlacementDeps } from '../reconcilers/instance/placement.ts';
 import { findPoolChange } from '../reconcilers/instance/pool-change.ts';
 import { findProblem, resolved, type Lookup, type ResolvedDeps } from '../reconcilers/instance/resolved.ts';
+import { withMove } from '../reconcilers/move/describe.ts';
+import type { MoveDeps } from '../reconcilers/move/move-deps.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';

@@ -1,9 +1,9 @@
 import type { Instance, InstanceStatusMove } from '../generated/instance.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
+import { movePhases } from './move-phases.ts';
 
 export type Move = InstanceStatusMove;
 export type CarriedVolume = NonNullable<Move['volumes']>[number];
-type MovePhase = NonNullable<Move['phase']>;
 
 /** Of the condition `Placed`: the spec names a member that the instance cannot go to. */
 export const cannotMoveReason = 'CannotMove';
@@ -15,10 +15,7 @@ export function isHandedOver(move: Move | undefined): boolean {
 
 /** Whether its member must neither run the instance nor change its disk, which another member or instance is taking over. */
 export function isHeldStill({ status }: Pick<Instance, 'status'>): boolean {
-  const phase = status?.move?.phase;
-  return (
-    phase === 'Stopping' || phase === 'Finishing' || phase === 'Copied' || status?.renamedTo !== undefined
-  );
+  return movePhases[status?.move?.phase ?? 'Pending'].holdsStill === true || status?.renamedTo !== undefined;
 }
 
 /** The shared pool in which its move leaves the root disk, uncopied. */
@@ -51,21 +48,11 @@ export function isOnOrBoundFor({ status }: StorageVolume, member: string): boole
   return status?.member === member || status?.move?.to === member;
 }
 
-const doings: Readonly<Record<MovePhase, string>> = {
-  Pending: 'waiting',
-  Copying: 'copying its disk',
-  Stopping: 'stopping it',
-  Finishing: 'copying the rest of its disk',
-  Copied: 'handing it over to the target',
-  Starting: 'starting it on the target',
-  Failed: 'giving up',
-};
-
 /** For people: "moving to n2: copying its disk: 1.2 GiB received". */
 export function describeMove({ to, phase = 'Pending', message, live }: Move): string {
   const doing =
     live === true && (phase === 'Stopping' || phase === 'Finishing')
       ? 'copying it while it runs'
-      : doings[phase];
+      : movePhases[phase].doing;
   return [`moving to ${to}`, doing, ...(message === undefined ? [] : [message])].join(': ');
 }

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { membersGroup } from '../../api/names.ts';
+import { mayEnterPhase } from '../../api/placement/move-phases.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { type JsonObject, asObject, isJsonObject, valueAt } from '../../base/json-object.ts';
 import type { AdmissionRule } from './admission-rule.ts';
@@ -60,12 +61,6 @@ function evaluatePlaced(member: string, stored: JsonObject): string | undefined 
   return placedOn === member ? undefined : `the ${nameOfKind(stored)} is not on member ${member}`;
 }
 
-/** The phases of a move that are the target's work, and what it may make of each. That the source has stopped is not for it to say. */
-const targetPhases: ReadonlyMap<unknown, readonly unknown[]> = new Map([
-  ['Copying', ['Copying', 'Stopping', 'Failed']],
-  ['Finishing', ['Finishing', 'Copied', 'Failed']],
-]);
-
 function evaluateInstance(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const problem = evaluatePlaced(member, stored);
   if (
@@ -76,8 +71,7 @@ function evaluateInstance(member: string, stored: JsonObject, object: JsonObject
   if (valueAt(stored, ['status', 'move', 'to']) !== member) return problem;
   const [before, after] = [splitProgress(stored), splitProgress(object)];
   const isOwn =
-    targetPhases.get(before.phase)?.includes(after.phase) === true &&
-    isDeepStrictEqual(before.rest, after.rest);
+    mayEnterPhase('target', before.phase, after.phase) && isDeepStrictEqual(before.rest, after.rest);
   return isOwn ? undefined : 'the target of a move may report only the progress of its copy';
 }
 
@@ -123,7 +117,7 @@ function isSpareReport(member: string, stored: JsonObject, object: JsonObject): 
   if (!isDeepStrictEqual(rest, others)) return false;
   if (before !== undefined) return after === undefined && asObject(before)['member'] === member;
   const { to, pool, phase } = asObject(rest['move']);
-  return to === member && targetPhases.has(phase) && isDeepStrictEqual(after, { member, pool });
+  return to === member && mayEnterPhase('target', phase, phase) && isDeepStrictEqual(after, { member, pool });
 }
 
 function splitProgress(object: JsonObject): { readonly phase: unknown; readonly rest: unknown } {

@@ -3,6 +3,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
 import { isSetBackSince } from '../../api/healing/run-lease.ts';
 import { readLiveLimits } from '../../api/placement/live-move.ts';
+import { enterPhase } from '../../api/placement/move-phases.ts';
 import { findKeptPool, listComingVolumes, type Move } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -61,15 +62,16 @@ export async function arrive(
     await arrivals.pause(keyOf(stored));
     return undefined;
   }
+  const { phase } = move;
   const pass = describePass(deps, stored, move);
   const { kind, message } = await arrivals.ensure(keyOf(stored), pass);
   const failure = `member ${memberName}: ${message ?? ''}`;
-  const next: Readonly<Record<typeof kind, Move>> = {
-    working: { ...move, message },
-    done: { ...move, phase: pass.isLast ? 'Copied' : 'Stopping', message: undefined },
-    failed: { ...move, phase: 'Failed', message: failure },
+  const next = {
+    working: () => enterPhase('target', move, phase, message),
+    done: () => enterPhase('target', move, pass.isLast ? 'Copied' : 'Stopping'),
+    failed: () => enterPhase('target', move, 'Failed', failure),
   };
-  await commitStatus(deps, resource, stored, { move: next[kind] }, signal);
+  await commitStatus(deps, resource, stored, { move: next[kind]() }, signal);
   if (kind === 'failed') events.record(stored, 'Warning', 'MoveFailed', `cannot move to ${failure}`);
   return kind === 'working' ? { recheckMs: progressRecheckMs } : undefined;
 }

@@ -1,5 +1,6 @@
 import { isStopForced } from '../../api/instance/force-stop.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
+import { enterPhase, mayEnterPhase } from '../../api/placement/move-phases.ts';
 import { findKeptPool, type Move } from '../../api/placement/move.ts';
 import { formatKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -59,8 +60,8 @@ export async function stopForHandover(
     const move = stored.status?.move;
     const message = `member ${deps.memberName}: ${describeError(error)}`;
     deps.events.record(stored, 'Warning', 'Failed', message);
-    if (move === undefined) throw error;
-    return { changes: { move: { ...move, phase: 'Failed', message } } };
+    if (move === undefined || !mayEnterPhase('source', move.phase, 'Failed')) throw error;
+    return { changes: { move: enterPhase('source', move, 'Failed', message) } };
   });
   await report(deps, stored, changes, signal);
   return result;
@@ -129,7 +130,7 @@ async function release(
     ...(move.live === true ? {} : stopped),
     imageDigest,
     ...describeCarriedOut(held.stored, record.disk),
-    move: { ...move, phase: 'Finishing', message: undefined },
+    move: enterPhase('source', move, 'Finishing'),
   };
 }
 

@@ -6,7 +6,7 @@ import { isReady } from '../../api/instance/is-ready.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { volumesOf } from '../instance/devices.ts';
-import { findBurden } from '../instance/move.ts';
+import { findBurden } from '../move/begin.ts';
 import { unavailability } from '../member/availability.ts';
 import { findTie } from './find-tie.ts';
 import { Round, type Entry, type MaintenanceDeps } from './plan.ts';

@@ -3,7 +3,7 @@ import { instanceType } from '../../api/defaults.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { volumesOf } from '../instance/devices.ts';
-import { findBurden } from '../instance/move.ts';
+import { findBurden } from '../move/begin.ts';
 import { describeDisk, type Origin } from './evaluate-plan.ts';
 
 type GetProfile = Origin['getProfile'];

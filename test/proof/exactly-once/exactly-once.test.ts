@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { Edit } from '../mutations/mutation.ts';
 import { runSeeds } from './run-seeds.ts';
 
-const safeguards: Readonly<Record<string, Edit>> = {
+const safeguards: Readonly<Record<string, Edit | readonly Edit[]>> = {
   'the wait for the end of a lease': {
     file: 'src/reconcilers/healing/lease.ts',
     find: 'revokedMs < takeoverWaitMs(lease)',
@@ -20,11 +20,18 @@ const safeguards: Readonly<Record<string, Edit>> = {
     find: 'isOff || isTrusted',
     replacement: 'true',
   },
-  'the wait of a move for its source to stop': {
-    file: 'src/reconcilers/instance/move.ts',
-    find: "else if (phase === 'Copied')",
-    replacement: 'else',
-  },
+  'the wait of a move for its source to stop': [
+    {
+      file: 'src/reconcilers/instance/move.ts',
+      find: "else if (phase === 'Copied')",
+      replacement: 'else',
+    },
+    {
+      file: 'src/api/placement/move-phases.ts',
+      find: '!mayEnterPhase(writer, move.phase, phase)',
+      replacement: 'false',
+    },
+  ],
 };
 
 describe('proof: no instance runs twice, in simulation', () => {
@@ -36,7 +43,7 @@ describe('proof: no instance runs twice, in simulation', () => {
 
   for (const [name, edit] of Object.entries(safeguards)) {
     it(`is found broken without ${name}`, async () => {
-      assert.notDeepEqual((await runSeeds(1_000, [edit])).overlaps, []);
+      assert.notDeepEqual((await runSeeds(1_000, [edit].flat())).overlaps, []);
     });
   }
 });

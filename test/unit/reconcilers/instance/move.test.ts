@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import type { Move } from '../../../../src/api/placement/move.ts';
-import { move, retryMove, withMove, type MoveDeps } from '../../../../src/reconcilers/instance/move.ts';
+import { move, retryMove } from '../../../../src/reconcilers/instance/move.ts';
+import { withMove } from '../../../../src/reconcilers/move/describe.ts';
+import type { MoveDeps } from '../../../../src/reconcilers/move/move-deps.ts';
 import { settled } from '../../../../src/reconcilers/step.ts';
 import {
   buildCondition,

@@ -1,0 +1,78 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Instance } from '../../api/generated/instance.ts';
+import { enterPhase } from '../../api/placement/move-phases.ts';
+import { toCarried, type Move } from '../../api/placement/move.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import type { Draft } from '../draft.ts';
+import { end } from './end.ts';
+import type { MoveDeps } from './move-deps.ts';
+import { isAwaited } from './obstacles.ts';
+
+export function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
+  const { listCarried, movesLive, nowMs } = deps;
+  const { metadata, status } = draft;
+  const volumes = listCarried(draft).map(toCarried);
+  const sharedVolumes = [...deps.listShared(draft)];
+  const pool = deps.findNewPool(draft);
+  const burden = findBurden(draft, [...volumes.map(({ name }) => name), ...sharedVolumes], pool);
+  const isLive =
+    !needsRestart(asked, burden) &&
+    (status.state === 'Running' || status.state === 'Frozen') &&
+    movesLive(draft);
+  if (isLive && burden !== undefined) {
+    const message = `${burden} cannot be moved live; unset migration.stateful to move it with a restart`;
+    end(draft, asked, { result: 'Failed', message }, deps);
+    return;
+  }
+  const { live: _before, volumes: _carried, sharedVolumes: _shared, ...desired } = asked;
+  const isOnePass = isLive || asked.cold === true || status.state === 'Stopped';
+  status.move = {
+    ...enterPhase('controller', desired, isOnePass ? 'Stopping' : 'Copying'),
+    ...(isLive ? { live: true } : {}),
+    ...(volumes.length > 0 ? { volumes } : {}),
+    ...(sharedVolumes.length > 0 ? { sharedVolumes } : {}),
+    from: status.member,
+    pool,
+    // A copy that was complete before the instance ran again is not complete now.
+    attempt: metadata.resourceVersion,
+    startedAt: asked.startedAt ?? formatTimestamp(nowMs()),
+  };
+}
+
+/**
+ * Restarts a move whose volumes or pool changed. Fails it if an evacuation is waiting:
+ * a tenant could otherwise block that by editing the spec repeatedly.
+ */
+export function beginAgain(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
+  const message = 'its volumes or its pool were changed during the move';
+  if (current.reason === 'Requested' && !isAwaited(draft, deps)) begin(draft, current, deps);
+  else end(draft, current, { result: 'Failed', message }, deps);
+}
+
+/** A volume was attached or detached on the way, or another pool was named. */
+export function hasOtherDisks(
+  draft: Instance,
+  { volumes = [], sharedVolumes = [], pool }: Move,
+  { findNewPool, listCarried, listShared }: MoveDeps,
+): boolean {
+  return !isDeepStrictEqual(
+    [volumes, sharedVolumes, pool],
+    [listCarried(draft).map(toCarried), listShared(draft), findNewPool(draft)],
+  );
+}
+
+/** What cannot move live. A disk in a shared pool is never attached to two members. */
+export function findBurden(
+  { status = {} }: Instance,
+  volumes: readonly string[],
+  newPool?: string,
+): string | undefined {
+  const pool = status.sharedPool ?? newPool;
+  if (pool !== undefined) return `its disk in the shared pool ${pool}`;
+  return volumes.length > 0 ? `its volumes (${volumes.join(', ')})` : undefined;
+}
+
+/** An evacuation stops what does not move: a restart is the shorter outage. */
+function needsRestart({ cold, reason }: Move, burden: string | undefined): boolean {
+  return cold === true || (burden !== undefined && (reason === 'Evacuation' || reason === 'Restore'));
+}

@@ -1,0 +1,59 @@
+import { isTrue } from '../../api/conditions.ts';
+import type { Instance, InstanceStatusLastMove } from '../../api/generated/instance.ts';
+import { carries, isHandedOver, type Move } from '../../api/placement/move.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import type { Draft } from '../draft.ts';
+import { isRequested } from '../instance/desired-member.ts';
+import type { MoveDeps } from './move-deps.ts';
+import { findTarget } from './obstacles.ts';
+
+type Ending = Pick<InstanceStatusLastMove, 'message' | 'result'>;
+
+const startGraceMs = 30_000;
+
+export function findEnding(draft: Draft<Instance>, current: Move, deps: MoveDeps): Ending | undefined {
+  const { status } = draft;
+  const { from = status.member, to, phase, reason, message } = current;
+  if (status.member !== (isHandedOver(current) ? to : from) || to === from) {
+    return { result: 'Cancelled', message: 'it was assigned to another member during the move' };
+  }
+  if (phase === 'Failed') return { result: 'Failed', message };
+  if (isHandedOver(current)) return findArrival(draft, deps);
+  const isWithdrawn = reason === 'Requested' && !isRequested(draft, to, deps.getMember);
+  return isWithdrawn
+    ? { result: 'Cancelled', message: `spec.placement no longer requests ${to}` }
+    : undefined;
+}
+
+/** The source made both conditions false when it stopped the instance, so a true one is the word of the target. */
+function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined {
+  const { status } = draft;
+  // The move is all that tells its volumes to follow.
+  if (status.move?.volumes?.some(({ name }) => carries(status.move, deps.getVolume(name))) === true)
+    return undefined;
+  if (isTrue(status, 'Running') || isTrue(status, 'Ready')) return { result: 'Moved' };
+  if (findGraceMs(draft, deps) > 0) return undefined;
+  // One that cannot start there has to be able to move on, or back.
+  const next = isRequested(draft, status.member ?? '', deps.getMember) ? undefined : findTarget(draft, deps);
+  if (typeof next !== 'string') return undefined;
+  return { result: 'Failed', message: `it was redirected to ${next} before it had started` };
+}
+
+/** What is left of the target's time to start it. Sent on without a start, it leaves a stray on its source. */
+export function findGraceMs({ status }: Draft<Instance>, { nowMs }: MoveDeps): number {
+  const { handedOverAt } = status.move ?? {};
+  if (handedOverAt === undefined) return 0;
+  // The clock of the leader before may have been hours ahead.
+  return Math.max(0, startGraceMs - Math.abs(nowMs() - Date.parse(handedOverAt)));
+}
+
+export function end(
+  { metadata: { generation }, status }: Draft<Instance>,
+  { from = status.member, to, reason }: Move,
+  ending: Ending,
+  { nowMs }: MoveDeps,
+): void {
+  status.move = undefined;
+  status.lastMove = { from, to, reason, ...ending, generation, endedAt: formatTimestamp(nowMs()) };
+  if (ending.result === 'Moved') status.arrivedEpoch = status.epoch;
+}

@@ -1,0 +1,20 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Member } from '../../api/generated/member.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { PlacementDeps } from '../instance/placement.ts';
+
+export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
+  readonly getMember: (name: string) => Member | undefined;
+  readonly isResolvable: (instance: Instance) => boolean;
+  readonly movesLive: (instance: Instance) => boolean;
+  /** Whether one of its networks is Pending on that member, as those of OVN are after each start of musterd. */
+  readonly awaitsNetwork: (instance: Instance, member: string) => boolean;
+  /** Returns the volumes that would move with the instance. */
+  readonly listCarried: (instance: Instance) => readonly StorageVolume[];
+  /** Returns the names of its volumes in shared pools. */
+  readonly listShared: (instance: Instance) => readonly string[];
+  /** See `findPoolChange`. */
+  readonly findNewPool: (instance: Instance) => string | undefined;
+  readonly getVolume: (name: string) => StorageVolume | undefined;
+  readonly nowMs: () => number;
+}
