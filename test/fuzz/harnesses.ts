@@ -6,7 +6,7 @@ import { root } from '../../scripts/root.ts';
 import { blocksSeeds, fuseSeeds, proxySeeds, raftSeeds, tarSeeds, type Seeds } from './seeds.ts';
 
 export interface Harness {
-  /** Its source is `native/NAME.c`. */
+  /** Its source is `test/fuzz/native/NAME.c`. */
   readonly name: string;
   readonly seeds: Seeds;
   /** Further sources and libraries. */
@@ -18,7 +18,7 @@ export interface Harness {
   readonly reaches: readonly string[];
 }
 
-const engine = (name: string): string => path.join(root, `src/consensus/engine/native/${name}.c`);
+const engine = (name: string): string => path.join(root, `native/muster-dqlite/${name}.c`);
 
 export const harnesses: readonly Harness[] = [
   {
@@ -97,7 +97,7 @@ async function compile({ name, links = [] }: Harness, program: string): Promise<
 function readResult(code: number, log: string): FuzzResult {
   const covered = log.matchAll(/^COVERED_FUNC: hits: \d+ edges: (\d+)\/(\d+) (\w+) (\S+)$/gm);
   const ofProduct = covered.filter((match) =>
-    path.normalize(match[4] ?? '').startsWith(path.join(root, 'src')),
+    path.normalize(match[4] ?? '').startsWith(path.join(root, 'native')),
   );
   return {
     fault: code === 0 ? undefined : log.replaceAll(/^(#\d+\t|(UN)?COVERED_| {2}UNCOVERED_).*\n/gm, ''),

@@ -1,4 +1,4 @@
-/** Generates the seeds of the harnesses. The top of each file in `native/` describes its input. */
+/** Generates the seeds of the harnesses. The top of each file in `test/fuzz/native/` describes its input. */
 export type Seeds = Readonly<Record<string, string | Uint8Array>>;
 
 interface TarEntry {

@@ -111,11 +111,11 @@ async function compileIn(tree: string): Promise<void> {
   const install = `apt-get update && apt-get install -y --no-install-recommends ${packages}`;
   await runCommand('chroot', [tree, 'sh', '-c', install], { timeoutMs: limitMs });
   const programs = {
-    'muster-dqlite': ['src/consensus/engine/native', '-ldqlite -lssl -lcrypto -lpthread'],
-    'muster-exec': ['src/hostagent/exec/native', ''],
+    'muster-dqlite': '-ldqlite -lssl -lcrypto -lpthread',
+    'muster-exec': '',
   } as const;
-  for (const [name, [source, libraries]] of Object.entries(programs)) {
-    await runCommand('cp', ['-r', path.join(root, source), path.join(tree, 'opt', `${name}.c`)]);
+  for (const [name, libraries] of Object.entries(programs)) {
+    await runCommand('cp', ['-r', path.join(root, 'native', name), path.join(tree, 'opt', `${name}.c`)]);
     const compile = `cc -O2 -o /opt/${name} /opt/${name}.c/*.c ${libraries}`;
     await runCommand('chroot', [tree, 'sh', '-c', compile], { timeoutMs: limitMs });
   }

@@ -5,7 +5,7 @@ const types = { file: '0', link: '2', directory: '5', records: 'x' } as const;
 const mostRecordBytes = 16_384;
 
 /**
- * Passes an archive on as long as it is what `hostagent/exec/session/tar.c` writes: one tree called `top`, of files, directories and
+ * Passes an archive on as long as it is what `native/muster-session/tar.c` writes: one tree called `top`, of files, directories and
  * symbolic links. In a VM, root writes the archive. Whatever tar could read otherwise than we do is refused.
  */
 export async function* checkPulledTree(chunks: AsyncIterable<Buffer>, top: string): AsyncGenerator<Buffer> {

@@ -4,7 +4,7 @@ import type { Nic, DeviceDriver, DeviceTrouble, ProxySpec, ResolvedProxy } from 
 import type { NicDriver } from './nic-driver.ts';
 import { buildNatRules } from './proxy-nat.ts';
 
-/** `PORTS_MAX` in `native/proxy.c`. */
+/** `PORTS_MAX` in `native/muster-plug/proxy.c`. */
 const mostPorts = 256;
 const highestPort = 65_535;
 

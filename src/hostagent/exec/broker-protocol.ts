@@ -2,7 +2,7 @@ import { constants } from 'node:os';
 import { getSystemErrorMap } from 'node:util';
 import type { Command, CommandInput } from './command.ts';
 
-/** The request of `native/muster-exec.c`, sent as length-prefixed, little-endian frames. */
+/** The request of `native/muster-exec/muster-exec.c`, sent as length-prefixed, little-endian frames. */
 export interface RunRequest {
   readonly id: number;
   readonly command: Command & Required<Pick<Command, 'outputLimitBytes' | 'timeoutMs'>>;

@@ -4,7 +4,7 @@ import type { IdMap } from '../id-map.ts';
 import { showAs } from '../storage/disk-program.ts';
 import type { Command } from './command.ts';
 
-/** Ours: see `vm/main.c`. */
+/** Ours: see `native/muster-vm/main.c`. */
 export const vmProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-vm');
 
 /** The only directory that a jailed program can write to, which is its working directory. */

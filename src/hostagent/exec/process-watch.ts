@@ -26,7 +26,7 @@ const answerMs = 10_000;
 const restartMs = 1_000;
 
 /**
- * What the kernel says of processes that are not our children, through `watch/muster-watch.c`. That is started when it is
+ * What the kernel says of processes that are not our children, through `native/muster-watch/muster-watch.c`. That is started when it is
  * first needed, again if it is lost, and ends with this process.
  */
 export class ProcessWatch {

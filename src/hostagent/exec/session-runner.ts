@@ -10,7 +10,7 @@ import type { Session, SessionCommand, SessionRunner, TerminalSize } from './ses
 const program = join(findReleaseRoot(import.meta.url), 'build', 'muster-session');
 const greetingBytes = 5;
 
-/** By what a connection of muster-session carries, as `session/main.c` numbers it. */
+/** By what a connection of muster-session carries, as `native/muster-session/main.c` numbers it. */
 type Connections = readonly [stdin: Socket, stdout: Socket, stderr: Socket, orders: Socket];
 
 /**

@@ -31,7 +31,7 @@ export interface SessionCommand {
   readonly directory?: string;
   /** The container and user to run in. The default is root on this host. */
   readonly container?: ContainerUser;
-  /** Runs a file operation instead of a program: see `session/files.h`. The exit code is an errno. */
+  /** Runs a file operation instead of a program: see `native/muster-session/files.h`. The exit code is an errno. */
   readonly isFiles?: true;
   /** With `isFiles`: works below this directory, as root of this ID map. */
   readonly rootfs?: { readonly directory: string; readonly ids: IdMap };

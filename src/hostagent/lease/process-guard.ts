@@ -24,7 +24,7 @@ const lookEveryMs = 100;
 const silentMs = 1_000;
 const patienceMs = 5_000;
 
-/** The guard as a process of its own: `native/muster-guard.c` describes the files. They are in memory, so nothing here blocks. */
+/** The guard as a process of its own: `native/muster-guard/muster-guard.c` describes the files. They are in memory, so nothing here blocks. */
 export function createProcessGuard({ commands, clock, directory }: ProcessGuardDeps): Guard {
   const dir = leaseDirectoryOf(directory);
   const names = existsSync(dir) ? readdirSync(dir).filter((name) => !name.startsWith('.')) : [];

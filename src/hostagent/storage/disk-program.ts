@@ -3,7 +3,7 @@ import { findReleaseRoot } from '../../base/release-root.ts';
 import type { Command } from '../exec/command.ts';
 import type { IdMap } from '../id-map.ts';
 
-/** Ours: see `native/muster-disk.c`. */
+/** Ours: see `native/muster-disk/muster-disk.c`. */
 export const diskProgram = path.join(findReleaseRoot(import.meta.url), 'build', 'muster-disk');
 
 /** The command for these words as root of a user namespace with these ids. */

@@ -4,7 +4,7 @@ import type { StreamedCommand } from '../exec/stream-command.ts';
 import type { OwnedTree } from '../storage/content/as-root-of.ts';
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 
-/** Ours: see `native/muster-blocks.c`. */
+/** Ours: see `native/muster-blocks/muster-blocks.c`. */
 const program = join(findReleaseRoot(import.meta.url), 'build', 'muster-blocks');
 
 /** Prints the line `disk` where the volume in the directory `$1` has that of a machine. */

@@ -16,7 +16,7 @@ static void prepare_report(void)
 #define fprintf(...) ((void)0)
 #define pthread_create(thread, attributes, run, argument) ((run)(argument), 0)
 #define pthread_join(thread, result) ((void)0)
-#include "../../../src/hostagent/transfer/native/muster-blocks.c"
+#include "../../../native/muster-blocks/muster-blocks.c"
 
 #define DISK SCRATCH "/disk"
 #define RECORDS_MAX 32

@@ -15,7 +15,7 @@ static void prepare_report(void)
 #define exit(code) longjmp(exited, 1 + (code))
 /* The input names a descriptor, and must not reach any but the harness's own socket. */
 #define sendmsg(fd, message, flags) sendmsg((fd) == SERVER_SOCKET ? SERVER_SOCKET : -1, message, flags)
-#include "../../../src/hostagent/device/fuse/serve-fuse.c"
+#include "../../../native/shared/serve-fuse.c"
 
 static int server_end;
 

@@ -20,7 +20,7 @@ static void prepare_report(void)
 #define epoll_wait(queue, events, count, timeout) take_turn(queue, events, count)
 /* The clock would make a seeded run differ from the last. */
 #define time(unused) ((time_t)turn)
-#include "../../../src/hostagent/device/native/proxy.c"
+#include "../../../native/muster-plug/proxy.c"
 #undef epoll_wait
 
 #define CLIENTS 4

@@ -32,8 +32,8 @@ static void prepare_report(void)
 #define clock_gettime(clock, now) (*(now) = (struct timespec){ .tv_sec = 1 })
 #define getaddrinfo(host, port, wanted, found) (*(found) = &peer_address, 0)
 #define freeaddrinfo(found) ((void)0)
-#include "../../../src/consensus/engine/native/orders.c"
-#include "../../../src/consensus/engine/native/raft-streams.c"
+#include "../../../native/muster-dqlite/orders.c"
+#include "../../../native/muster-dqlite/raft-streams.c"
 #undef poll
 
 #define STEPS_MAX 10000

@@ -1,8 +1,8 @@
 /* The input is an archive. If it unpacks, the tree must pack, and that archive must unpack too. */
 #include "harness.h"
 
-#include "../../../src/hostagent/exec/session/files.c"
-#include "../../../src/hostagent/exec/session/tar.c"
+#include "../../../native/muster-session/files.c"
+#include "../../../native/muster-session/tar.c"
 
 static int host_root = -1, working_directory;
 

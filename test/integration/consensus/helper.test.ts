@@ -15,7 +15,7 @@ import { eventually } from '../../support/eventually.ts';
 
 const mebibyte = 1024 * 1024;
 
-describe('consensus/engine/native', function () {
+describe('native/muster-dqlite', function () {
   this.timeout(60_000);
   let root: string;
   let directory: string;

@@ -11,7 +11,7 @@ describe('docs', () => {
     it(`${page} names files that are there`, () => {
       const text = readFileSync(path.join(root, page), 'utf8');
       const named = [
-        ...text.matchAll(/`((?:src|test|docs|crds|manifests|scripts|bench|web)\/[\w./-]+)`/g),
+        ...text.matchAll(/`((?:src|native|test|docs|crds|manifests|scripts|bench|web)\/[\w./-]+)`/g),
       ].map(([, name = '']) => name);
       const linked = [...text.matchAll(/\]\((?!\w+:|#)([^)#]+)/g)].map(([, target = '']) =>
         path.join(path.dirname(page), target),

@@ -7,7 +7,7 @@ export interface FileEntry extends FileOwner {
   readonly modifiedMs: number;
 }
 
-/** The words of `exec/session/files.h`. */
+/** The words of `native/muster-session/files.h`. */
 export function describeFileWork(work: FileWork): readonly string[] {
   switch (work.action) {
     case 'get':
@@ -40,7 +40,7 @@ function describeOverrides({ user, group, mode }: Partial<FileOwner>): readonly 
   return [`${user ?? '-'}`, `${group ?? '-'}`, mode?.toString(8) ?? '-'];
 }
 
-/** A line as `exec/session/files.h` has it, without its end. */
+/** A line as `native/muster-session/files.h` has it, without its end. */
 export function parseFileEntry(line: string): FileEntry {
   const [, type, mode = '', user, group, size, time, name = ''] =
     /^(directory|file|other|symlink) ([0-7]+) (\d+) (\d+) (-?\d+) (-?\d+) (.*)$/s.exec(line) ?? [];

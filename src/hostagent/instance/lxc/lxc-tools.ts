@@ -6,7 +6,7 @@ import { defaultTimeoutMs, type CommandRunner } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { parseLxcFailure, parseLxcInfo, type LxcInfo } from './lxc-output.ts';
 
-/** Calls liblxc through `native/muster-lxc.c`, and runs the other commands that containers need. */
+/** Calls liblxc through `native/muster-lxc/muster-lxc.c`, and runs the other commands that containers need. */
 export interface LxcTools {
   info(name: string, signal: AbortSignal): Promise<LxcInfo>;
   start(name: string, signal: AbortSignal): Promise<LxcInfo>;

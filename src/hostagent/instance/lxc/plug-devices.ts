@@ -16,7 +16,7 @@ import { countBootsLines } from './count-boots.ts';
 import { delegateCommand, takeBackCommand } from './delegate-dataset.ts';
 import { formatFlags } from '../../exec/format-flags.ts';
 
-/** The compiled `muster-plug`; `device/native/muster-plug.c` describes it. */
+/** The compiled `muster-plug`; `native/muster-plug/muster-plug.c` describes it. */
 const plugProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-plug');
 
 export interface PlugPlaces {
@@ -181,7 +181,7 @@ function targetOf(attachment: Attachment): string {
   return 'target' in attachment ? attachment.target : '';
 }
 
-// liblxc itself runs with a shorter one: see `native/muster-lxc.c`.
+// liblxc itself runs with a shorter one: see `native/muster-lxc/muster-lxc.c`.
 const usualPath = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const pidOfHook = '$LXC_PID';
 

@@ -63,7 +63,7 @@ export class Monitor {
     await this.#inTurn(() => this.#commands.run({ program: vmProgram, args }, signal), signal);
   }
 
-  /** Has QEMU do a command with a file that it could not open itself. `flags` are those of `exec/vm/descriptors.c`. */
+  /** Has QEMU do a command with a file that it could not open itself. `flags` are those of `native/muster-vm/descriptors.c`. */
   async lend(
     { file, flags }: { readonly file: string; readonly flags: string },
     execute: string,

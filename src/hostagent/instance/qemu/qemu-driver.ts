@@ -31,7 +31,7 @@ export interface MachineDriver extends Omit<Required<InstanceDriver>, 'limitToge
   has(name: string): boolean;
 }
 
-/** Virtual machines on QEMU, each with a small supervisor: see `exec/vm/main.c`. */
+/** Virtual machines on QEMU, each with a small supervisor: see `native/muster-vm/main.c`. */
 export async function createQemuDriver(deps: QemuDriverDeps): Promise<MachineDriver> {
   const names = await listDirectory(deps.directory);
   return new QemuDriver(

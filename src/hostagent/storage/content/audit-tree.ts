@@ -8,7 +8,7 @@ import type { OwnedTree } from './as-root-of.ts';
 import { copyMs } from './copy-files.ts';
 import type { TreeNeeds } from './tree-needs.ts';
 
-/** By the kinds of `native/audit.c`, each as the start of a message. */
+/** By the kinds of `native/muster-disk/audit.c`, each as the start of a message. */
 type Findings = ReadonlyMap<string, { readonly cause: string; readonly detail: string }>;
 
 const privilegedKinds = ['attribute', 'device', 'flags'];

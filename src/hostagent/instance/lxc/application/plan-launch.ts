@@ -56,7 +56,7 @@ function refuse(problem: string): HostError {
   return new HostError('NotSupported', `starting its application: ${problem}`);
 }
 
-/** What `native/muster-launch.c` reads. */
+/** What `native/muster-launch/muster-launch.c` reads. */
 export function formatOrders(launch: Launch, nics: readonly string[], volumes: readonly string[]): string {
   const orders = [
     `u${launch.user}`,

@@ -48,7 +48,7 @@ export async function awaitRelease(
   }
 }
 
-/** See `exec/vm/helper.c`. It takes the place of one with the same id. */
+/** See `native/muster-vm/helper.c`. It takes the place of one with the same id. */
 export function startHelper(
   { commands, home, start }: Plugging,
   id: string,

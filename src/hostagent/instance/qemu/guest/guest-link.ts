@@ -15,7 +15,7 @@ export interface GuestChannel {
   close(): void;
 }
 
-// As `exec/guest/guest.h` has them.
+// As `native/muster-guest/guest.h` has them.
 export const chunkBytes = 49_152;
 export const messageBytes = 4 * chunkBytes;
 
@@ -28,7 +28,7 @@ const creditMs = 200;
 const longestPauseMs = 5_000;
 
 /**
- * The host's end of the port that `exec/guest/main.c` describes. Root of the guest can write anything into it: all that is held
+ * The host's end of the port that `native/muster-guest/main.c` describes. Root of the guest can write anything into it: all that is held
  * has a bound, and a guest that sends too much is not listened to for a while.
  */
 export class GuestLink {

@@ -110,7 +110,7 @@ export class GuestSession implements Session, GuestListener {
   }
 }
 
-/** The fields of `exec/guest/program.c`. */
+/** The fields of `native/muster-guest/program.c`. */
 function describeRequest({
   isFiles,
   user = 0,

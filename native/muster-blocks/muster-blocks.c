@@ -222,7 +222,7 @@ int main(int argc, char **argv)
 		require(mkdir(argv[2], 0700) == 0 || errno == EEXIST, "creating the directory");
 		receive_file(open(argv[2], O_DIRECTORY | O_NOFOLLOW), argv[3], strtoul(argv[4], NULL, 10));
 	} else {
-		fprintf(stderr, "muster-blocks: use it as src/hostagent/transfer/native/muster-blocks.c says\n");
+		fprintf(stderr, "muster-blocks: use it as native/muster-blocks/muster-blocks.c says\n");
 		return 2;
 	}
 	flush();

@@ -9,7 +9,7 @@
  * With --fuse, /disk is what that program serves: see serve-fuse.c.
  */
 #include "vm.h"
-#include "../../device/fuse/serve-fuse.h"
+#include "../shared/serve-fuse.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -8,7 +8,7 @@
  * It holds NAME.lock, and keeps the first complaints in NAME.log.
  */
 #include "vm.h"
-#include "../../device/rules/hold-rules.h"
+#include "../shared/hold-rules.h"
 
 #include <fcntl.h>
 #include <poll.h>

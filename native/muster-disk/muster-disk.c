@@ -252,6 +252,6 @@ int main(int argc, char **argv)
 		execvp(argv[4], argv + 4);
 		fail("starting", argv[4]);
 	}
-	fprintf(stderr, "muster-disk: use it as src/hostagent/storage/native/muster-disk.c says\n");
+	fprintf(stderr, "muster-disk: use it as native/muster-disk/muster-disk.c says\n");
 	return 2;
 }

@@ -1,13 +1,13 @@
 /*
  * muster-exec: starts commands for musterd.
  *
- *   cc -O2 -Wall -Wextra -Werror -o build/muster-exec src/hostagent/exec/native/muster-exec.c
+ *   cc -O2 -Wall -Wextra -Werror -o build/muster-exec native/muster-exec/muster-exec.c
  *
  * Why a process of its own: a spawn stops the caller for as long as the caller is big, and musterd is.
  * Why in C: another Node would take 45 MB to wait for work.
  *
  * Requests come on standard input, answers go to standard output, both as frames: a length of four bytes,
- * then as many bytes. Numbers are little-endian. `command-broker.ts` is the other end.
+ * then as many bytes. Numbers are little-endian. `src/hostagent/exec/command-broker.ts` is the other end.
  *
  *   run     'r' id:4 timeout-ms:4 output-limit:4 input-kind:1 input-length:4 input argument\0 argument\0 ...
  *   session 's' and the rest as 'r': a command that has others to end, and is asked to before it is killed

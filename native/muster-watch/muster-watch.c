@@ -1,7 +1,7 @@
 /*
  * muster-watch: tells musterd what the kernel knows of processes that are not its children. Node has neither pidfds nor netlink.
  *
- * Lines on standard input, and what they bring on standard output; `../process-watch.ts` is the other end.
+ * Lines on standard input, and what they bring on standard output; `src/hostagent/exec/process-watch.ts` is the other end.
  *
  *   end PID         "ended PID" when it has ended, at once if there is none
  *   network PID     the same, and "changed PID" when its network namespace gets an address

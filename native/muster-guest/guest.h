@@ -2,7 +2,7 @@
 #ifndef MUSTER_GUEST_H
 #define MUSTER_GUEST_H
 
-#include "../session/session.h"
+#include "../muster-session/session.h"
 
 #define CHUNK_BYTES 49152
 #define MESSAGE_BYTES (4 * CHUNK_BYTES)

@@ -6,7 +6,7 @@
  * Why a process of its own: the cluster starts these instances elsewhere when it hears nothing of musterd, and the reason
  * may be that musterd hangs or is dead. So this needs nothing of it, of the network or of a disk.
  *
- * `process-guard.ts` is the other end. In FOLDER:
+ * `src/hostagent/lease/process-guard.ts` is the other end. In FOLDER:
  *
  *   NAME       the second since the boot from which on no process may be below CGROUP/NAME
  *   .watchdog  the path of a watchdog device, or an empty line; it goes with the last lease

@@ -1,7 +1,7 @@
 /*
  * muster-guest: runs inside a virtual machine, and does there what muster-session does in a container. It is linked statically.
  *
- * Everything goes over one virtio-serial port; `instance/qemu/guest/guest-link.ts` is the other end. A message is a line: a letter, an
+ * Everything goes over one virtio-serial port; `src/hostagent/instance/qemu/guest/guest-link.ts` is the other end. A message is a line: a letter, an
  * id, a space, its bytes in base64, and a full stop. Either side may be killed in the middle of one, and the next line is understood.
  *
  *   to us                                              from us

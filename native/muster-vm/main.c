@@ -19,7 +19,7 @@
  * the sockets and then the taps. So it cannot put a link where root connects, and its interfaces end with it.
  */
 #include "vm.h"
-#include "../../device/fuse/serve-fuse.h"
+#include "../shared/serve-fuse.h"
 
 #include <getopt.h>
 #include <stdio.h>
@@ -43,7 +43,7 @@ bool has_flag(const struct options *options, char letter)
 
 static _Noreturn void refuse(void)
 {
-	fputs("muster-vm: use it as src/hostagent/exec/vm/main.c says\n", stderr);
+	fputs("muster-vm: use it as native/muster-vm/main.c says\n", stderr);
 	exit(2);
 }
 

@@ -1,6 +1,6 @@
 /* Messages as lines; `main.c` has their form. */
 #include "guest.h"
-#include "../session/files.h"
+#include "../muster-session/files.h"
 
 #include <stdio.h>
 #include <stdlib.h>

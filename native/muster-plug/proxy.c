@@ -33,7 +33,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "../rules/hold-rules.h"
+#include "../shared/hold-rules.h"
 #include "container.h"
 
 #define PORTS_MAX 256

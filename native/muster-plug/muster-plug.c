@@ -38,7 +38,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "../fuse/serve-fuse.h"
+#include "../shared/serve-fuse.h"
 #include "container.h"
 
 /* <sys/mount.h> and <linux/mount.h> do not get along in every release of glibc. */
