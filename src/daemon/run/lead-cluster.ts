@@ -5,6 +5,7 @@ import type { RunHook } from '../../controllers/healing/fence-agents.ts';
 import type { ControllerInformers } from '../../controllers/informers.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
 import type { Store } from '../../consensus/store/store.ts';
+import type { leaderLoops } from '../../controllers/loops.ts';
 import { reconcileRepositories } from '../../manifests/git/reconcile-repositories.ts';
 import { reconcileManifests } from '../../manifests/reconcile-manifests.ts';
 import { createCrdSync, readCrds } from '../../manifests/sync-definitions.ts';
@@ -28,6 +29,7 @@ import { runBackups } from '../backup/run-backups.ts';
 import type { MemberContext } from './member-context.ts';
 import { openClusters } from './open-clusters.ts';
 import { runTogether } from './run-together.ts';
+import type { Run } from './supervise.ts';
 
 export interface LeadDeps {
   readonly context: MemberContext;
@@ -87,17 +89,22 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
     const seeds = { id: 'default', directory: paths.defaultManifests, policy: 'seed' as const };
     const hasArrived = (name: string): boolean => membership.lastHeard().has(name);
     const dnsHook = openDnsHook(dataDir.root, deps.runHook);
-    await runTogether(signal, [
-      (until) => replaceLeakedKeys({ ...common, record, authority, term }, until),
-      (until) => runBetweenRenamings({ ...common, members: informers.members }, control, until),
-      (until) => reconcileManifests({ ...common, events, revision: () => store.revision }, seeds, until),
-      (until) => reconcileLinks({ ...common, members: informers.members, memberName: config.name }, until),
-      (until) => reconcileRepositories({ ...common, events, connectAs, git: deps.git }, until),
-      (until) =>
+    const loops: Record<keyof typeof leaderLoops, Run> = {
+      leakedKeys: (until) => replaceLeakedKeys({ ...common, record, authority, term }, until),
+      controllers: (until) => runBetweenRenamings({ ...common, members: informers.members }, control, until),
+      defaultManifests: (until) =>
+        reconcileManifests({ ...common, events, revision: () => store.revision }, seeds, until),
+      clusterLinks: (until) =>
+        reconcileLinks({ ...common, members: informers.members, memberName: config.name }, until),
+      gitRepositories: (until) =>
+        reconcileRepositories({ ...common, events, connectAs, git: deps.git }, until),
+      acme: (until) =>
         reconcileAcme({ ...common, clusters: informers.clusters, memberName: config.name, dnsHook }, until),
-      (until) => reconcileEssentials({ ...common, syncDefinitions, hasArrived, authority }, until),
-      (until) => runBackups({ ...deps, member: undefined }, until),
-    ]);
+      essentials: (until) =>
+        reconcileEssentials({ ...common, syncDefinitions, hasArrived, authority }, until),
+      backups: (until) => runBackups({ ...deps, member: undefined }, until),
+    };
+    await runTogether(signal, Object.values(loops));
   } finally {
     await clusterApi.close();
   }

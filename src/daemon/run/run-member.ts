@@ -9,6 +9,7 @@ import type { Consensus } from '../../consensus/consensus.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import type { LeadershipView } from '../../consensus/store/store.ts';
 import { createControllerInformers } from '../../controllers/informers.ts';
+import type { memberLoops } from '../../controllers/loops.ts';
 import { serveAcme } from '../../membership/acme/serve-acme.ts';
 import { followRotation } from '../../membership/authority/follow-rotation.ts';
 import { openStoredRotation, type StoredRotation } from '../../membership/authority/stored-rotation.ts';
@@ -133,7 +134,7 @@ interface PartsDeps extends CertificatesDeps {
 }
 
 /** What a member does all the time. */
-function listParts(deps: PartsDeps, signal: AbortSignal): Readonly<Record<string, Run>> {
+function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof memberLoops, Run> {
   const { context, consensus, record, hostAgent, agentApi, agentEndpoint, endpoint, clusterApi } = deps;
   const { config, clock, random, logger } = context;
   const { store, membership, disk } = consensus;
