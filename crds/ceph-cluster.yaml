@@ -124,11 +124,12 @@ spec:
                   format: int64
                   default: -1
                 founded:
-                  description: Whether the monitors have ever answered. From then on, Ceph is never bootstrapped again.
+                  description: Internal. Whether the monitors have ever answered. From then on, Ceph is never bootstrapped again.
                   type: boolean
                 ending:
                   description: >-
-                    Set once the CephCluster and all its disks are deleted, and no pool uses it. Members then erase its data.
+                    Internal. Set once the CephCluster and all its disks are deleted, and no pool uses it. Members then erase its
+                    data.
                   type: boolean
                 monitors:
                   description: The members that should run a monitor, a manager and a metadata server.
@@ -156,7 +157,7 @@ spec:
                   description: The member that monitors and administers Ceph as a whole.
                   type: string
                 restart:
-                  description: The daemon, such as osd.2, that restarts next to pick up new packages or options.
+                  description: Internal. The daemon, such as osd.2, that restarts next to pick up new packages or options.
                   type: string
                 report:
                   description: The keeper's latest observation.

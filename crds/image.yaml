@@ -218,7 +218,7 @@ spec:
                   type: integer
                   format: int64
                 importer:
-                  description: The member that imports it from its url, remote or snapshot. Set by the controller.
+                  description: Internal. The member that imports it from its url, remote or snapshot. Set by the controller.
                   type: string
                 sizeBytes:
                   description: Size of the file, in bytes.
@@ -254,7 +254,7 @@ spec:
                   description: The value of spec.refresh at that time.
                   type: string
                 wantedMembers:
-                  description: The names of the members that the controller chose to keep a copy.
+                  description: Internal. The names of the members that the controller chose to keep a copy.
                   type: array
                   x-kubernetes-list-type: set
                   items:

@@ -167,15 +167,16 @@ spec:
                   type: boolean
                 hold:
                   description: >-
-                    Set by a Transfer or by "muster adopt". It keeps the instance stopped, regardless of running, while its disk
-                    is transferred to or from another cluster. Remove it only if you know that the instance is not running there.
+                    Internal. Set by a Transfer or by "muster adopt". It keeps the instance stopped, regardless of running, while
+                    its disk is transferred to or from another cluster. Remove it only if you know that the instance is not
+                    running there.
                   type: string
                   minLength: 1
                   maxLength: 64
                 live:
                   description: >-
-                    Set by a Transfer for a live move; only meaningful with hold. The original keeps running until the final
-                    step of the move, and the copy stays frozen until then.
+                    Internal. Set by a Transfer for a live move; only meaningful with hold. The original keeps running until the
+                    final step of the move, and the copy stays frozen until then.
                   type: object
                   required: [step]
                   properties:
@@ -1449,8 +1450,8 @@ spec:
                             format: int32
                 epoch:
                   description: >-
-                    Incremented each time the instance is assigned to a member. A member that knows only an older epoch must not
-                    start the instance, so that it never runs twice.
+                    Internal. Incremented each time the instance is assigned to a member. A member that knows only an older epoch
+                    must not start the instance, so that it never runs twice.
                   type: integer
                   format: int64
                 move:
@@ -1521,7 +1522,7 @@ spec:
                       type: string
                       enum: [Pending, Copying, Stopping, Finishing, Copied, Starting, Failed]
                     attempt:
-                      description: Changes each time the move begins, or resumes after a wait.
+                      description: Internal. Changes each time the move begins, or resumes after a wait.
                       type: string
                     startedAt:
                       description: When it began.
@@ -1537,11 +1538,11 @@ spec:
                       type: string
                 clusterGroup:
                   description: >-
-                    The value of spec.placement.clusterGroup when it was last satisfied. The instance does not move when its
-                    member leaves that group.
+                    Internal. The value of spec.placement.clusterGroup when it was last satisfied. The instance does not move when
+                    its member leaves that group.
                   type: string
                 live:
-                  description: The member's report on the last live move between clusters.
+                  description: Internal. The member's report on the last live move between clusters.
                   type: object
                   required: [run, state]
                   properties:
@@ -1596,20 +1597,24 @@ spec:
                       format: date-time
                 arrivedEpoch:
                   description: >-
-                    The epoch of the last successful move. Members delete the copies that moves of earlier epochs left behind.
+                    Internal. The epoch of the last successful move. Members delete the copies that moves of earlier epochs left
+                    behind.
                   type: integer
                   format: int64
                 renamedFrom:
                   description: The name of the instance whose disk this one took over.
                   type: string
                 heldAddresses:
-                  description: The MAC and IP addresses that its NICs reserve and that no other instance may take, each as NETWORK/ADDRESS.
+                  description: >-
+                    Internal. The MAC and IP addresses that its NICs reserve and that no other instance may take, each as
+                    NETWORK/ADDRESS.
                   type: array
                   items:
                     description: A network and an address, such as lan/10.0.0.5.
                     type: string
                 renamedTo:
-                  description: The instance that is taking over this one's disk. This one no longer runs, and is deleted next.
+                  description: >-
+                    Internal. The instance that is taking over this one's disk. This one no longer runs, and is deleted next.
                   type: object
                   required: [name, uid]
                   properties:
@@ -1632,7 +1637,8 @@ spec:
                   enum: [Pending, Preparing, Stopped, Starting, Running, Stopping, Frozen, Error, Unknown]
                 runLease:
                   description: >-
-                    Present while the instance is healable. Its member may run it only while it keeps renewing this lease.
+                    Internal. Present while the instance is healable. Its member may run it only while it keeps renewing this
+                    lease.
                   type: object
                   required: [epoch]
                   properties:
@@ -1656,8 +1662,8 @@ spec:
                       type: string
                 setBackEpoch:
                   description: >-
-                    The last epoch that began from a standby copy. A member's disk from an earlier epoch may have newer writes,
-                    and is kept until an operator discards it.
+                    Internal. The last epoch that began from a standby copy. A member's disk from an earlier epoch may have newer
+                    writes, and is kept until an operator discards it.
                   type: integer
                   format: int64
                 healed:
@@ -1699,7 +1705,7 @@ spec:
                       description: The StoragePool of the root disk on that member.
                       type: string
                     former:
-                      description: The location of the last complete copy, until the new member has its first.
+                      description: Internal. The location of the last complete copy, until the new member has its first.
                       type: object
                       required: [member, pool]
                       properties:
@@ -1727,7 +1733,8 @@ spec:
                           format: date-time
                         lineage:
                           description: >-
-                            Identifies the last restore and rebuild of the root disk before the copy. Absent if there was none.
+                            Internal. Identifies the last restore and rebuild of the root disk before the copy. Absent if there
+                            was none.
                           type: string
                         volumes:
                           description: The StorageVolumes in the copy, in addition to the root disk.
@@ -1748,10 +1755,11 @@ spec:
                                 description: Its spec.pool.
                                 type: string
                               lineage:
-                                description: Identifies the volume's last restore before the copy. Absent if there was none.
+                                description: >-
+                                  Internal. Identifies the volume's last restore before the copy. Absent if there was none.
                                 type: string
                     next:
-                      description: The copy in progress.
+                      description: Internal. The copy in progress.
                       type: object
                       required: [serial, at]
                       properties:
@@ -1765,7 +1773,8 @@ spec:
                           format: date-time
                         lineage:
                           description: >-
-                            Identifies the last restore and rebuild of the root disk before the copy. Absent if there was none.
+                            Internal. Identifies the last restore and rebuild of the root disk before the copy. Absent if there
+                            was none.
                           type: string
                         volumes:
                           description: The StorageVolumes in the copy, in addition to the root disk.
@@ -1786,7 +1795,8 @@ spec:
                                 description: Its spec.pool.
                                 type: string
                               lineage:
-                                description: Identifies the volume's last restore before the copy. Absent if there was none.
+                                description: >-
+                                  Internal. Identifies the volume's last restore before the copy. Absent if there was none.
                                 type: string
                 pid:
                   description: The process ID of the instance's init on the host. Absent while it is not running.
@@ -1875,8 +1885,8 @@ spec:
                       format: int32
                 spareDisk:
                   description: >-
-                    A second copy of the root disk, which a move is creating or has left in a shared pool. While this is set, only
-                    one member writes or deletes the copy.
+                    Internal. A second copy of the root disk, which a move is creating or has left in a shared pool. While this is
+                    set, only one member writes or deletes the copy.
                   type: object
                   required: [member, pool]
                   properties:
@@ -1891,8 +1901,8 @@ spec:
                   type: string
                 recovery:
                   description: >-
-                    Set by "muster backup restore": if the root disk is missing, it is recreated from this backup. An existing
-                    disk is never changed. The member removes this field once it has a disk.
+                    Internal. Set by "muster backup restore": if the root disk is missing, it is recreated from this backup. An
+                    existing disk is never changed. The member removes this field once it has a disk.
                   type: object
                   required: [backup, digest]
                   properties:

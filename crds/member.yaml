@@ -192,8 +192,8 @@ spec:
                       pattern: ^[0-9A-Fa-f:.]+$
                 update:
                   description: >-
-                    Set by "muster cluster upgrade", to any string. For each new value, the evacuated host updates its packages and
-                    reboots if needed. Requires status.canUpdate.
+                    Internal. Set by the controller during "muster cluster upgrade", to any string. For each new value, the
+                    evacuated host updates its packages and reboots if needed. Requires status.canUpdate.
                   type: string
                   minLength: 1
                   maxLength: 64

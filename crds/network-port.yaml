@@ -78,7 +78,7 @@ spec:
               description: The name is that of the NIC's host-side interface. The labels are the instance's.
               type: object
             spec:
-              description: What the instance requests.
+              description: Internal. What the instance requests.
               type: object
               required: [network, instance, device, member, hwaddr]
               properties:

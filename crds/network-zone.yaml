@@ -178,7 +178,7 @@ spec:
                   type: integer
                   format: int64
                 digest:
-                  description: A digest of the records at this serial.
+                  description: Internal. A digest of the records at this serial.
                   type: string
                 recordCount:
                   description: The number of records.

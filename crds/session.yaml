@@ -56,7 +56,7 @@ spec:
               description: The name is a hash of the cookie.
               type: object
             spec:
-              description: Who signed in, and how.
+              description: Internal. Who signed in, and how.
               type: object
               required: [user, by, expiresAt, seal]
               properties:

@@ -111,8 +111,8 @@ spec:
                   maxLength: 253
                 from:
                   description: >-
-                    Set by a Transfer: a Snapshot in the namespace with the same name in a linked cluster, used as the content
-                    instead of the current disk. Requires the permission "use" on that link. Cannot be changed.
+                    Internal. Set by a Transfer: a Snapshot in the namespace with the same name in a linked cluster, used as the
+                    content instead of the current disk. Requires the permission "use" on that link. Cannot be changed.
                   type: object
                   required: [name, uid]
                   properties:
@@ -142,8 +142,8 @@ spec:
                       format: date-time
                 renamedFrom:
                   description: >-
-                    Set by the controller when an instance is renamed: the Snapshot that this one replaces. No new snapshot is
-                    taken.
+                    Internal. Set by the controller when an instance is renamed: the Snapshot that this one replaces. No new
+                    snapshot is taken.
                   type: object
                   required: [name, uid, takenAt]
                   properties:

@@ -378,7 +378,7 @@ spec:
                     For a shared pool: the member that creates, cleans up and deletes it. Set by the controller.
                   type: string
                 made:
-                  description: Whether a shared pool has been created. From then on, no member recreates it.
+                  description: Internal. Whether a shared pool has been created. From then on, no member recreates it.
                   type: boolean
                 members:
                   description: The pool on each member. Each entry is written by that member.

@@ -156,8 +156,8 @@ spec:
                       maxLength: 253
                 hold:
                   description: >-
-                    Set by a Transfer or by "muster adopt": no instance may run with the volume while its files are transferred to
-                    or from another cluster.
+                    Internal. Set by a Transfer or by "muster adopt": no instance may run with the volume while its files are
+                    transferred to or from another cluster.
                   type: string
                   minLength: 1
                   maxLength: 64
@@ -221,7 +221,7 @@ spec:
                   type: string
                   enum: [Cluster]
                 epoch:
-                  description: The number of moves so far. Members use it to tell which of two copies is older.
+                  description: Internal. The number of moves so far. Members use it to tell which of two copies is older.
                   type: integer
                   format: int64
                 move:
@@ -243,18 +243,18 @@ spec:
                       type: string
                       enum: [Stopping, Copying, Copied, Failed]
                     attempt:
-                      description: For a move without an instance. Distinguishes this move from an earlier one.
+                      description: Internal. For a move without an instance. Distinguishes this move from an earlier one.
                       type: string
                     message:
                       description: Why it failed.
                       type: string
                 requestedMember:
-                  description: The last spec.member that was applied. Only a different value moves the volume.
+                  description: Internal. The last spec.member that was applied. Only a different value moves the volume.
                   type: string
                 formerMembers:
                   description: >-
-                    In a shared pool: the members that may still have the volume attached, until its current member has attached
-                    it.
+                    Internal. In a shared pool: the members that may still have the volume attached, until its current member has
+                    attached it.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
@@ -295,8 +295,8 @@ spec:
                       type: string
                 recovery:
                   description: >-
-                    Set by "muster backup restore": if the volume's content is missing, it is recreated from this backup. Existing
-                    content is never changed. The member removes this field once it has the content.
+                    Internal. Set by "muster backup restore": if the volume's content is missing, it is recreated from this
+                    backup. Existing content is never changed. The member removes this field once it has the content.
                   type: object
                   required: [backup, digest]
                   properties:

@@ -218,10 +218,10 @@ spec:
                   description: The spec.request that the phase refers to.
                   type: string
                 run:
-                  description: Identifies the objects that this run created, on both sides.
+                  description: Internal. Identifies the objects that this run created, on both sides.
                   type: string
                 final:
-                  description: Whether the original is stopped for this pass, so that the copy is complete.
+                  description: Internal. Whether the original is stopped for this pass, so that the copy is complete.
                   type: boolean
                 disks:
                   description: >-
@@ -250,15 +250,15 @@ spec:
                         maxLength: 64
                 targetSince:
                   description: >-
-                    For a replica: since when the target namespace has been a standby.
+                    Internal. For a replica: since when the target namespace has been a standby.
                   type: string
                   maxLength: 64
                 sourceSince:
-                  description: The same for the source namespace, if that is also a standby.
+                  description: Internal. The same for the source namespace, if that is also a standby.
                   type: string
                   maxLength: 64
                 passAt:
-                  description: When the current pass requested its snapshots, by this cluster's clock.
+                  description: Internal. When the current pass requested its snapshots, by this cluster's clock.
                   type: string
                   format: date-time
                 copiedAt:

@@ -12,6 +12,8 @@ export function buildKindPages(kinds: readonly KindDefinition[]): Map<string, st
   const index = formatPage('crds/', [
     '# Kinds',
     'These pages describe every field of every kind. `kubectl explain` prints the same descriptions.',
+    'A description that starts with "Internal." marks a field, with everything below it, by which the parts of Muster coordinate. ' +
+      'Reading it can help with troubleshooting. Leave it out of manifests, and change it only where the docs say so.',
     formatRows(['Kind', 'Scope', 'Description'], rows),
   ]);
   return new Map([['index.md', index], ...sorted.map((kind) => [pageOf(kind), buildPage(kind)] as const)]);

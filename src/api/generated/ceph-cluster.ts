@@ -49,11 +49,11 @@ export interface CephClusterStatus {
    */
   observedGeneration?: number | undefined;
   /**
-   * Whether the monitors have ever answered. From then on, Ceph is never bootstrapped again.
+   * Internal. Whether the monitors have ever answered. From then on, Ceph is never bootstrapped again.
    */
   founded?: boolean | undefined;
   /**
-   * Set once the CephCluster and all its disks are deleted, and no pool uses it. Members then erase its data.
+   * Internal. Set once the CephCluster and all its disks are deleted, and no pool uses it. Members then erase its data.
    */
   ending?: boolean | undefined;
   /**
@@ -65,7 +65,7 @@ export interface CephClusterStatus {
    */
   keeper?: string | undefined;
   /**
-   * The daemon, such as osd.2, that restarts next to pick up new packages or options.
+   * Internal. The daemon, such as osd.2, that restarts next to pick up new packages or options.
    */
   restart?: string | undefined;
   report?: CephClusterStatusReport | undefined;

@@ -95,7 +95,7 @@ export interface ImageStatus {
    */
   metadataBytes?: number | undefined;
   /**
-   * The member that imports it from its url, remote or snapshot. Set by the controller.
+   * Internal. The member that imports it from its url, remote or snapshot. Set by the controller.
    */
   importer?: string | undefined;
   /**
@@ -131,7 +131,7 @@ export interface ImageStatus {
    */
   refreshed?: string | undefined;
   /**
-   * The names of the members that the controller chose to keep a copy.
+   * Internal. The names of the members that the controller chose to keep a copy.
    */
   wantedMembers?: string[] | undefined;
   /**

@@ -34,7 +34,7 @@ export interface InstanceSpec {
    */
   running?: boolean | undefined;
   /**
-   * Set by a Transfer or by "muster adopt". It keeps the instance stopped, regardless of running, while its disk is transferred to or from another cluster. Remove it only if you know that the instance is not running there.
+   * Internal. Set by a Transfer or by "muster adopt". It keeps the instance stopped, regardless of running, while its disk is transferred to or from another cluster. Remove it only if you know that the instance is not running there.
    */
   hold?: string | undefined;
   live?: InstanceLive | undefined;
@@ -123,7 +123,7 @@ export interface InstanceSpec {
     | undefined;
 }
 /**
- * Set by a Transfer for a live move; only meaningful with hold. The original keeps running until the final step of the move, and the copy stays frozen until then.
+ * Internal. Set by a Transfer for a live move; only meaningful with hold. The original keeps running until the final step of the move, and the copy stays frozen until then.
  */
 export interface InstanceLive {
   /**
@@ -957,18 +957,18 @@ export interface InstanceStatus {
   member?: string | undefined;
   placement?: InstanceStatusPlacement | undefined;
   /**
-   * Incremented each time the instance is assigned to a member. A member that knows only an older epoch must not start the instance, so that it never runs twice.
+   * Internal. Incremented each time the instance is assigned to a member. A member that knows only an older epoch must not start the instance, so that it never runs twice.
    */
   epoch?: number | undefined;
   move?: InstanceStatusMove | undefined;
   /**
-   * The value of spec.placement.clusterGroup when it was last satisfied. The instance does not move when its member leaves that group.
+   * Internal. The value of spec.placement.clusterGroup when it was last satisfied. The instance does not move when its member leaves that group.
    */
   clusterGroup?: string | undefined;
   live?: InstanceStatusLive | undefined;
   lastMove?: InstanceStatusLastMove | undefined;
   /**
-   * The epoch of the last successful move. Members delete the copies that moves of earlier epochs left behind.
+   * Internal. The epoch of the last successful move. Members delete the copies that moves of earlier epochs left behind.
    */
   arrivedEpoch?: number | undefined;
   /**
@@ -976,7 +976,7 @@ export interface InstanceStatus {
    */
   renamedFrom?: string | undefined;
   /**
-   * The MAC and IP addresses that its NICs reserve and that no other instance may take, each as NETWORK/ADDRESS.
+   * Internal. The MAC and IP addresses that its NICs reserve and that no other instance may take, each as NETWORK/ADDRESS.
    */
   heldAddresses?: string[] | undefined;
   renamedTo?: InstanceStatusRenamedTo | undefined;
@@ -1002,7 +1002,7 @@ export interface InstanceStatus {
     | undefined;
   runLease?: InstanceStatusRunLease | undefined;
   /**
-   * The last epoch that began from a standby copy. A member's disk from an earlier epoch may have newer writes, and is kept until an operator discards it.
+   * Internal. The last epoch that began from a standby copy. A member's disk from an earlier epoch may have newer writes, and is kept until an operator discards it.
    */
   setBackEpoch?: number | undefined;
   healed?: InstanceStatusHealed | undefined;
@@ -1112,7 +1112,7 @@ export interface InstanceStatusMove {
    */
   phase?: ('Pending' | 'Copying' | 'Stopping' | 'Finishing' | 'Copied' | 'Starting' | 'Failed') | undefined;
   /**
-   * Changes each time the move begins, or resumes after a wait.
+   * Internal. Changes each time the move begins, or resumes after a wait.
    */
   attempt?: string | undefined;
   /**
@@ -1146,7 +1146,7 @@ export interface InstanceStatusMoveVolume {
   epoch: number;
 }
 /**
- * The member's report on the last live move between clusters.
+ * Internal. The member's report on the last live move between clusters.
  */
 export interface InstanceStatusLive {
   /**
@@ -1204,7 +1204,7 @@ export interface InstanceStatusLastMove {
   endedAt: string;
 }
 /**
- * The instance that is taking over this one's disk. This one no longer runs, and is deleted next.
+ * Internal. The instance that is taking over this one's disk. This one no longer runs, and is deleted next.
  */
 export interface InstanceStatusRenamedTo {
   /**
@@ -1217,7 +1217,7 @@ export interface InstanceStatusRenamedTo {
   uid: string;
 }
 /**
- * Present while the instance is healable. Its member may run it only while it keeps renewing this lease.
+ * Internal. Present while the instance is healable. Its member may run it only while it keeps renewing this lease.
  */
 export interface InstanceStatusRunLease {
   /**
@@ -1283,7 +1283,7 @@ export interface InstanceStatusStandby {
   next?: InstanceStatusStandbyNext | undefined;
 }
 /**
- * The location of the last complete copy, until the new member has its first.
+ * Internal. The location of the last complete copy, until the new member has its first.
  */
 export interface InstanceStatusStandbyFormer {
   /**
@@ -1308,7 +1308,7 @@ export interface InstanceStatusStandbyCopy {
    */
   at: string;
   /**
-   * Identifies the last restore and rebuild of the root disk before the copy. Absent if there was none.
+   * Internal. Identifies the last restore and rebuild of the root disk before the copy. Absent if there was none.
    */
   lineage?: string | undefined;
   /**
@@ -1333,12 +1333,12 @@ export interface InstanceStatusStandbyCopyVolume {
    */
   pool: string;
   /**
-   * Identifies the volume's last restore before the copy. Absent if there was none.
+   * Internal. Identifies the volume's last restore before the copy. Absent if there was none.
    */
   lineage?: string | undefined;
 }
 /**
- * The copy in progress.
+ * Internal. The copy in progress.
  */
 export interface InstanceStatusStandbyNext {
   /**
@@ -1350,7 +1350,7 @@ export interface InstanceStatusStandbyNext {
    */
   at: string;
   /**
-   * Identifies the last restore and rebuild of the root disk before the copy. Absent if there was none.
+   * Internal. Identifies the last restore and rebuild of the root disk before the copy. Absent if there was none.
    */
   lineage?: string | undefined;
   /**
@@ -1375,7 +1375,7 @@ export interface InstanceStatusStandbyNextVolume {
    */
   pool: string;
   /**
-   * Identifies the volume's last restore before the copy. Absent if there was none.
+   * Internal. Identifies the volume's last restore before the copy. Absent if there was none.
    */
   lineage?: string | undefined;
 }
@@ -1443,7 +1443,7 @@ export interface InstanceStatusEvacuation {
   attempts?: number | undefined;
 }
 /**
- * A second copy of the root disk, which a move is creating or has left in a shared pool. While this is set, only one member writes or deletes the copy.
+ * Internal. A second copy of the root disk, which a move is creating or has left in a shared pool. While this is set, only one member writes or deletes the copy.
  */
 export interface InstanceStatusSpareDisk {
   /**
@@ -1456,7 +1456,7 @@ export interface InstanceStatusSpareDisk {
   pool: string;
 }
 /**
- * Set by "muster backup restore": if the root disk is missing, it is recreated from this backup. An existing disk is never changed. The member removes this field once it has a disk.
+ * Internal. Set by "muster backup restore": if the root disk is missing, it is recreated from this backup. An existing disk is never changed. The member removes this field once it has a disk.
  */
 export interface InstanceStatusRecovery {
   /**

@@ -57,7 +57,7 @@ export interface MemberSpec {
   evacuation?: MemberEvacuation | undefined;
   ovn?: MemberOvn | undefined;
   /**
-   * Set by "muster cluster upgrade", to any string. For each new value, the evacuated host updates its packages and reboots if needed. Requires status.canUpdate.
+   * Internal. Set by the controller during "muster cluster upgrade", to any string. For each new value, the evacuated host updates its packages and reboots if needed. Requires status.canUpdate.
    */
   update?: string | undefined;
   /**

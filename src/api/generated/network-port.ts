@@ -12,7 +12,7 @@ export interface NetworkPort {
   status?: NetworkPortStatus | undefined;
 }
 /**
- * What the instance requests.
+ * Internal. What the instance requests.
  */
 export interface NetworkPortSpec {
   /**

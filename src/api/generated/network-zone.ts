@@ -101,7 +101,7 @@ export interface NetworkZoneStatus {
    */
   serial?: number | undefined;
   /**
-   * A digest of the records at this serial.
+   * Internal. A digest of the records at this serial.
    */
   digest?: string | undefined;
   /**

@@ -12,7 +12,7 @@ export interface Session {
   status?: SessionStatus | undefined;
 }
 /**
- * Who signed in, and how.
+ * Internal. Who signed in, and how.
  */
 export interface SessionSpec {
   /**

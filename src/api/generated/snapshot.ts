@@ -49,7 +49,7 @@ export interface SnapshotOf {
   name: string;
 }
 /**
- * Set by a Transfer: a Snapshot in the namespace with the same name in a linked cluster, used as the content instead of the current disk. Requires the permission "use" on that link. Cannot be changed.
+ * Internal. Set by a Transfer: a Snapshot in the namespace with the same name in a linked cluster, used as the content instead of the current disk. Requires the permission "use" on that link. Cannot be changed.
  */
 export interface SnapshotFrom {
   /**
@@ -74,7 +74,7 @@ export interface SnapshotFrom {
   takenAt?: string | undefined;
 }
 /**
- * Set by the controller when an instance is renamed: the Snapshot that this one replaces. No new snapshot is taken.
+ * Internal. Set by the controller when an instance is renamed: the Snapshot that this one replaces. No new snapshot is taken.
  */
 export interface SnapshotRenamedFrom {
   /**

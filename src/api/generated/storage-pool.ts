@@ -204,7 +204,7 @@ export interface StoragePoolStatus {
    */
   keeper?: string | undefined;
   /**
-   * Whether a shared pool has been created. From then on, no member recreates it.
+   * Internal. Whether a shared pool has been created. From then on, no member recreates it.
    */
   made?: boolean | undefined;
   /**

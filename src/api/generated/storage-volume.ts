@@ -41,7 +41,7 @@ export interface StorageVolumeSpec {
   size?: string | undefined;
   from?: StorageVolumeFrom | undefined;
   /**
-   * Set by a Transfer or by "muster adopt": no instance may run with the volume while its files are transferred to or from another cluster.
+   * Internal. Set by a Transfer or by "muster adopt": no instance may run with the volume while its files are transferred to or from another cluster.
    */
   hold?: string | undefined;
   restore?: StorageVolumeRestore | undefined;
@@ -107,16 +107,16 @@ export interface StorageVolumeStatus {
    */
   scope?: 'Cluster' | undefined;
   /**
-   * The number of moves so far. Members use it to tell which of two copies is older.
+   * Internal. The number of moves so far. Members use it to tell which of two copies is older.
    */
   epoch?: number | undefined;
   move?: StorageVolumeStatusMove | undefined;
   /**
-   * The last spec.member that was applied. Only a different value moves the volume.
+   * Internal. The last spec.member that was applied. Only a different value moves the volume.
    */
   requestedMember?: string | undefined;
   /**
-   * In a shared pool: the members that may still have the volume attached, until its current member has attached it.
+   * Internal. In a shared pool: the members that may still have the volume attached, until its current member has attached it.
    */
   formerMembers?: string[] | undefined;
   healed?: StorageVolumeStatusHealed | undefined;
@@ -152,7 +152,7 @@ export interface StorageVolumeStatusMove {
    */
   phase?: ('Stopping' | 'Copying' | 'Copied' | 'Failed') | undefined;
   /**
-   * For a move without an instance. Distinguishes this move from an earlier one.
+   * Internal. For a move without an instance. Distinguishes this move from an earlier one.
    */
   attempt?: string | undefined;
   /**
@@ -191,7 +191,7 @@ export interface StorageVolumeStatusRestored {
   request?: string | undefined;
 }
 /**
- * Set by "muster backup restore": if the volume's content is missing, it is recreated from this backup. Existing content is never changed. The member removes this field once it has the content.
+ * Internal. Set by "muster backup restore": if the volume's content is missing, it is recreated from this backup. Existing content is never changed. The member removes this field once it has the content.
  */
 export interface StorageVolumeStatusRecovery {
   /**

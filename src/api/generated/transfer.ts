@@ -107,11 +107,11 @@ export interface TransferStatus {
    */
   request?: string | undefined;
   /**
-   * Identifies the objects that this run created, on both sides.
+   * Internal. Identifies the objects that this run created, on both sides.
    */
   run?: string | undefined;
   /**
-   * Whether the original is stopped for this pass, so that the copy is complete.
+   * Internal. Whether the original is stopped for this pass, so that the copy is complete.
    */
   final?: boolean | undefined;
   /**
@@ -119,15 +119,15 @@ export interface TransferStatus {
    */
   disks?: TransferStatusDisk[] | undefined;
   /**
-   * For a replica: since when the target namespace has been a standby.
+   * Internal. For a replica: since when the target namespace has been a standby.
    */
   targetSince?: string | undefined;
   /**
-   * The same for the source namespace, if that is also a standby.
+   * Internal. The same for the source namespace, if that is also a standby.
    */
   sourceSince?: string | undefined;
   /**
-   * When the current pass requested its snapshots, by this cluster's clock.
+   * Internal. When the current pass requested its snapshots, by this cluster's clock.
    */
   passAt?: string | undefined;
   /**
