@@ -4,7 +4,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { runCommand } from '../../scripts/lab/run-command.ts';
-import { formatTarHeader, tarEnd } from '../../src/base/tar.ts';
+import { formatTarHeader, tarEnd } from '../../src/base/tar/header.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';

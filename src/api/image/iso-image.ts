@@ -1,4 +1,4 @@
-import { formatTarHeader, tarEnd, tarPadding } from '../../base/tar.ts';
+import { formatTarHeader, tarEnd, tarPadding } from '../../base/tar/header.ts';
 
 /** Where ISO 9660 and UDF name themselves. */
 const signatureAt = 0x8001;

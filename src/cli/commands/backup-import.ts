@@ -23,7 +23,7 @@ import { fitSnapshots, type FittedSnapshot } from '../import/fit-snapshots.ts';
 import { openBackup } from '../import/open-backup.ts';
 import { readBackup, type ReadBackup } from '../import/read-backup.ts';
 import { openSpool } from '../import/scratch-file.ts';
-import { showText } from '../import/tar/entry.ts';
+import { showText } from '../../base/tar/entry.ts';
 import { choosePlace, type PlaceFlags } from '../instances/choose-place.ts';
 import { listIfAllowed } from '../instances/require-existing.ts';
 import { waitForInstance } from '../instances/wait-for-instance.ts';

@@ -4,7 +4,7 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { readVersion } from '../../base/release-root.ts';
-import { formatTarHeader, tarEnd, tarPadding } from '../../base/tar.ts';
+import { packTexts } from '../../base/tar/plain-files.ts';
 import { withCluster } from '../cluster-connection.ts';
 import { formatFindings } from '../doctor/finding.ts';
 import type { GlobalFlags } from '../program/flags.ts';
@@ -48,15 +48,8 @@ export async function writeSupportBundle(
     ([name, one]) => [name, typeof one === 'string' ? scrub(one) : formatScrubbed(one, scrub)] as const,
   );
   if (log !== undefined) texts.push(['musterd.log', scrubLog(log, scrub)]);
-  const blocks = texts.flatMap(([name, text]) => {
-    const bytes = Buffer.from(text);
-    return [
-      formatTarHeader({ name: `muster-support/${name}`, sizeBytes: bytes.length }, nowMs),
-      bytes,
-      tarPadding(bytes.length),
-    ];
-  });
-  await writeFile(file, [...blocks, tarEnd], { mode: 0o600 });
+  const files = texts.map(([name, text]) => [`muster-support/${name}`, text] as const);
+  await writeFile(file, packTexts(files, nowMs), { mode: 0o600 });
   for (const problem of problems) console.error(`skipped: ${problem}`);
   console.log(
     `wrote ${file} with ${texts.length} files. It contains names and addresses: review it before you share it.`,

@@ -1,6 +1,6 @@
 import { open, type FileHandle } from 'node:fs/promises';
 import { Readable } from 'node:stream';
-import { formatTarHeader, readTarHeader, tarBlockBytes, tarEnd, tarPadding } from '../../base/tar.ts';
+import { formatTarHeader, readTarHeader, tarBlockBytes, tarEnd, tarPadding } from '../../base/tar/header.ts';
 
 /** Writes a tar archive to a file. An entry's size need not be known in advance. */
 export interface ArchiveWriter {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { formatTarHeader, tarEnd, tarPadding } from '../../base/tar.ts';
+import { packTexts } from '../../base/tar/plain-files.ts';
 import type { ExportedDisk } from '../../api/formats/export-index.ts';
 import type { LxdInstance, LxdSnapshot, LxdVolume } from '../../lxd/lxd-objects.ts';
 import type { Range, Spool } from './scratch-file.ts';
@@ -38,12 +38,7 @@ export const diskFile = 'root.img';
 
 /** The first of an image's two files. JSON is YAML. */
 export function packMetadata(metadata: object, templates: ReadonlyMap<string, string> = new Map()): Buffer {
-  const files = [['metadata.yaml', JSON.stringify(metadata)], ...templates] as const;
-  const blocks = files.flatMap(([name, text]) => {
-    const bytes = Buffer.from(text);
-    return [formatTarHeader({ name, sizeBytes: bytes.length }, 0), bytes, tarPadding(bytes.length)];
-  });
-  return Buffer.concat([...blocks, tarEnd]);
+  return packTexts([['metadata.yaml', JSON.stringify(metadata)], ...templates], 0);
 }
 
 export function spooledDisk(spool: Spool, ranges: readonly Range[], metadata: Buffer): Disk {

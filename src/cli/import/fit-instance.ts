@@ -5,7 +5,7 @@ import type { LxdDevices, LxdInstance } from '../../lxd/lxd-objects.ts';
 import { translateInstance, isApplication } from '../../lxd/translate-instance.ts';
 import { UsageError } from '../usage-error.ts';
 import { readKeyValues } from '../words/key-values.ts';
-import { showText } from './tar/entry.ts';
+import { showText } from '../../base/tar/entry.ts';
 
 export interface FitFlags {
   readonly config: readonly string[];

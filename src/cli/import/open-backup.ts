@@ -7,9 +7,9 @@ import { mostYamlBytes } from './lxd/parse-index.ts';
 import { openContent, type Source } from './open-content.ts';
 import { openMachineDisk } from './open-machine-disk.ts';
 import { openFiles, openRootFileSystem, openVzdump, pctConfigEntry } from './open-tarball.ts';
-import { readText, type Entry } from './tar/entry.ts';
-import { isTarHeader } from './tar/header-fields.ts';
-import { readEntries } from './tar/read-entries.ts';
+import { readText, type Entry } from '../../base/tar/entry.ts';
+import { isTarHeader } from '../../base/tar/header.ts';
+import { readEntries } from '../../base/tar/read-entries.ts';
 
 const refusals: readonly (readonly [RegExp, string])[] = [
   [/^VMA\0/, 'it is a Proxmox VM dump; run "vma extract" on the Proxmox host, and import the raw disks'],

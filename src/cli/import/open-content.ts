@@ -3,8 +3,8 @@ import { resolve } from 'node:path';
 import { UsageError } from '../usage-error.ts';
 import { readTool } from './read-tool.ts';
 import { readRange } from './scratch-file.ts';
-import { createByteReader, type ByteReader } from './tar/byte-reader.ts';
-import { isTarHeader } from './tar/header-fields.ts';
+import { createByteReader, type ByteReader } from '../../base/tar/byte-reader.ts';
+import { isTarHeader } from '../../base/tar/header.ts';
 
 /** A local file, decompressed. */
 export interface Content extends AsyncDisposable {
@@ -83,8 +83,4 @@ async function openFile(file: string) {
     await handle?.close();
     throw new UsageError(`cannot read ${file}`, { cause });
   }
-}
-
-export async function* readRest(reader: ByteReader): AsyncGenerator<Buffer> {
-  for (let bytes; (bytes = await reader.some(Infinity)) !== undefined;) yield bytes;
 }

@@ -1,10 +1,10 @@
 import { createReadStream } from 'node:fs';
 import type { DiskFormat } from '../../api/image/disk-format.ts';
 import { diskFile, packMetadata, spooledDisk, type Backup, type Disk, type Reading } from './backup.ts';
-import { openContent, readRest, type Source } from './open-content.ts';
+import { openContent, type Source } from './open-content.ts';
 import { spoolAll } from './scratch-file.ts';
-import type { ByteReader } from './tar/byte-reader.ts';
-import { describeFile, type Piece } from './tar/entry.ts';
+import { readSome, type ByteReader } from '../../base/tar/byte-reader.ts';
+import { describeFile, type Piece } from '../../base/tar/entry.ts';
 import { createTreeWriter } from './tree-writer.ts';
 
 /** A raw disk is sent without its holes. Other formats go as they are: qemu-img reads them in the jail of a member, and never here. */
@@ -13,7 +13,7 @@ export function openMachineDisk(source: Source, name: string, format: DiskFormat
     await using content = await openContent({ ...source, report });
     if (format !== 'raw') {
       if (content.compression === undefined) return { open: () => createReadStream(source.file) };
-      const range = await spoolAll(spool, readRest(content.reader));
+      const range = await spoolAll(spool, readSome(content.reader));
       return { open: () => spool.read([range]) };
     }
     const writer = createTreeWriter(spool, leaveOut);
@@ -34,13 +34,13 @@ export function openMachineDisk(source: Source, name: string, format: DiskFormat
 async function measure(source: Source): Promise<number> {
   await using content = await openContent(source);
   let sizeBytes = 0;
-  for await (const { length } of readRest(content.reader)) sizeBytes += length;
+  for await (const { length } of readSome(content.reader)) sizeBytes += length;
   return sizeBytes;
 }
 
 async function* readPieces(reader: ByteReader, sizeBytes: number): AsyncGenerator<Piece> {
   let at = 0;
-  for await (const bytes of readRest(reader)) {
+  for await (const bytes of readSome(reader)) {
     yield { at, bytes };
     at += bytes.length;
   }

@@ -4,8 +4,8 @@ import { packMetadata, spooledDisk, type Backup, type Disk, type Reading } from 
 import { within } from './lxd/layout.ts';
 import { openContent, type Source } from './open-content.ts';
 import { parsePctConfig } from './parse-pct-config.ts';
-import type { Entry } from './tar/entry.ts';
-import { readEntries } from './tar/read-entries.ts';
+import type { Entry } from '../../base/tar/entry.ts';
+import { readEntries } from '../../base/tar/read-entries.ts';
 import { createTreeWriter } from './tree-writer.ts';
 
 export const pctConfigEntry = 'etc/vzdump/pct.conf';

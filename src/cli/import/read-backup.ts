@@ -4,7 +4,7 @@ import type { Tree } from '../commands/instance/instance-import.ts';
 import { diskEntry, snapshotEntry } from '../../api/formats/export-index.ts';
 import { measureDisk, readDisk, type Backup, type Disk } from './backup.ts';
 import type { Spool } from './scratch-file.ts';
-import { showText } from './tar/entry.ts';
+import { showText } from '../../base/tar/entry.ts';
 
 export interface ReadBackup {
   /** Takes the snapshot's original name, or "" for the current disk. */

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { pipeline } from 'node:stream/promises';
-import { showText } from './tar/entry.ts';
+import { showText } from '../../base/tar/entry.ts';
 
 export interface Tool {
   readonly words: readonly string[];

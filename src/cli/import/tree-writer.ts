@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { tarEnd, tarPadding } from '../../base/tar.ts';
+import { createTreeCheck } from '../../base/tar/check-tree.ts';
+import { showName, type Entry } from '../../base/tar/entry.ts';
+import { withoutHoles } from '../../base/tar/find-holes.ts';
+import { formatHeaders } from '../../base/tar/format-headers.ts';
+import { tarEnd, tarPadding } from '../../base/tar/header.ts';
+import { withAclsAsAttributes, type FindId } from './owners.ts';
 import type { Range, Spool } from './scratch-file.ts';
-import { createTreeCheck } from './tar/check-tree.ts';
-import { showName, type Entry } from './tar/entry.ts';
-import { withoutHoles } from './tar/find-holes.ts';
-import { formatHeaders } from './tar/format-headers.ts';
-import { withAclsAsAttributes, type FindId } from './tar/owners.ts';
 
 /** Packs files in the format that members unpack, without writing them to this host's file system. */
 export interface TreeWriter {

@@ -1,5 +1,6 @@
 import path from 'node:path';
-import { paddedBytes, readTarHeader, tarBlockBytes, tarEnd } from '../../base/tar.ts';
+import { paddedBytes, readTarHeader, readType, tarBlockBytes, tarEnd } from '../../base/tar/header.ts';
+import { formatRecords, parseRecords } from '../../base/tar/pax.ts';
 
 const types = { file: '0', link: '2', directory: '5', records: 'x' } as const;
 const mostRecordBytes = 16_384;
@@ -80,29 +81,29 @@ function readEntry(bytes: Buffer): Entry | 'end' | 'unfinished' {
 
 function readHeader(bytes: Buffer) {
   if (bytes.length < tarBlockBytes) return 'unfinished';
-  const sizeBytes = readTarHeader(bytes.subarray(0, tarBlockBytes))?.sizeBytes;
-  if (sizeBytes === undefined) return 'end';
+  const header = readTarHeader(bytes.subarray(0, tarBlockBytes));
+  if (header === undefined) return 'end';
   const text = bytes.toString('latin1', 0, tarBlockBytes);
   // Mode, owners, size, time and sum as plain numbers, and nothing behind the format's name, where a name can have a prefix.
   if (!/^.{100}([0-7]{7}\0){3}([0-7]{11}\0){2}[0-7]{6}\0.{102}ustar\0[0]{2}\0+$/s.test(text))
     throw refusal('has a header in an unknown format');
-  return { name: text.slice(0, 100).replace(/\0.*/s, ''), type: text.charAt(156), sizeBytes };
+  return { ...header, type: readType(bytes) };
 }
 
-/** Each is "LENGTH key=value\n". */
 function readRecords(text: string): ReadonlyMap<string, string> {
-  const records = new Map<string, string>();
-  for (let rest = text; rest !== '';) {
-    const record = rest.slice(0, Number.parseInt(rest, 10));
-    const [, length, key = '', value = ''] =
-      /^(\d+) (path|linkpath)=([^\0]+)\n$/.exec(record) ??
-      /^(\d+) (size|uid|gid)=(\d{1,15})\n$/.exec(record) ??
-      [];
-    if (length !== `${record.length}` || records.has(key)) throw refusal('has a record in an unknown format');
-    records.set(key, value);
-    rest = rest.slice(record.length);
+  const unknown = (): Error => refusal('has a record in an unknown format');
+  let records;
+  try {
+    records = parseRecords(text);
+  } catch {
+    throw unknown();
   }
-  return records;
+  const isKnown = records.every((record) =>
+    /^((link)?path=[^\0]+|(size|uid|gid)=\d{1,15})$/.test(record.join('=')),
+  );
+  // Written again, a repeated key or a length with leading zeros would come out differently.
+  if (!isKnown || formatRecords([...new Map(records)]) !== text) throw unknown();
+  return new Map(records);
 }
 
 function refusal(what: string): Error {

@@ -1,6 +1,6 @@
 import type { StoredEntry } from '../store/store.ts';
 import { backupFormat, describeFile, manifestName, storeName, type BackupManifest } from './manifest.ts';
-import { parseTar } from '../../base/tar.ts';
+import { parseTar } from '../../base/tar/plain-files.ts';
 
 export interface ReadBackup {
   readonly manifest: BackupManifest;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 import type { StoredEntry } from '../store/store.ts';
 import { describeFile, manifestName, storeName, type BackupFile, type BackupManifest } from './manifest.ts';
-import { formatTarHeader, paddedBytes, tarEnd, tarPadding } from '../../base/tar.ts';
+import { formatTarHeader, paddedBytes, tarEnd, tarPadding } from '../../base/tar/header.ts';
 
 export interface BackupContent {
   readonly manifest: Omit<BackupManifest, 'entryCount' | 'files'>;

@@ -1,4 +1,4 @@
-import { formatTarHeader, tarEnd, tarPadding } from '../../base/tar.ts';
+import { packTexts } from '../../base/tar/plain-files.ts';
 import type { ImageTemplate } from './image-metadata.ts';
 
 export interface PublishedMetadata {
@@ -31,13 +31,5 @@ export function describeMetadata({
     ['metadata.yaml', `${JSON.stringify(document, undefined, 2)}\n`],
     ...templates.map(({ file, text }) => [`templates/${file}`, text] as const),
   ]);
-  const blocks = [...files].flatMap(([name, text]) => {
-    const content = Buffer.from(text);
-    return [
-      formatTarHeader({ name, sizeBytes: content.length }, createdAtMs),
-      content,
-      tarPadding(content.length),
-    ];
-  });
-  return Buffer.concat([...blocks, tarEnd]);
+  return packTexts(files, createdAtMs);
 }

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { formatTarHeader, readTarHeader } from '../../../src/base/tar.ts';
+import { formatTarHeader, readTarHeader } from '../../../src/base/tar/header.ts';
 import { openArchive, writeArchive } from '../../../src/cli/export/archive.ts';
 
 async function* piecesOf(...texts: readonly string[]): AsyncGenerator<Buffer> {

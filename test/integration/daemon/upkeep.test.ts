@@ -8,7 +8,7 @@ import { clusterRoleBindings, clusterRoles, events, secrets } from '../../../src
 import { backupSchedules, images, instances, members } from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
-import { parseTar } from '../../../src/base/tar.ts';
+import { parseTar } from '../../../src/base/tar/plain-files.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { DaemonCluster } from '../../support/members/daemon-cluster.ts';

@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import { formatTarHeader, tarEnd, tarPadding } from '../../../src/base/tar.ts';
+import { formatTarHeader, tarEnd, tarPadding } from '../../../src/base/tar/header.ts';
 
 /** One entry of a layer. A name that ends with a slash is a directory. */
 export interface LayerEntry {

@@ -25,7 +25,7 @@ import {
   tarBlockBytes,
   tarEnd,
   tarPadding,
-} from '../../../src/base/tar.ts';
+} from '../../../src/base/tar/header.ts';
 import { download } from '../../api/request.ts';
 import { readObject, remove } from '../../api/write.ts';
 import { formatSize } from '../../model/words.ts';

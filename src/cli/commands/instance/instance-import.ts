@@ -24,7 +24,7 @@ import {
 } from '../../../api/formats/export-index.ts';
 import { sendImage, type SentImage } from '../../images/send-image.ts';
 import { fitExpiry } from '../../import/fit-snapshots.ts';
-import { showText } from '../../import/tar/entry.ts';
+import { showText } from '../../../base/tar/entry.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
 import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import { withoutTakenAddresses } from '../../../api/instance/without-history.ts';

@@ -1,4 +1,4 @@
-import { showText } from '../tar/entry.ts';
+import { showText } from '../../../base/tar/entry.ts';
 import type { LeaveOut } from '../tree-writer.ts';
 import { fieldsOf, listOf, parseFields, textOf } from './parse-index.ts';
 

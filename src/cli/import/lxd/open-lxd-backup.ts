@@ -1,7 +1,7 @@
 import type { Backup } from '../backup.ts';
 import { openContent, type Source } from '../open-content.ts';
-import { readText, type Entry } from '../tar/entry.ts';
-import { readEntries } from '../tar/read-entries.ts';
+import { readText, type Entry } from '../../../base/tar/entry.ts';
+import { readEntries } from '../../../base/tar/read-entries.ts';
 import { findLayout } from './layout.ts';
 import { mostYamlBytes, parseLxdIndex, type LxdIndex } from './parse-index.ts';
 import { receiveStreams, requireReceiver } from './receive-streams.ts';

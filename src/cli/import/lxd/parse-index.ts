@@ -1,8 +1,8 @@
 import { isJsonObject } from '../../../base/json-object.ts';
 import type { LxdDevices, LxdInstance, LxdSnapshot, LxdVolume, Values } from '../../../lxd/lxd-objects.ts';
 import { parseYaml } from '../../yaml.ts';
-import { showText } from '../tar/entry.ts';
-import type { IdRange } from '../tar/owners.ts';
+import { showText } from '../../../base/tar/entry.ts';
+import type { IdRange } from '../owners.ts';
 
 export interface LxdIndex {
   readonly type: 'container' | 'custom' | 'virtual-machine';

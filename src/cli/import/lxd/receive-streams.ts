@@ -1,8 +1,8 @@
 import { diskFile, type Reading } from '../backup.ts';
 import { openSpool, spoolAll, type Range } from '../scratch-file.ts';
-import { createByteReader } from '../tar/byte-reader.ts';
-import { readText, showName, showText, type Entry } from '../tar/entry.ts';
-import { cleanName, readEntries } from '../tar/read-entries.ts';
+import { createByteReader } from '../../../base/tar/byte-reader.ts';
+import { readText, showName, showText, type Entry } from '../../../base/tar/entry.ts';
+import { cleanName, readEntries } from '../../../base/tar/read-entries.ts';
 import { toBytes, type Layout } from './layout.ts';
 import { fieldsOf, listOf, mostYamlBytes, parseFields, textOf } from './parse-index.ts';
 import { openBtrfs, openZfsDatasets, openZfsVolumes, type OpenReceiver } from './receivers.ts';

@@ -1,8 +1,8 @@
 import { machine } from 'node:os';
 import { diskFile, packMetadata, spooledDisk, type Disk, type Reading } from '../backup.ts';
 import type { Range } from '../scratch-file.ts';
-import { describeFile, readText, showName, showText, type Entry } from '../tar/entry.ts';
-import { unshift, type IdRange } from '../tar/owners.ts';
+import { describeFile, readText, showName, showText, type Entry } from '../../../base/tar/entry.ts';
+import { unshift, type IdRange } from '../owners.ts';
 import { createTreeWriter, type TreeWriter } from '../tree-writer.ts';
 import { keepTemplates, mostTemplateBytes } from './keep-templates.ts';
 import { findLayout, within, type Layout } from './layout.ts';

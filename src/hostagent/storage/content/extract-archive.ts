@@ -7,7 +7,7 @@ import { feedCommand } from '../../exec/stream-command.ts';
 import { diskProgram } from '../disk-program.ts';
 import { asRootOf, type OwnedTree } from './as-root-of.ts';
 import { foldPaths } from './fold-paths.ts';
-import { flagsKey } from './tar-entries.ts';
+import { flagsKey } from './flags-entry.ts';
 
 // Labels are assigned by the host's kernel, and attributes in other namespaces belong to another file system, so neither is a loss.
 const harmlessAttributes = '(security[.](selinux|SMACK64|ima|evm)|trusted[.]SGI_ACL_[A-Z]+)';

@@ -6,7 +6,7 @@ import type { SessionRunner } from '../../exec/session.ts';
 import { readCommand, type StreamedCommand } from '../../exec/stream-command.ts';
 import { diskProgram } from '../disk-program.ts';
 import { asRootOf, type OwnedTree } from './as-root-of.ts';
-import { encodeFlags, mostFlagBytes } from './tar-entries.ts';
+import { encodeFlags, mostFlagBytes } from './flags-entry.ts';
 
 /** The files of a tree as a gzipped tarball, with the owners that they have inside. The same tree gives the same bytes. */
 export async function packTree(

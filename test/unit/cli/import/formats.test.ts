@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { tarEnd, tarPadding } from '../../../../src/base/tar.ts';
+import { createByteReader } from '../../../../src/base/tar/byte-reader.ts';
+import { describeFile } from '../../../../src/base/tar/entry.ts';
+import { withoutHoles } from '../../../../src/base/tar/find-holes.ts';
+import { formatHeaders } from '../../../../src/base/tar/format-headers.ts';
+import { tarEnd, tarPadding } from '../../../../src/base/tar/header.ts';
+import { readEntries } from '../../../../src/base/tar/read-entries.ts';
+import { unshift, withAclsAsAttributes } from '../../../../src/cli/import/owners.ts';
 import { keepTemplates } from '../../../../src/cli/import/lxd/keep-templates.ts';
 import { parseLxdIndex, readIdRanges } from '../../../../src/cli/import/lxd/parse-index.ts';
 import { parsePctConfig } from '../../../../src/cli/import/parse-pct-config.ts';
-import { createByteReader } from '../../../../src/cli/import/tar/byte-reader.ts';
-import { describeFile } from '../../../../src/cli/import/tar/entry.ts';
-import { withoutHoles } from '../../../../src/cli/import/tar/find-holes.ts';
-import { formatHeaders } from '../../../../src/cli/import/tar/format-headers.ts';
-import { unshift, withAclsAsAttributes } from '../../../../src/cli/import/tar/owners.ts';
-import { readEntries } from '../../../../src/cli/import/tar/read-entries.ts';
 import { Readable } from 'node:stream';
 
 describe('the index of an export of LXD or Incus', () => {

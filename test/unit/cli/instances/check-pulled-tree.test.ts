@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { formatTarHeader, tarEnd, tarPadding } from '../../../../src/base/tar.ts';
+import { formatTarHeader, tarEnd, tarPadding } from '../../../../src/base/tar/header.ts';
 import { checkPulledTree } from '../../../../src/cli/instances/check-pulled-tree.ts';
 
 function entry(type: string, name: string, content = '', prefix = ''): Buffer {
-  const header = Buffer.from(formatTarHeader({ name, sizeBytes: content.length }, 0));
+  const header = Buffer.from(
+    formatTarHeader({ name: Buffer.from(name).toString('latin1'), sizeBytes: content.length }, 0),
+  );
   header.write(`        ${type}`, 148);
   header.write(prefix, 345);
   header.write(

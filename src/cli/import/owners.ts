@@ -1,4 +1,4 @@
-import type { Entry } from './entry.ts';
+import type { Entry } from '../../base/tar/entry.ts';
 
 /** A range of IDs on the source host, and the IDs that they mapped to in the container. */
 export interface IdRange {

@@ -1,7 +1,16 @@
-import { paddedBytes, tarBlockBytes } from '../../../base/tar.ts';
-import { cutOff, isZero, type ByteReader } from './byte-reader.ts';
+import { cutOff, isZero, readSome, type ByteReader } from './byte-reader.ts';
 import { entryTypes, showName, type Entry, type Piece } from './entry.ts';
-import { damaged, isTarHeader, parseRecords, readCount, readNumber, readString } from './header-fields.ts';
+import {
+  damaged,
+  isTarHeader,
+  paddedBytes,
+  readNumber,
+  readSize,
+  readString,
+  readType,
+  tarBlockBytes,
+} from './header.ts';
+import { readCount, readExtensions } from './pax.ts';
 import { readLayout, type Extent } from './read-extents.ts';
 
 const mostHeaderBytes = 1024 * 1024;
@@ -16,12 +25,13 @@ const types = new Map<string, Entry['type']>([
 /** Reads ustar, pax and the format of GNU tar, to the last byte: that is where a decompressor says whether all was right. */
 export async function* readEntries(reader: ByteReader): AsyncGenerator<Entry> {
   for (;;) {
-    const found = await readHeaders(reader);
-    if (found === undefined) break;
-    const { header, records } = found;
+    const records = new Map((await readExtensions(reader, mostHeaderBytes)).records);
+    const header = await reader.exactly(tarBlockBytes);
+    if (isZero(header)) break;
+    if (!isTarHeader(header)) throw damaged('a header has the wrong checksum');
     const said = describe(header, records);
     const size = records.get('size');
-    const declared = size === undefined ? readNumber(header, 124, 12) : readCount(size);
+    const declared = size === undefined ? readSize(header) : readCount(size);
     const storedBytes = said.type === 'file' ? declared : 0;
     const { sizeBytes, extents } = await readLayout(reader, header, records, storedBytes);
     if (!(sizeBytes >= 0 && sizeBytes <= mostFileBytes))
@@ -32,7 +42,7 @@ export async function* readEntries(reader: ByteReader): AsyncGenerator<Entry> {
     while ((await pieces.next()).done !== true);
     await reader.exactly(paddedBytes(storedBytes) - storedBytes);
   }
-  for (let rest; (rest = await reader.some(Infinity)) !== undefined;)
+  for await (const rest of readSome(reader))
     if (!isZero(rest)) throw damaged('it has data after its end marker');
 }
 
@@ -47,32 +57,12 @@ async function* readPieces(reader: ByteReader, extents: readonly Extent[]): Asyn
   }
 }
 
-/** The next header of an entry, with what those before it say of it. Undefined at the end. */
-async function readHeaders(reader: ByteReader) {
-  const records = new Map<string, string>();
-  for (let readBytes = 0; ;) {
-    const header = await reader.exactly(tarBlockBytes);
-    if (isZero(header)) return undefined;
-    if (!isTarHeader(header)) throw damaged('a header has the wrong checksum');
-    const letter = header.toString('latin1', 156, 157);
-    if (!'xgLKV'.includes(letter)) return { header, records };
-    const sizeBytes = readNumber(header, 124, 12);
-    readBytes += tarBlockBytes + sizeBytes;
-    if (sizeBytes < 0 || readBytes > mostHeaderBytes) throw damaged('the headers of an entry are too long');
-    const body = (await reader.exactly(paddedBytes(sizeBytes))).subarray(0, sizeBytes);
-    if (letter === 'L') records.set('path', readString(body, 0, sizeBytes));
-    if (letter === 'K') records.set('linkpath', readString(body, 0, sizeBytes));
-    if (letter === 'x')
-      for (const [key, value] of parseRecords(body.toString('latin1'))) records.set(key, value);
-  }
-}
-
 function describe(
   header: Buffer,
   records: ReadonlyMap<string, string>,
 ): Omit<Entry, 'content' | 'sizeBytes'> {
   const name = cleanName(records.get('GNU.sparse.name') ?? records.get('path') ?? readName(header));
-  const type = types.get(header.toString('latin1', 156, 157));
+  const type = types.get(readType(header));
   if (type === undefined) throw new Error(`${showName(name)} has an unsupported file type`);
   const target = records.get('linkpath') ?? readString(header, 157, 100);
   const mtime = records.get('mtime') ?? String(readNumber(header, 136, 12));

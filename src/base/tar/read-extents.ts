@@ -1,6 +1,6 @@
-import { tarBlockBytes } from '../../../base/tar.ts';
 import type { ByteReader } from './byte-reader.ts';
-import { damaged, readCount, readNumber } from './header-fields.ts';
+import { damaged, readNumber, readType, tarBlockBytes } from './header.ts';
+import { readCount } from './pax.ts';
 
 /** A part of a file that is not a hole. */
 export interface Extent {
@@ -22,7 +22,7 @@ export async function readLayout(
   records: ReadonlyMap<string, string>,
   storedBytes: number,
 ): Promise<Layout> {
-  if (header.toString('latin1', 156, 157) === 'S')
+  if (readType(header) === 'S')
     return check(readNumber(header, 483, 12), await readGnuMap(reader, header), storedBytes);
   if (records.get('GNU.sparse.major') === '1') {
     const { extents, mapBytes } = await readPaxMap(reader);

@@ -1,3 +1,5 @@
+import { MalformedArchive } from './header.ts';
+
 /** Reads a stream in portions. */
 export interface ByteReader {
   /** Returns the next bytes without consuming them. Returns fewer only at the end. */
@@ -9,17 +11,21 @@ export interface ByteReader {
 }
 
 export function cutOff(): Error {
-  return new Error('it is truncated');
+  return new MalformedArchive('it is truncated');
 }
 
 export function createByteReader(chunks: AsyncIterator<Buffer>): ByteReader {
   let held: Buffer = Buffer.alloc(0);
   const peek = async (count: number): Promise<Buffer> => {
-    while (held.length < count) {
+    // Joined once: a long header may arrive in many chunks.
+    const parts = held.length === 0 ? [] : [held];
+    for (let heldBytes = held.length; heldBytes < count;) {
       const next = await chunks.next();
       if (next.done === true) break;
-      held = held.length === 0 ? next.value : Buffer.concat([held, next.value]);
+      parts.push(next.value);
+      heldBytes += next.value.length;
     }
+    held = parts.length > 1 ? Buffer.concat(parts) : (parts[0] ?? held);
     return held.subarray(0, count);
   };
   const take = (count: number): Buffer => {
@@ -35,6 +41,16 @@ export function createByteReader(chunks: AsyncIterator<Buffer>): ByteReader {
       return take(count);
     },
   };
+}
+
+/** Yields the next bytes as they arrive; fewer only at the end. */
+export async function* readSome(reader: ByteReader, mostBytes = Infinity): AsyncGenerator<Buffer> {
+  for (let left = mostBytes; left > 0;) {
+    const bytes = await reader.some(left);
+    if (bytes === undefined) return;
+    left -= bytes.length;
+    yield bytes;
+  }
 }
 
 const zeros = Buffer.alloc(1024 * 1024);

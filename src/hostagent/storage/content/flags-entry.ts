@@ -1,0 +1,15 @@
+import { formatTarHeader } from '../../../base/tar/header.ts';
+import { formatPax } from '../../../base/tar/pax.ts';
+
+/** Holds the output of `muster-disk list-flags` in base64. Other programs ignore it. */
+export const flagsKey = 'MUSTER.flags';
+export const mostFlagBytes = 4 * 1024 * 1024;
+
+/** Of the entries that Muster adds to an archive. GNU tar warns about the time 0. */
+export const addedAtMs = 1_000;
+
+/** An additional entry for the top directory, which precedes the real one. */
+export function encodeFlags(list: Buffer): Buffer {
+  const top = formatTarHeader({ name: './', type: '5', mode: 0o700, sizeBytes: 0 }, addedAtMs);
+  return Buffer.concat([formatPax([[flagsKey, list.toString('base64')]]), top]);
+}
