@@ -12,7 +12,7 @@ import { UsageError } from '../../usage-error.ts';
 import { listDraining } from './cloud-disks.ts';
 import { evacuateMember } from '../cluster/cluster-maintenance.ts';
 import { findLosses, removeMember } from '../cluster/cluster-remove.ts';
-import { outlastElection } from '../../outlast-election.ts';
+import { outlastElection } from '../../../runtime/outlast-election.ts';
 
 interface RemoveFlags extends GlobalFlags {
   readonly force?: true;

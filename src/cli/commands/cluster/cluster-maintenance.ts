@@ -18,7 +18,7 @@ import type { WaitFlags } from '../../program/flags.ts';
 import { openProgressLine } from '../../progress-line.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntilReady } from '../../wait-until-ready.ts';
-import { outlastElection } from '../../outlast-election.ts';
+import { outlastElection } from '../../../runtime/outlast-election.ts';
 
 interface MaintenanceFlags<Action> extends WaitFlags {
   readonly action?: Action;

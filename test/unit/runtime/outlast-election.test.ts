@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { apiError } from '../../../src/api/api-error.ts';
-import { outlastElection } from '../../../src/cli/outlast-election.ts';
+import { outlastElection } from '../../../src/runtime/outlast-election.ts';
 
 describe('cli: a step that meets an election', () => {
   const failingWith = (errors: Error[]) => (): Promise<string> => {
