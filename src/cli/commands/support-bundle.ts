@@ -48,8 +48,8 @@ export async function writeSupportBundle(
     ([name, one]) => [name, typeof one === 'string' ? scrub(one) : formatScrubbed(one, scrub)] as const,
   );
   if (log !== undefined) texts.push(['musterd.log', scrubLog(log, scrub)]);
-  const files = texts.map(([name, text]) => [`muster-support/${name}`, text] as const);
-  await writeFile(file, packTexts(files, nowMs), { mode: 0o600 });
+  const named = texts.map(([name, text]) => [`muster-support/${name}`, text] as const);
+  await writeFile(file, packTexts(named, nowMs), { mode: 0o600 });
   for (const problem of problems) console.error(`skipped: ${problem}`);
   console.log(
     `wrote ${file} with ${texts.length} files. It contains names and addresses: review it before you share it.`,
