@@ -86,6 +86,9 @@ spec:
               description: The desired state of the member.
               type: object
               required: [address]
+              x-kubernetes-validations:
+                - rule: '!has(self.evacuation) || !has(self.evacuation.remove) || !self.evacuation.remove || (has(self.evacuated) && self.evacuated)'
+                  message: evacuation.remove requires evacuated; unset both to cancel the removal
               properties:
                 address:
                   description: >-
@@ -178,6 +181,12 @@ spec:
                       description: >-
                         Leaves moved instances on their new members when this one is restored. Default false. LXD: lxc cluster
                         restore --action=skip.
+                      type: boolean
+                    remove:
+                      description: >-
+                        Removes the member once it is evacuated: drains and deletes its CephDisks, drops its entries from the pool
+                        local-disk and the network uplink, and deletes the Member. Setting it requires the permissions for these
+                        steps. Default false. Set by "muster cloud remove".
                       type: boolean
                 ovn:
                   description: The member's settings for networks of type ovn.

@@ -50,7 +50,7 @@ rules:
     resources: [cephclusters, cephdisks, fencedevices, maintenancereviews, sessions]
     verbs: [get, list, watch]
   - apiGroups: [muster.dev]
-    resources: [backupschedules]
+    resources: [backuprestores, backupschedules]
     verbs: [get, list, watch]
   - apiGroups: [muster.dev]
     resources: [members/resources, members/state, networks/state]

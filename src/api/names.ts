@@ -8,6 +8,8 @@ export const volumeFinalizer = 'muster.dev/volume';
 export const transferFinalizer = 'muster.dev/transfer';
 /** Keeps a Member until it is out of the database. */
 export const memberFinalizer = 'muster.dev/member';
+/** Keeps a deleted BackupRestore until it has withdrawn the disks that it offered. */
+export const restoreFinalizer = 'muster.dev/backup-restore';
 /** Keeps an object while another one refers to it or a member still holds a part of it. */
 export const inUseFinalizer = 'muster.dev/in-use';
 
@@ -71,3 +73,12 @@ export const mastersGroup = 'system:masters';
 export function nameHostRecord(host: string): { readonly namespace: string; readonly name: string } {
   return { namespace: systemNamespace, name: `host-${host}` };
 }
+
+/** The objects that `muster cloud` creates. */
+export const cloudNames = {
+  localPool: 'local-disk',
+  remotePool: 'remote',
+  filePool: 'remote-fs',
+  uplink: 'uplink',
+  network: 'default',
+} as const;

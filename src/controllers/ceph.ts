@@ -12,16 +12,17 @@ import type { Clock } from '../base/clock.ts';
 import type { CephDeps } from '../reconcilers/ceph/ceph-view.ts';
 import { diskFinalizer, diskReady } from '../reconcilers/ceph/disk.ts';
 import { healthy, ready, redundant } from '../reconcilers/ceph/health.ts';
-import { ending, keys, viewUse, type KeysDeps } from '../reconcilers/ceph/life.ts';
+import { ending, keys, viewUse, type EndingDeps, type KeysDeps } from '../reconcilers/ceph/life.ts';
 import { monitors } from '../reconcilers/ceph/monitors.ts';
 import { restarts } from '../reconcilers/ceph/restarts.ts';
-import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
+import { inUse, protection } from '../reconcilers/in-use.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { periodicKeys, type KeyStream } from '../runtime/key-stream.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
+import { resetPool } from './storage-pool.ts';
 import { onAvailability, onChange } from './views/wakers.ts';
 
 /** For monitors that have been out for too long. */
@@ -35,9 +36,12 @@ export function createCephClusterController(
   const { cephClusters: informer, storagePools } = informers;
   const { clock } = tools;
   const view = viewCeph(informers, clock);
-  const deps = { ...view, ...viewUse(view), ...reconcileKeys(clusterApi) };
+  const resetPools = async (signal: AbortSignal): Promise<void> => {
+    for (const pool of storagePools.list().filter(usesManagedCeph)) await resetPool(clusterApi, pool, signal);
+  };
+  const deps = { ...view, ...viewUse(view), ...reconcileKeys(clusterApi), resetPools };
   const running = [keys, monitors, restarts, inUse, redundant, healthy];
-  return createController<CephCluster, CephDeps & InUseDeps & KeysDeps>(
+  return createController<CephCluster, CephDeps & EndingDeps & KeysDeps>(
     {
       resource: cephClusters,
       informer,

@@ -9,6 +9,7 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { createEventRecorder } from '../runtime/record-event.ts';
 import type { WorkQueueCounts } from '../runtime/work-queue.ts';
 import type { AuthorityControl } from '../reconcilers/cluster/ca-rotation.ts';
+import { createBackupRestoreController } from './backup-restore.ts';
 import { createCephClusterController, createCephDiskController } from './ceph.ts';
 import { createClusterController } from './cluster.ts';
 import { createClusterGroupController } from './cluster-group.ts';
@@ -145,6 +146,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createReplicatorController(informers, { ...tools, clusterApi, clusters: deps.clusters }),
     createStoragePoolController(world, tools),
     createStorageVolumeController(world, tools),
+    createBackupRestoreController(informers, clusterApi, tools),
     createCephClusterController(informers, clusterApi, tools),
     createCephDiskController(informers, tools),
     createNetworkController(world, tools),

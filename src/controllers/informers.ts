@@ -1,4 +1,5 @@
 import { namespaces, type Namespace } from '../api/builtin.ts';
+import type { BackupRestore } from '../api/generated/backup-restore.ts';
 import type { CephCluster } from '../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../api/generated/ceph-disk.ts';
 import type { Cluster } from '../api/generated/cluster.ts';
@@ -21,6 +22,7 @@ import type { PlacementGroup } from '../api/generated/placement-group.ts';
 import type { Profile } from '../api/generated/profile.ts';
 import type { Restriction } from '../api/generated/restriction.ts';
 import {
+  backupRestores,
   cephClusters,
   cephDisks,
   clusterGroups,
@@ -60,6 +62,7 @@ import type { Informer } from '../runtime/informer.ts';
 export interface ControllerInformers {
   readonly clusters: Informer<Cluster>;
   readonly members: Informer<Member>;
+  readonly backupRestores: Informer<BackupRestore>;
   readonly cephClusters: Informer<CephCluster>;
   readonly cephDisks: Informer<CephDisk>;
   readonly fenceDevices: Informer<FenceDevice>;
@@ -91,6 +94,7 @@ export function createControllerInformers(options: InformerOptions): ControllerI
   return {
     clusters: createInformer(clusters, options),
     members: createInformer(members, options),
+    backupRestores: createInformer(backupRestores, options),
     cephClusters: createInformer(cephClusters, options),
     cephDisks: createInformer(cephDisks, options),
     fenceDevices: createInformer(fenceDevices, options),

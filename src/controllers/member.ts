@@ -1,11 +1,16 @@
 import { isTrue } from '../api/conditions.ts';
 import type { Member } from '../api/generated/member.ts';
-import { instances as instanceResource, members as resource } from '../api/generated/resources.ts';
+import { members as resource } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
-import { keyOf, parseKey } from '../api/resource.ts';
+import { keyOf } from '../api/resource.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { planMember } from '../reconcilers/maintenance/plan-member.ts';
 import { databaseRole, type DatabaseRoleDeps } from '../reconcilers/member/database-role.ts';
+import {
+  decommission,
+  decommissionUnjoined,
+  type DecommissionDeps,
+} from '../reconcilers/member/decommission.ts';
 import { discards } from '../reconcilers/member/discards.ts';
 import { evacuationProgress, type EvacuationDeps } from '../reconcilers/member/evacuation.ts';
 import { instanceCount, type InstanceCountDeps } from '../reconcilers/member/instance-count.ts';
@@ -19,6 +24,7 @@ import {
 } from '../reconcilers/member/removal.ts';
 import { periodicKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
+import { createRemovalActions } from './member-removal.ts';
 import type { DatabaseControl } from './views/database-view.ts';
 import { listMaintained, viewMaintenance } from './views/maintenance-view.ts';
 import { viewRemoval } from './views/removal-view.ts';
@@ -26,6 +32,7 @@ import { isReferenceChange, onChange, tallyQuietMs } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
 type MemberDeps = DatabaseRoleDeps &
+  DecommissionDeps &
   EvacuationDeps &
   InstanceCountDeps &
   JoinedDeps &
@@ -72,7 +79,7 @@ export function createMemberController(
       const isMember = database.nodes()?.some(({ name }) => name === member) ?? true;
       if (isMember) await control.remove(member, signal, manner);
     },
-    deleteInstance: (key, signal) => tools.clusterApi.delete(instanceResource, parseKey(key), {}, signal),
+    ...createRemovalActions(world, tools),
   };
   const isOutdated = (member: Member): boolean => isShownWrongly(member, deps);
   const compareMs = (): number =>
@@ -82,7 +89,15 @@ export function createMemberController(
       resource,
       informer: members,
       metadataSteps: [memberFinalizerStep, discards],
-      statusSteps: [joined, evacuationProgress, online, databaseRole, instanceCount],
+      statusSteps: [
+        decommissionUnjoined,
+        joined,
+        evacuationProgress,
+        online,
+        databaseRole,
+        instanceCount,
+        decommission,
+      ],
       deletionSteps: [online, databaseRole, instanceCount, removal],
       depsFor: () => deps,
       summarize: summarizeMember,

@@ -48,3 +48,13 @@ export function createStoragePoolController(world: World, tools: ControllerTools
     tools,
   );
 }
+
+/** Has the cluster create a shared pool again. Storage that still exists is reused, and nothing in it is removed. */
+export async function resetPool(
+  clusterApi: ControllerTools['clusterApi'],
+  { metadata: { name, resourceVersion } }: StoragePool,
+  signal: AbortSignal,
+): Promise<void> {
+  const patch = { metadata: { resourceVersion }, status: { made: null, members: null } };
+  await clusterApi.mergePatch(resource, { name }, patch, { subresource: 'status' }, signal);
+}

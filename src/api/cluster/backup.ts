@@ -1,3 +1,4 @@
+import type { BackupRestore, BackupRestoreStatusItem } from '../generated/backup-restore.ts';
 import type { BackupSchedule } from '../generated/backup-schedule.ts';
 
 /** Where a backup of the whole cluster is taken, from any member. */
@@ -33,4 +34,15 @@ export function describeAwaitedBackup(backup: string): { readonly reason: string
 /** By the reader's clock: the member that would say so may be the one that has failed. */
 export function isOverdue({ status }: BackupSchedule, nowMs: number): boolean {
   return Date.parse(status?.overdueAt ?? '') < nowMs;
+}
+
+/** The reason of a BackupRestore that failed because its spec does not fit the cluster. It has changed nothing. */
+export const restoreRejectedReason = 'Rejected';
+
+export function isRestoreFinished({ status }: BackupRestore): boolean {
+  return ['Succeeded', 'Failed', 'Cancelled'].includes(status?.phase ?? '');
+}
+
+export function isItemFinished({ state }: Pick<BackupRestoreStatusItem, 'state'>): boolean {
+  return ['Restored', 'Unchanged', 'Absent', 'Failed'].includes(state);
 }

@@ -95,6 +95,10 @@ export interface MemberEvacuation {
    * Leaves moved instances on their new members when this one is restored. Default false. LXD: lxc cluster restore --action=skip.
    */
   skipReturn?: boolean | undefined;
+  /**
+   * Removes the member once it is evacuated: drains and deletes its CephDisks, drops its entries from the pool local-disk and the network uplink, and deletes the Member. Setting it requires the permissions for these steps. Default false. Set by "muster cloud remove".
+   */
+  remove?: boolean | undefined;
 }
 /**
  * The member's settings for networks of type ovn.

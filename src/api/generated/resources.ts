@@ -1,5 +1,6 @@
 // generated from crds/; do not edit
 import type { Resource } from '../resource.ts';
+import type { BackupRestore } from './backup-restore.ts';
 import type { BackupSchedule } from './backup-schedule.ts';
 import type { CephCluster } from './ceph-cluster.ts';
 import type { CephDisk } from './ceph-disk.ts';
@@ -31,6 +32,13 @@ import type { Snapshot } from './snapshot.ts';
 import type { StoragePool } from './storage-pool.ts';
 import type { StorageVolume } from './storage-volume.ts';
 import type { Transfer } from './transfer.ts';
+
+export const backupRestores: Resource<BackupRestore> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'BackupRestore',
+  plural: 'backuprestores',
+  namespaced: false,
+};
 
 export const backupSchedules: Resource<BackupSchedule> = {
   apiVersion: 'muster.dev/v1alpha1',

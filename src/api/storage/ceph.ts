@@ -57,6 +57,16 @@ export function findLackOfPlaces(
   return `Ceph keeps ${copies} copies on different ${what}, and only ${places} would be left; add one first, or lower spec.copies of the CephCluster`;
 }
 
+/** The same for the removal of a member. Returns undefined if the member has no disk. */
+export function findLackWithout(
+  member: string,
+  cluster: CephCluster | undefined,
+  disks: readonly CephDisk[],
+): string | undefined {
+  const others = disks.filter(({ spec }) => spec.member !== member);
+  return others.length === disks.length ? undefined : findLackOfPlaces(cluster, others);
+}
+
 /** Of some voters, or monitors. */
 export function isMajority(some: number, all: number): boolean {
   return some > all / 2;

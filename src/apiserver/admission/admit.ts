@@ -4,6 +4,7 @@ import type { Condition, WriteOperation } from '../../consensus/store/store.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, Admitted, WriteDeps } from './admission-rule.ts';
+import { admitBackupRestore } from './backup-restore.ts';
 import { admitBackupSchedule } from './backup-schedule.ts';
 import { admitExcusedSnapshot } from './excused-snapshot.ts';
 import { admitDefinition } from './definition.ts';
@@ -64,6 +65,7 @@ const rules: readonly AdmissionRule[] = [
   admitSession,
   admitTokenSecret,
   admitGitRepository,
+  admitBackupRestore,
   admitBackupSchedule,
   admitExcusedSnapshot,
   admitOwnership,

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { namespaces, resourceQuotas } from '../../api/builtin.ts';
 import {
+  backupRestores,
   backupSchedules,
   cephClusters,
   cephDisks,
@@ -8,6 +9,7 @@ import {
   clusters,
   fenceDevices,
   instances,
+  members,
   profiles,
   replicators,
   restrictions,
@@ -52,6 +54,8 @@ const novelties: readonly Novelty[] = [
   [3, storagePools, 'spec', 'waitsForEntries'],
   [4, clusters, 'spec', 'oidc', 'clientSecretName'],
   [4, clusters, 'spec', 'proxy'],
+  [4, backupRestores],
+  [4, members, 'spec', 'evacuation', 'remove'],
   [4, instances, 'spec', 'security', 'idmapSize'],
   [4, profiles, 'spec', 'security', 'idmapSize'],
   [4, resourceQuotas, 'spec', 'hard', 'requests.storage'],

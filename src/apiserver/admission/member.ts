@@ -1,14 +1,22 @@
 import { configMaps } from '../../api/builtin.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { clusters, members } from '../../api/generated/resources.ts';
+import { cephDisks, clusters, members, networks, storagePools } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { clusterName, nameHostRecord, renameAnnotation } from '../../api/names.ts';
+import { cloudNames, clusterName, nameHostRecord, renameAnnotation } from '../../api/names.ts';
 import { checkRight } from '../authz/authorizer.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { storageKey, storagePrefix } from '../registry/storage-key.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 
 const memberPrefix = storagePrefix(musterGroup, members.plural);
+
+/** The writes that the controller makes for `spec.evacuation.remove`. */
+const removalRights = (name: string) => [
+  { verb: 'delete', resource: members.plural, name },
+  { verb: 'delete', resource: cephDisks.plural },
+  { verb: 'patch', resource: storagePools.plural, name: cloudNames.localPool },
+  { verb: 'patch', resource: networks.plural, name: cloudNames.uplink },
+];
 
 /** What takes more than the right to change a Member, which is given out for evacuating. */
 export const admitMemberChange: AdmissionRule = (
@@ -21,6 +29,9 @@ export const admitMemberChange: AdmissionRule = (
     const upgrading = { verb: 'patch', group: musterGroup, resource: clusters.plural, name: clusterName };
     checkRight(authorizer, user, upgrading);
   }
+  if (after.spec.evacuation?.remove === true && before?.spec.evacuation?.remove !== true)
+    for (const right of removalRights(place.name))
+      checkRight(authorizer, user, { ...right, group: musterGroup });
   const [was, is] = [before, after].map((one) => one?.metadata.annotations?.[renameAnnotation]);
   // Under another name it would pass for a host that has never joined, and be deleted as one.
   if (

@@ -12,6 +12,10 @@ export interface KeysDeps {
   readonly deleteKeys: (signal: AbortSignal) => Promise<void>;
 }
 
+export interface EndingDeps extends InUseDeps {
+  readonly resetPools: (signal: AbortSignal) => Promise<void>;
+}
+
 /** New keys would open nothing of a Ceph that has run. */
 export const keys: Step<Draft<CephCluster>, KeysDeps> = {
   async run({ status }, { makeKeys, deleteKeys }, signal) {
@@ -22,9 +26,12 @@ export const keys: Step<Draft<CephCluster>, KeysDeps> = {
 };
 
 /** No single deletion loses data: it takes those of the cluster, of every pool and of every disk. */
-export const ending: Step<Draft<CephCluster>, InUseDeps> = {
-  run(draft, { listUsers }) {
-    if (listUsers(draft).length === 0) draft.status.ending = true;
+export const ending: Step<Draft<CephCluster>, EndingDeps> = {
+  async run(draft, { listUsers, resetPools }, signal) {
+    if (draft.status.ending === true || listUsers(draft).length > 0) return settled;
+    // Only a forced deletion leaves pools, and the next Ceph cluster must create them again.
+    await resetPools(signal);
+    draft.status.ending = true;
     return settled;
   },
 };

@@ -1,5 +1,6 @@
 import { isGivenUp } from '../../api/healing/is-given-up.ts';
 import { compromisedAnnotation, memberFinalizer } from '../../api/names.ts';
+import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Draft } from '../draft.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from '../finalizers.ts';
@@ -37,6 +38,11 @@ export interface RemovalDeps extends RemovalFacts {
   /** Revokes the tokens with which its host could rejoin. */
   readonly revokeJoinTokens: (member: string, signal: AbortSignal) => Promise<void>;
   readonly removeFromDatabase: (member: string, manner: RemovalManner, signal: AbortSignal) => Promise<void>;
+  readonly cephDisksOn: (member: string) => readonly CephDisk[];
+  /** Returns why the other members cannot hold its Ceph data. */
+  readonly findCephLack: (member: string) => string | undefined;
+  /** A CephDisk's own finalizer keeps it until its data has moved. */
+  readonly deleteCephDisks: (member: string, signal: AbortSignal) => Promise<void>;
   /** Takes `namespace/name`. Succeeds if the instance is already gone. */
   readonly deleteInstance: (key: string, signal: AbortSignal) => Promise<void>;
 }
@@ -77,9 +83,12 @@ async function letGo({ metadata }: Member, deps: RemovalDeps, signal: AbortSigna
   const isCompromised = annotations?.[compromisedAnnotation] === 'true';
   const isForced = isGivenUp(metadata);
   // First: whoever is refused must not have lost anything by asking.
-  const refusal = evaluateVotes(name, deps) ?? (isForced ? undefined : listObstacles(name, deps)[0]);
+  const refusal = evaluateVotes(name, deps) ?? (isForced ? undefined : findDrainObstacle(name, deps));
   if (refusal !== undefined) return refusal;
   if (isForced) await deleteAll(deps.instancesOn(name), deps, signal);
+  else await deps.deleteCephDisks(name, signal);
+  const [draining] = isForced ? [] : listObstacles(name, deps);
+  if (draining !== undefined) return draining;
   await deps.revokeJoinTokens(name, signal);
   await deps.removeFromDatabase(name, { isForced, isCompromised }, signal);
   return { kind: 'settled', status: 'False', reason: 'Leaving', message: 'it is leaving the cluster' };
@@ -93,6 +102,13 @@ export function evaluateVotes(name: string, deps: RemovalFacts): Outcome | undef
   if (voters.online >= needed) return undefined;
   const message = `it will leave when the others have a quorum without it: votes online ${voters.online}, needed ${needed}`;
   return { kind: 'waiting', reason: 'VoteNeeded', message, recheckMs: votesRecheckMs };
+}
+
+/** Returns why its Ceph disks must not be drained yet. That cannot be undone, so all else must have left first. */
+export function findDrainObstacle(name: string, deps: RemovalDeps): Outcome | undefined {
+  const [obstacle] = listObstacles(name, { ...deps, cephPartsOn: () => [] });
+  const lack = deps.findCephLack(name);
+  return obstacle ?? (lack === undefined ? undefined : blocked('HasCeph', lack));
 }
 
 /** What only it has. */

@@ -85,6 +85,16 @@ describe('apiserver: what members of an earlier release would ignore', () => {
   for (const [field, write] of Object.entries({
     'spec.proxy': () => patchCluster({ proxy: { https: 'http://proxy.example:3128' } }),
     'spec.oidc.clientSecretName': () => patchCluster({ oidc }),
+    'a BackupRestore': () =>
+      send('POST', `${root}/backuprestores`, {
+        ...{ apiVersion, kind: 'BackupRestore', metadata: { name: 'all' } },
+        spec: { backup: 'b', items: [] },
+      }),
+    'spec.evacuation.remove': () =>
+      send('POST', `${root}/members`, {
+        ...{ apiVersion, kind: 'Member', metadata: { name: 'n9' } },
+        spec: { address: 'n9:8443', evacuated: true, evacuation: { remove: true } },
+      }),
     'spec.group': () =>
       send('POST', `${root}/fencedevices`, {
         ...{ apiVersion, kind: 'FenceDevice', metadata: { name: 'left' } },

@@ -52,6 +52,12 @@ describe('apiserver: what the right to change a Member does not give', () => {
     assert.match(await change({ spec: { update: 'now' } }), /^200/);
   });
 
+  it('its removal', async () => {
+    const spec = { evacuated: true, evacuation: { remove: true } };
+    assert.match(await change({ spec }, { 'impersonate-user': 'ada' }), /^403 .*cannot delete .*members/);
+    assert.match(await change({ spec }), /^200/);
+  });
+
   it('another name for a host that "muster host create" has made', async () => {
     const metadata = nameHostRecord('h1');
     await admin.send('POST', '/api/v1/namespaces', {

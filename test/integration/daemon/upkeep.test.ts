@@ -5,7 +5,13 @@ import path from 'node:path';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { clusterRoleBindings, clusterRoles, events, secrets } from '../../../src/api/builtin.ts';
-import { backupSchedules, images, instances, members } from '../../../src/api/generated/resources.ts';
+import {
+  backupRestores,
+  backupSchedules,
+  images,
+  instances,
+  members,
+} from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
 import { parseTar } from '../../../src/base/tar/plain-files.ts';
@@ -78,6 +84,25 @@ describe('daemon: backups, upgrades and support bundles', function () {
       create(backupSchedules, 'odd', { spec: { ...spec, schedule: 'daily' } }),
       /spec\.schedule.*is not a schedule/,
     );
+  });
+
+  it('lets nobody create a BackupRestore who may not write the status of instances', async () => {
+    const apiGroup = 'rbac.authorization.k8s.io';
+    const rules = [{ apiGroups: ['muster.dev'], resources: ['backuprestores', 'instances'], verbs: ['*'] }];
+    await create(clusterRoles, 'restoring', { rules });
+    await create(clusterRoleBindings, 'bob', {
+      roleRef: { apiGroup, kind: 'ClusterRole', name: 'restoring' },
+      subjects: [{ apiGroup, kind: 'User', name: 'bob' }],
+    });
+    const bob = createClusterApi({
+      ...readKubeconfig(kubeconfig()),
+      extraHeaders: { 'impersonate-user': 'bob' },
+    });
+    const { apiVersion, kind } = backupRestores;
+    const wanted = { apiVersion, kind, metadata: { name: 'mine' }, spec: { backup: 'b', items: [] } };
+    await assert
+      .rejects(bob.create(backupRestores, wanted, signal), /instances\/status/)
+      .finally(() => bob.close());
   });
 
   it('makes a backup whose time has come', async () => {

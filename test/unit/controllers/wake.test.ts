@@ -37,6 +37,7 @@ function createInformers() {
     clusters: new InformerCache<Cluster>(),
     members: new InformerCache<Member>(),
     cephClusters: new InformerCache<never>(),
+    backupRestores: new InformerCache<never>(),
     cephDisks: new InformerCache<never>(),
     fenceDevices: new InformerCache<never>(),
     links: new InformerCache<never>(),

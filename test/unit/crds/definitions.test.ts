@@ -11,6 +11,7 @@ const definitionSchema = compileKindSchema(customResourceDefinitionKind);
 describe('crds', () => {
   it('defines each kind once', () => {
     assert.deepEqual(definitions.map(({ kind }) => kind.kind).toSorted(), [
+      'BackupRestore',
       'BackupSchedule',
       'CephCluster',
       'CephDisk',

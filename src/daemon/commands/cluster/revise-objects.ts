@@ -4,6 +4,7 @@ import type { Cluster } from '../../../api/generated/cluster.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import type { Replicator } from '../../../api/generated/replicator.ts';
 import {
+  backupRestores,
   backupSchedules,
   cephClusters,
   clusters,
@@ -37,6 +38,10 @@ export function reviseObjects(
     ...revise(cephClusters, doubtReport),
     ...revise(images, forgetCopies),
     ...revise(clusters, endUpgrade),
+    // An unfinished one would resume, and reassign the instances of members that have not rejoined yet.
+    ...entries
+      .filter(({ key }) => key.startsWith(storagePrefix(musterGroup, backupRestores.plural)))
+      .map(({ key }): WriteOperation => ({ kind: 'delete', key })),
   ];
 }
 

@@ -22,6 +22,7 @@ const limit: Least = ['viewer', 'nobody', 'viewer', 'manager'];
 const ofAll = (writer: Word): Least => ['nobody', 'nobody', 'viewer', writer];
 
 const kinds: Readonly<Record<string, Least>> = {
+  backuprestores: ofAll('admin'),
   backupschedules: ofAll('admin'),
   cephclusters: ofAll('admin'),
   cephdisks: ofAll('admin'),

@@ -283,7 +283,9 @@ describe('reconcilers/ceph: its end', () => {
       const use = viewUse(
         depsOf({ getCluster: () => draft, listPools: () => pools, listDisks: () => disks }),
       );
-      await runStep(ending, draft, use);
+      const resets: string[] = [];
+      await runStep(ending, draft, { ...use, resetPools: () => Promise.resolve(void resets.push('pools')) });
+      assert.deepEqual(resets, want ? ['pools'] : []);
       const secret = { isThere: true };
       const set = (isThere: boolean) => () => Promise.resolve(void (secret.isThere = isThere));
       await runStep(keys, draft, { makeKeys: set(true), deleteKeys: set(false) });

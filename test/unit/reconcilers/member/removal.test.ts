@@ -9,6 +9,12 @@ import { buildMember, runStep } from '../../../support/build-objects.ts';
 
 const finalizer = 'muster.dev/member';
 const deletionTimestamp = '2026-01-01T00:00:00Z';
+const noCeph = {
+  cephPartsOn: () => [],
+  cephDisksOn: () => [],
+  findCephLack: () => undefined,
+  deleteCephDisks: () => Promise.resolve(),
+};
 
 describe('reconcilers/member/removal', () => {
   const cases = [
@@ -109,7 +115,7 @@ describe('reconcilers/member/removal', () => {
         instancesOn: () => instances,
         imagesOnlyOn: () => images,
         volumesOnlyOn: () => volumes,
-        cephPartsOn: () => [],
+        ...noCeph,
         deleteInstance: (key: string) => {
           seen.push(`instance ${key}`);
           return Promise.resolve();
@@ -138,7 +144,7 @@ describe('reconcilers/member/removal', () => {
         instancesOn: () => instances,
         imagesOnlyOn: () => [],
         volumesOnlyOn: () => [],
-        cephPartsOn: () => [],
+        ...noCeph,
         countMembers: () => 3,
       },
       countOtherVoters: () => ({ all: 2, online: 2 }),

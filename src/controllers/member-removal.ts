@@ -1,0 +1,41 @@
+import { cephDisks, instances, members, networks, storagePools } from '../api/generated/resources.ts';
+import type { KubernetesObject } from '../api/meta.ts';
+import { cloudNames } from '../api/names.ts';
+import { parseKey } from '../api/resource.ts';
+import { cephName, findLackWithout } from '../api/storage/ceph.ts';
+import { isDeleting } from '../reconcilers/finalizers.ts';
+import type { DecommissionDeps } from '../reconcilers/member/decommission.ts';
+import type { ControllerTools } from './controller.ts';
+import type { World } from './views/world.ts';
+
+/** What the removal of a member does to other objects. */
+export function createRemovalActions({ informers }: World, { clusterApi }: ControllerTools) {
+  const cephDisksOn = (member: string) =>
+    informers.cephDisks.list().filter(({ spec }) => spec.member === member);
+  return {
+    cephDisksOn,
+    findCephLack: (member) =>
+      findLackWithout(member, informers.cephClusters.get(cephName), informers.cephDisks.list()),
+    async deleteCephDisks(member, signal) {
+      for (const { metadata } of cephDisksOn(member))
+        if (!isDeleting(metadata)) await clusterApi.delete(cephDisks, metadata, {}, signal);
+    },
+    async dropCloudEntries(member, signal) {
+      for (const [resource, object] of [
+        [storagePools, informers.storagePools.get(cloudNames.localPool)],
+        [networks, informers.networks.get(cloudNames.uplink)],
+      ] as const) {
+        const entries: readonly { readonly name: string }[] = object?.spec.members ?? [];
+        const spec = { members: entries.filter(({ name }) => name !== member) };
+        if (object === undefined || spec.members.length === entries.length) continue;
+        const { name, resourceVersion } = object.metadata;
+        const patch = { metadata: { resourceVersion }, spec };
+        await clusterApi.mergePatch<KubernetesObject>(resource, { name }, patch, {}, signal);
+      }
+    },
+    deleteInstance: (key, signal) => clusterApi.delete(instances, parseKey(key), {}, signal),
+    // Conditional, because the removal may just have been cancelled.
+    deleteMember: ({ metadata: { name, resourceVersion = '' } }, signal) =>
+      clusterApi.delete(members, { name }, { resourceVersion }, signal),
+  } satisfies Partial<DecommissionDeps>;
+}

@@ -1,0 +1,38 @@
+import type { Member } from '../../api/generated/member.ts';
+import { isGivenUp } from '../../api/healing/is-given-up.ts';
+import type { Draft } from '../draft.ts';
+import { blocked, settled, type Step } from '../step.ts';
+import { isOnline } from './availability.ts';
+import { evaluateVotes, findDrainObstacle, type MemberFinalizerDeps, type RemovalDeps } from './removal.ts';
+
+export interface DecommissionDeps extends MemberFinalizerDeps, RemovalDeps {
+  /** Drops its entries from the cloud's pool and uplink: another host may get the name, with other disks and interfaces. */
+  readonly dropCloudEntries: (member: string, signal: AbortSignal) => Promise<void>;
+  readonly deleteMember: (member: Member, signal: AbortSignal) => Promise<void>;
+}
+
+/** Carries out `spec.evacuation.remove`: instances first, then Ceph's data, then the Member. Each step can be repeated. */
+export const decommission: Step<Draft<Member>, DecommissionDeps> = {
+  async run(draft, deps, signal) {
+    const { metadata, spec, status } = draft;
+    if (spec.evacuation?.remove !== true) return settled;
+    const isForced = isGivenUp(metadata);
+    if (!isForced && isOnline(draft) && status.state !== 'Evacuated') return settled;
+    const { name } = metadata;
+    const refusal = evaluateVotes(name, deps) ?? (isForced ? undefined : findDrainObstacle(name, deps));
+    if (refusal !== undefined) return refusal;
+    await deps.dropCloudEntries(name, signal);
+    await deps.deleteCephDisks(name, signal);
+    // The disks of an offline member cannot be wiped, so they stay until its Member is being deleted.
+    if (!isForced && isOnline(draft) && deps.cephDisksOn(name).length > 0)
+      return blocked('Draining', 'its Ceph data is moving to the other members');
+    await deps.deleteMember(draft, signal);
+    return settled;
+  },
+};
+
+/** The same for a Member without a host, as after a restore. Its other steps stop at `joined`. */
+export const decommissionUnjoined: Step<Draft<Member>, DecommissionDeps> = {
+  run: (draft, deps, signal) =>
+    deps.isInDatabase(draft.metadata.name) === false ? decommission.run(draft, deps, signal) : settled,
+};
