@@ -7,10 +7,10 @@ import type { Subject } from './backup-index.ts';
 
 /** The fields that instances and volumes share. An image has only the conditions. */
 export interface SubjectObject extends KubernetesObject {
-  readonly status?: Pick<InstanceStatus, 'conditions' | 'member' | 'recovery'> | undefined;
+  readonly status?: Pick<InstanceStatus, 'conditions' | 'member'> | undefined;
 }
 
-export const subjectResources: Readonly<Record<Subject['kind'], Resource<SubjectObject>>> = {
+const subjectResources: Readonly<Record<Subject['kind'], Resource<SubjectObject>>> = {
   Image: images,
   Instance: instances,
   StorageVolume: storageVolumes,

@@ -1,66 +1,70 @@
-import { backupSchedules, clusters } from '../../api/generated/resources.ts';
-import { clusterName } from '../../api/names.ts';
-import { nameSubject, type BackupItem } from '../../backup/backup-index.ts';
+import { randomBytes } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { isRestoreFinished } from '../../api/cluster/backup.ts';
+import type { BackupRestore, BackupRestoreSpec } from '../../api/generated/backup-restore.ts';
+import { backupRestores, backupSchedules } from '../../api/generated/resources.ts';
 import { openBackup, type BackupChoice } from '../../backup/open-backup.ts';
-import { describeError } from '../../base/describe-error.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { requireFeatureLevel } from '../members/require-feature-level.ts';
 import { UsageError } from '../usage-error.ts';
-import { bringDisk, bringImage, removeLeftovers, type Fate, type Restoring } from './bring-back.ts';
-import { forgetPool, readReplacements, replaceMember } from './give-up.ts';
+import { followRestore } from './follow-restore.ts';
 
 interface RestoreFlags extends BackupChoice {
   readonly replace: readonly string[];
   readonly newPool: readonly string[];
 }
 
-/** As many as a member imports for one namespace: a third upload would wait, and be dropped. */
-const atOnce = 2;
+/** The limit of a BackupRestore. A larger backup takes several, one after the other. */
+const mostItems = 1_000;
 
-/** Gives whatever has lost its content that of the backup. It keeps no state of its own, so it can be run again at any time. */
+/** Asks the cluster to restore whatever has lost its data, and uploads the content that it requests. */
 export async function restoreDisks(
   connection: ClusterConnection,
   place: string,
   flags: RestoreFlags,
 ): Promise<void> {
   const { clusterApi, signal } = connection;
+  const replace = Object.fromEntries(flags.replace.map(parseReplacement));
   const backup = await openBackup(place, flags, { environment: process.env, report: console.error }, signal);
-  const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
-  if (cluster?.status?.id !== backup.label.clusterId)
+  const cluster = await requireFeatureLevel(connection, 4, 'backup restore');
+  if (cluster.status?.id !== backup.label.clusterId)
     throw new UsageError(
       `${backup.label.id} is a backup of another cluster; restore it with "musterd cluster restore ${place}" on a host that is not a member`,
     );
-  const replacements = await readReplacements(connection, flags.replace);
-  for (const pool of flags.newPool) await forgetPool(connection, pool);
-  const fates: (Fate | 'failed')[] = [];
-  // A member looks at the disk of an instance only when it has all else that this needs.
-  for (const kind of ['Image', 'StorageVolume', 'Instance']) {
-    const queue = backup.index.items.filter((item) => item.kind === kind).values();
-    const work = async (): Promise<void> => {
-      for (const item of queue) fates.push(await restoreOne({ ...connection, backup }, item, replacements));
-    };
-    await Promise.all(Array.from({ length: atOnce }, work));
-  }
-  const count = (fate: (typeof fates)[number]): number => fates.filter((one) => one === fate).length;
-  console.log(`${count('is restored')} restored, ${count('already has its data')} unchanged`);
-  if (count('failed') > 0) throw new Error(`${count('failed')} not restored; run the same command to retry`);
+  const all = ['Image', 'StorageVolume', 'Instance'].flatMap((kind) =>
+    backup.index.items.filter((item) => item.kind === kind),
+  );
+  const states: string[] = [];
+  do {
+    const part = all.slice(states.length, states.length + mostItems);
+    const items = part.map(({ file: _file, sizeBytes: _size, metadataBytes: _split, ...item }) => item);
+    const spec = { backup: backup.label.id, items, replace, newPools: [...flags.newPool] };
+    const { status } = await followRestore(connection, await requestRestore(connection, spec), backup, part);
+    states.push(...part.map((_item, index) => status?.items?.[index]?.state ?? 'Failed'));
+  } while (states.length < all.length);
+  const count = (state: string): number => states.filter((one) => one === state).length;
+  console.log(`${count('Restored')} restored, ${count('Unchanged')} unchanged`);
+  if (count('Failed') > 0) throw new Error(`${count('Failed')} not restored; run the same command to retry`);
   for (const { metadata, spec } of (await clusterApi.list(backupSchedules, {}, signal)).items)
     if (spec.suspend === true)
       console.error(`Backups are suspended until you run "muster backup resume ${metadata.name}"`);
 }
 
-async function restoreOne(
-  restoring: Restoring,
-  item: BackupItem,
-  replacements: ReadonlyMap<string, string>,
-): Promise<Fate | 'failed'> {
-  try {
-    await replaceMember(restoring, item, replacements);
-    const fate = await (item.kind === 'Image' ? bringImage : bringDisk)(restoring, item);
-    await removeLeftovers(restoring, item);
-    console.error(`${nameSubject(item)} ${fate}`);
-    return fate;
-  } catch (error) {
-    console.error(`${nameSubject(item)} was not restored: ${describeError(error)}`);
-    return 'failed';
-  }
+function parseReplacement(word: string): readonly [string, string] {
+  const [, lost, target] = /^([^=]+)=([^=]+)$/.exec(word) ?? [];
+  if (lost === undefined || target === undefined)
+    throw new UsageError(`--replace ${word}: write LOST=MEMBER, such as n3=n1`);
+  return [lost, target];
+}
+
+/** Continues the restore of an interrupted command, if it is still running. */
+async function requestRestore(
+  { clusterApi, signal }: ClusterConnection,
+  spec: BackupRestoreSpec,
+): Promise<BackupRestore> {
+  const { items } = await clusterApi.list(backupRestores, {}, signal);
+  const running = items.find((one) => !isRestoreFinished(one) && isDeepStrictEqual(one.spec, spec));
+  const { apiVersion, kind } = backupRestores;
+  const metadata = { name: `restore-${randomBytes(4).toString('hex')}` };
+  return running ?? clusterApi.create(backupRestores, { apiVersion, kind, metadata, spec }, signal);
 }

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../api/api-error.ts';
 import { findCondition } from '../../api/conditions.ts';
+import { cloudNames } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { withCluster } from '../cluster-connection.ts';
+import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
 import type { Conditioned } from '../doctor/evaluate-cluster.ts';
 import { openProgressLine } from '../progress-line.ts';
 import { findNamed, readObjects, type CloudObjects } from './survey.ts';
-import { cloudNames } from './setup.ts';
 
 /** One object that the command waits for. */
 export interface Awaited {
@@ -22,18 +22,19 @@ const silentMs = 10 * 60_000;
 /** Shows what is waited for until nothing is. It gives up when that has not changed for long; the cluster does not. */
 export async function follow(
   kubeconfig: string | undefined,
-  list: (objects: CloudObjects) => readonly Awaited[],
+  list: (
+    objects: CloudObjects,
+    connection: ClusterConnection,
+  ) => Promise<readonly Awaited[]> | readonly Awaited[],
 ): Promise<void> {
   using line = openProgressLine();
+  const look = async (connection: ClusterConnection) => list(await readObjects(connection), connection);
   const last = { said: '', sinceMs: 0 };
   for (;;) {
-    const awaited = await withCluster(kubeconfig, readObjects).then(
-      list,
-      (error: unknown): readonly Awaited[] => {
-        if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
-        return [{ message: describeError(error) }];
-      },
-    );
+    const awaited = await withCluster(kubeconfig, look).catch((error: unknown): readonly Awaited[] => {
+      if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
+      return [{ message: describeError(error) }];
+    });
     const first = awaited.find(({ isStalled }) => isStalled === true) ?? awaited[0];
     if (first === undefined) return;
     const said = awaited.map(({ message }) => message).join('\n  ');

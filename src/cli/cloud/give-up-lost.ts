@@ -1,14 +1,13 @@
 import { isTrue } from '../../api/conditions.ts';
 import { cephClusters, cephDisks, storagePools } from '../../api/generated/resources.ts';
-import { forceRemovalAnnotation } from '../../api/names.ts';
-import { usesManagedCeph } from '../../api/storage/ceph.ts';
+import { cloudNames, forceRemovalAnnotation } from '../../api/names.ts';
 import { confirm } from '../ask.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
+import { requireFeatureLevel } from '../members/require-feature-level.ts';
 import { UsageError } from '../usage-error.ts';
 import type { PlanFlags } from './carry-out.ts';
 import { follow } from './follow.ts';
 import { findNamed, readObjects, takeSurvey, type Survey } from './survey.ts';
-import { cloudNames } from './setup.ts';
 
 const forced = { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } } };
 
@@ -42,19 +41,11 @@ function findSurvivor({ members, hosts, cephDisks: osds, ceph }: Survey): string
   return holder && `${holder.name} has one of its disks`;
 }
 
-/** The pools first: while they count as made, this has to be run again. */
+/** The controller marks the pools of a CephCluster that is deleted by force, so that the next one creates them again. */
 async function forget(connection: ClusterConnection, { ceph, cephDisks: disks }: Survey): Promise<void> {
   const { clusterApi, signal } = connection;
+  await requireFeatureLevel(connection, 4, 'cloud init --anew');
   const { pools } = await readObjects(connection);
-  const ofStatus = { subresource: 'status' } as const;
-  for (const { metadata } of pools.filter(usesManagedCeph))
-    await clusterApi.mergePatch(
-      storagePools,
-      metadata,
-      { status: { made: null, members: null } },
-      ofStatus,
-      signal,
-    );
   const local = findNamed(pools, cloudNames.localPool);
   const isThere = (member: string): boolean =>
     local?.status?.members?.some(({ name, state }) => name === member && state === 'Created') === true;

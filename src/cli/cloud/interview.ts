@@ -14,7 +14,6 @@ import {
 } from './validate-setup.ts';
 import { describeDisks, diskColumns, findDisk, findNamed, type CloudHost, type Survey } from './survey.ts';
 import {
-  cloudNames,
   localDrivers,
   type CephSetup,
   type CloudSetup,
@@ -24,6 +23,7 @@ import {
   type OvnSetup,
 } from './setup.ts';
 import { lacksParent } from '../../api/network/parent-network.ts';
+import { cloudNames } from '../../api/names.ts';
 
 interface Talk {
   readonly asker: Asker;

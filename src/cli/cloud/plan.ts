@@ -13,16 +13,10 @@ import {
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { cephName } from '../../api/storage/ceph.ts';
+import { cloudNames } from '../../api/names.ts';
 import { overlaps } from '../../base/net/subnets.ts';
 import { findDisk, findNamed, type Survey } from './survey.ts';
-import {
-  cloudNames,
-  type CephSetup,
-  type CloudSetup,
-  type DiskSetup,
-  type LocalSetup,
-  type OvnSetup,
-} from './setup.ts';
+import type { CephSetup, CloudSetup, DiskSetup, LocalSetup, OvnSetup } from './setup.ts';
 
 /** One object to create, or to change with a merge patch. */
 export interface Change {

@@ -2,8 +2,9 @@ import { lacksParent } from '../../api/network/parent-network.ts';
 import { UsageError } from '../usage-error.ts';
 import type { CloudPreseed, PreseedFilter, PreseedSystem } from './preseed.ts';
 import { findDisk, findNamed, type CloudHost, type Survey } from './survey.ts';
-import { cloudNames, localDrivers, type CloudSetup, type DiskSetup, type OvnSetup } from './setup.ts';
+import { localDrivers, type CloudSetup, type DiskSetup, type OvnSetup } from './setup.ts';
 import type { HostDisk } from '../../api/cluster/host-resources.ts';
+import { cloudNames } from '../../api/names.ts';
 
 /** What of the preseed is not there yet: run again, it asks for nothing twice and wipes nothing again. */
 export function setupFromPreseed(preseed: CloudPreseed, survey: Survey): CloudSetup {

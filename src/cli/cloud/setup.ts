@@ -38,12 +38,3 @@ export interface OvnSetup {
   readonly ipv6Gateway?: string | undefined;
   readonly nameservers?: readonly string[] | undefined;
 }
-
-/** Of the objects that make up the cloud. */
-export const cloudNames = {
-  localPool: 'local-disk',
-  remotePool: 'remote',
-  filePool: 'remote-fs',
-  uplink: 'uplink',
-  network: 'default',
-} as const;

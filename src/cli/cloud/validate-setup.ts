@@ -4,8 +4,9 @@ import { humanizeBytes } from '../../api/formats/quantity.ts';
 import { parseRange } from '../../base/net/address-ranges.ts';
 import { containsSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import { findDisk, findNamed, type CloudHost, type Survey } from './survey.ts';
-import { cloudNames, type CephSetup, type CloudSetup, type DiskSetup, type OvnSetup } from './setup.ts';
+import type { CephSetup, CloudSetup, DiskSetup, OvnSetup } from './setup.ts';
 import { usesManagedCeph } from '../../api/storage/ceph.ts';
+import { cloudNames } from '../../api/names.ts';
 
 /** The oldest that Muster is tested with, and the package that has it. */
 const needs: Readonly<Record<HostProgram, readonly [oldest: string, packages: string]>> = {

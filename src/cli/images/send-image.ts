@@ -11,7 +11,6 @@ import type { Image } from '../../api/generated/image.ts';
 export interface SentImage extends Pick<Image['spec'], 'expiresAt' | 'type'> {
   readonly digest: string;
   readonly annotations?: Readonly<Record<string, string>>;
-  readonly labels?: Readonly<Record<string, string>>;
   /** For a split image, the size of the first file. */
   readonly metadataBytes?: number | undefined;
   readonly open: () => Readable;
@@ -25,7 +24,7 @@ export interface SentImage extends Pick<Image['spec'], 'expiresAt' | 'type'> {
 export async function sendImage(
   connection: ClusterConnection,
   name: string,
-  { annotations, labels, digest, expiresAt, metadataBytes, open, file, member, type }: SentImage,
+  { annotations, digest, expiresAt, metadataBytes, open, file, member, type }: SentImage,
 ): Promise<string | undefined> {
   const { clusterApi, endpoint, namespace, signal } = connection;
   const { apiVersion, kind } = images;
@@ -35,7 +34,7 @@ export async function sendImage(
     {
       apiVersion,
       kind,
-      metadata: { name, namespace, ...(annotations && { annotations }), ...(labels && { labels }) },
+      metadata: { name, namespace, ...(annotations && { annotations }) },
       spec,
     },
     signal,

@@ -84,7 +84,7 @@ const modes = {
   stop: 'Stop all',
   'force-stop': 'Force stop all',
 } as const;
-const noOptions = { mode: null, ignoreQuorum: null, ignoreBudgets: null, skipReturn: null };
+const noOptions = { mode: null, ignoreQuorum: null, ignoreBudgets: null, skipReturn: null, remove: null };
 
 function isUnderWay({ metadata, spec, status = {} }: Member): boolean {
   if (status.state === 'Evacuating' || status.state === 'Restoring') return true;

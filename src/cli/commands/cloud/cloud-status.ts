@@ -1,9 +1,9 @@
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { Member } from '../../../api/generated/member.ts';
+import { cloudNames } from '../../../api/names.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import { listParts } from '../../cloud/follow.ts';
 import { findNamed, readObjects, type CloudObjects } from '../../cloud/survey.ts';
-import { cloudNames } from '../../cloud/setup.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { bad, exitCodeOf, formatFindings, good, type Finding } from '../../doctor/finding.ts';
 import { evaluateCeph } from '../../doctor/evaluate-ceph.ts';

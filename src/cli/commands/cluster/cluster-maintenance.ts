@@ -71,6 +71,7 @@ export async function restoreMember(
     ignoreQuorum: null,
     ignoreBudgets: flags.ignoreBudgets ?? null,
     skipReturn,
+    remove: null,
   };
   const changed = await clusterApi.mergePatch(
     members,

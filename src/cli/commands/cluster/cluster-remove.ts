@@ -31,28 +31,18 @@ const lookEveryMs = 300;
 
 /** Refuses while something would be lost, and lists it; with force, says what is lost and asks. */
 export async function removeMember(name: string, flags: RemoveFlags): Promise<void> {
-  const { compromised = false, yes = false } = flags;
-  const force = compromised || flags.force === true;
+  const force = flags.compromised === true || flags.force === true;
   await withCluster(flags.kubeconfig, async (connection) => {
     const { clusterApi, signal } = connection;
     await getMember(clusterApi, name, signal);
-    const losses = [...(await findLosses(connection, name)), ...(await findCephDisks(connection, name))];
-    if (!force && losses.length > 0) {
+    if (force) await confirmForced(connection, name, flags);
+    const losses = force ? [] : await findAllLosses(connection, name);
+    if (losses.length > 0) {
       throw new UsageError(
         `member "${name}" still has ${losses.join('; ')}. Move or delete them first, or pass --force to lose them`,
       );
     }
-    if (force) {
-      const lost = losses.length === 0 ? 'no data' : losses.join('; ');
-      console.error(
-        `Forced removal of ${name}: this loses ${lost}. The host keeps its files until you run "musterd reset --yes" there.`,
-      );
-      if (compromised) console.error(compromisedConsequence);
-      if (!yes && !(await confirm(`Remove ${name} by force?`, '--yes'))) {
-        throw new UsageError('nothing was removed');
-      }
-    }
-    if (compromised) {
+    if (flags.compromised === true) {
       await removeCompromised(connection, name, flags);
       return;
     }
@@ -62,13 +52,35 @@ export async function removeMember(name: string, flags: RemoveFlags): Promise<vo
     }
     await clusterApi.delete(members, { name }, {}, signal);
     await waitUntilGone(flags, name);
-    console.error(`Member ${name} removed`);
-    if (!force) console.error('Its host cleans up automatically, and can join again with a new token.');
-    console.error(
-      "Like every member, it had the cluster's CA key. If its disk or a copy may be in other hands, " +
-        'rotate the key: "muster cluster rotate-authority --now"',
-    );
+    reportRemoved(name, force);
   });
+}
+
+export async function confirmForced(
+  connection: ClusterConnection,
+  name: string,
+  flags: RemoveFlags,
+): Promise<void> {
+  const lost = (await findAllLosses(connection, name)).join('; ') || 'no data';
+  console.error(
+    `Forced removal of ${name}: this loses ${lost}. The host keeps its files until you run "musterd reset --yes" there.`,
+  );
+  if (flags.compromised === true) console.error(compromisedConsequence);
+  if (flags.yes !== true && !(await confirm(`Remove ${name} by force?`, '--yes')))
+    throw new UsageError('nothing was removed');
+}
+
+export function reportRemoved(name: string, isForced: boolean): void {
+  console.error(`Member ${name} removed`);
+  if (!isForced) console.error('Its host cleans up automatically, and can join again with a new token.');
+  console.error(
+    "Like every member, it had the cluster's CA key. If its disk or a copy may be in other hands, " +
+      'rotate the key: "muster cluster rotate-authority --now"',
+  );
+}
+
+async function findAllLosses(connection: ClusterConnection, name: string): Promise<string[]> {
+  return [...(await findLosses(connection, name)), ...(await findCephDisks(connection, name))];
 }
 
 export async function findLosses({ clusterApi, signal }: ClusterConnection, name: string): Promise<string[]> {

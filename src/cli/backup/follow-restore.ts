@@ -1,0 +1,83 @@
+import { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isRestoreFinished, restoreRejectedReason } from '../../api/cluster/backup.ts';
+import { findCondition } from '../../api/conditions.ts';
+import { humanizeBytes } from '../../api/formats/quantity.ts';
+import type { BackupRestore } from '../../api/generated/backup-restore.ts';
+import { backupRestores, images } from '../../api/generated/resources.ts';
+import { systemNamespace } from '../../api/names.ts';
+import { resourcePath } from '../../api/resource.ts';
+import { nameSubject, type BackupItem } from '../../backup/backup-index.ts';
+import type { OpenedBackup } from '../../backup/open-backup.ts';
+import { systemClock } from '../../base/clock.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { sendContent } from '../../runtime/send-content.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { outlastElection } from '../../runtime/outlast-election.ts';
+import { UsageError } from '../usage-error.ts';
+
+const lookEveryMs = 300;
+const quietMs = 5_000;
+const results: Readonly<Record<string, string>> = {
+  Restored: 'is restored',
+  Unchanged: 'already has its data',
+  Absent: 'is not in this cluster',
+  Failed: 'was not restored',
+};
+
+/** Prints each item's progress and uploads what the status asks for. Returns the finished restore. */
+export async function followRestore(
+  connection: ClusterConnection,
+  { metadata }: BackupRestore,
+  backup: OpenedBackup,
+  items: readonly BackupItem[],
+): Promise<BackupRestore> {
+  const { clusterApi, signal } = connection;
+  using stack = new DisposableStack();
+  const uploads = stack.adopt(new AbortController(), (one) => one.abort());
+  const [printed, sent] = [new Set<string>(), new Set<string>()];
+  for (;;) {
+    const seen = await outlastElection(() => clusterApi.get(backupRestores, metadata, signal));
+    if (seen === undefined) throw new Error(`the restore was cancelled: ${metadata.name} was deleted`);
+    for (const [index, item] of items.entries()) {
+      const { state = '', message, image = '', since = '' } = seen.status?.items?.[index] ?? {};
+      const line = [nameSubject(item), results[state]].join(' ').trim() + (message ? `: ${message}` : '');
+      if (!printed.has(line) && (state in results || systemClock.now() - Date.parse(since) > quietMs)) {
+        printed.add(line);
+        console.error(line);
+      }
+      if (state !== 'AwaitingUpload' || sent.has(image)) continue;
+      sent.add(image);
+      void upload({ ...connection, signal: uploads.signal }, image, backup, item);
+    }
+    const { reason, message = '' } = findCondition(seen.status, 'Failed') ?? {};
+    if (reason === restoreRejectedReason) throw new UsageError(message);
+    if (seen.status?.phase === 'Cancelled') throw new Error(`the restore was cancelled: ${message}`);
+    if (isRestoreFinished(seen)) return seen;
+    await sleep(lookEveryMs, undefined, { signal });
+  }
+}
+
+/** After a failure, deleting the Image makes the restore continue with the other items. */
+async function upload(
+  { clusterApi, endpoint, signal }: ClusterConnection,
+  image: string,
+  { directory }: OpenedBackup,
+  item: BackupItem,
+): Promise<void> {
+  const name = { namespace: systemNamespace, name: image };
+  const query = item.metadataBytes === undefined ? '' : `?metadataBytes=${item.metadataBytes}`;
+  const path = `${resourcePath(images, name)}/content${query}`;
+  console.error(`${nameSubject(item)}: sending ${humanizeBytes(item.sizeBytes)}`);
+  await outlastElection(async () => {
+    const body = Readable.from(directory.read(item, signal), { objectMode: false });
+    const sending = sendContent(endpoint, { method: 'PUT', path, body }, signal);
+    // A damaged backup would otherwise look like a lost connection, and be retried.
+    (await sending.catch((error: unknown) => Promise.reject(body.errored ?? (error as Error)))).resume();
+  }).catch(async (error: unknown) => {
+    if (signal.aborted) return;
+    console.error(`${nameSubject(item)}: the upload failed: ${describeError(error)}`);
+    // If this fails too, the restore times out.
+    await clusterApi.delete(images, name, {}, signal).catch(() => undefined);
+  });
+}
