@@ -29,6 +29,13 @@ const noEnvironment = [
     message: 'Settings come in as arguments; only daemon, cli, scripts and benchmarks read the environment.',
   },
 ];
+// A client asks through a spec or a kind, and a controller or host agent reports the result.
+const noStatusWrites = [
+  "Property:matches([key.name='subresource'], [key.value='subresource']) Literal[value='status']",
+  'Literal[value=/\\u002Fstatus($|\\?)/]',
+  'TemplateElement[value.raw=/\\u002Fstatus($|\\?)/]',
+  "ImportDeclaration[source.value=/runtime\\u002Fcommit/] > ImportSpecifier[imported.name='commit']",
+].map((selector) => ({ selector, message: 'A client never writes a status: have a controller do it.' }));
 
 export const config = tseslint.config(
   {
@@ -73,6 +80,16 @@ export const config = tseslint.config(
     rules: { 'no-restricted-syntax': ['error', ...always, ...clockOnly], 'no-console': 'off' },
   },
   {
+    files: ['src/cli/**'],
+    rules: { 'no-restricted-syntax': ['error', ...always, ...clockOnly, ...noStatusWrites] },
+  },
+  {
+    files: ['src/membership/client/**'],
+    rules: {
+      'no-restricted-syntax': ['error', ...always, ...clockOnly, ...noEnvironment, ...noStatusWrites],
+    },
+  },
+  {
     files: ['scripts/**', 'bench/**', 'test/**'],
     rules: { 'no-restricted-syntax': ['error', ...always], 'no-console': 'off' },
   },
@@ -82,6 +99,7 @@ export const config = tseslint.config(
       'no-restricted-syntax': [
         'error',
         ...always,
+        ...noStatusWrites,
         {
           selector:
             ':matches(Identifier, JSXIdentifier)[name=/^(dangerouslySetInnerHTML|(inner|outer|insertAdjacent)HTML)$/]',
