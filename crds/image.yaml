@@ -185,7 +185,9 @@ spec:
                     launch" sets it on the images that it downloads. LXD: cached.
                   type: boolean
                 expiresAt:
-                  description: After this time, the image is deleted as soon as no instance refers to it. Default never.
+                  description: >-
+                    After this time, the image is deleted as soon as no instance refers to it, and no volume or snapshot waits for
+                    it. Default never.
                   type: string
                   format: date-time
                 description:

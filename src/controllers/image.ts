@@ -1,5 +1,6 @@
 import type { Image } from '../api/generated/image.ts';
 import { images as resource } from '../api/generated/resources.ts';
+import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
 import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
@@ -25,6 +26,10 @@ export function createImageController(world: World, tools: ControllerTools): Con
   const { clock, clusterApi } = tools;
   const cacheExpiryDays = (): number => world.settings().imagesCacheExpiryDays;
   const isExpired = (image: Image): boolean => hasExpired(image, clock.now(), cacheExpiryDays());
+  const listAwaiting = (image: Image): readonly (Snapshot | StorageVolume)[] => [
+    ...storageVolumes.list().filter((volume) => findAwaited(volume) === keyOf(image)),
+    ...snapshots.list().filter((snapshot) => findAwaitedBySnapshot(snapshot) === keyOf(image)),
+  ];
   const depsFor = (image: Image): ImageDeps => ({
     listOnlineMembers,
     memberOfSnapshot(name) {
@@ -34,15 +39,15 @@ export function createImageController(world: World, tools: ControllerTools): Con
     },
     nowMs: () => clock.now(),
     cacheExpiryDays,
+    isAwaited: () => listAwaiting(image).length > 0,
     remove: ({ metadata }, signal) =>
       clusterApi.delete(resource, metadata, { resourceVersion: metadata.resourceVersion ?? '' }, signal),
     hasMember: world.hasMember,
     minimalReplica: () => world.settings().imagesMinimalReplica,
     listUsingMembers: () =>
-      [
-        ...references.instancesOf(resource, image.metadata),
-        ...storageVolumes.list().filter((volume) => findAwaited(volume) === keyOf(image)),
-      ].flatMap(({ status }) => (status?.member === undefined ? [] : [status.member])),
+      [...references.instancesOf(resource, image.metadata), ...listAwaiting(image)].flatMap(({ status }) =>
+        status?.member === undefined ? [] : [status.member],
+      ),
     listUsers: () => references.instancesOf(resource, image.metadata).map(nameInstance),
     listHolders: () => partHolders(image.status?.members, listOnlineMembers()),
   });
@@ -64,6 +69,9 @@ export function createImageController(world: World, tools: ControllerTools): Con
             key === formatKey({ namespace: metadata.namespace ?? 'default', name: spec.source.snapshot }),
         }),
         relatedKeys(storageVolumes, ({ after }) => [findAwaited(after)].filter((key) => key !== undefined)),
+        relatedKeys(snapshots, ({ after }) =>
+          [findAwaitedBySnapshot(after)].filter((key) => key !== undefined),
+        ),
         periodicKeys(() => images.list().filter(isExpired).map(keyOf), expiryLookEveryMs, clock),
         onReference(world, resource, clock),
       ],
@@ -76,4 +84,9 @@ export function createImageController(world: World, tools: ControllerTools): Con
 function findAwaited(volume: StorageVolume | undefined): string | undefined {
   if (volume?.spec.from?.kind !== 'Image' || volume.status?.path !== undefined) return undefined;
   return formatKey({ namespace: volume.metadata.namespace ?? 'default', name: volume.spec.from.name });
+}
+
+function findAwaitedBySnapshot(snapshot: Snapshot | undefined): string | undefined {
+  if (snapshot?.spec.image === undefined || snapshot.status?.takenAt !== undefined) return undefined;
+  return formatKey({ namespace: snapshot.metadata.namespace ?? 'default', name: snapshot.spec.image });
 }

@@ -3,6 +3,7 @@ import { snapshots as resource } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
+import { abandoned } from '../reconcilers/snapshot/abandoned.ts';
 import { expiry, type ExpiryDeps } from '../reconcilers/snapshot/expiry.ts';
 import { held, type HeldDeps } from '../reconcilers/snapshot/held.ts';
 import { following, placement, type PlacementDeps } from '../reconcilers/snapshot/placement.ts';
@@ -42,7 +43,7 @@ export function createSnapshotController(
       resource,
       informer: snapshots,
       metadataSteps: [held],
-      statusSteps: [following, placement, expiry],
+      statusSteps: [following, abandoned, placement, expiry],
       deletionSteps: [following],
       depsFor,
       // Its member says the rest.

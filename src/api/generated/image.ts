@@ -37,7 +37,7 @@ export interface ImageSpec {
    */
   cached?: boolean | undefined;
   /**
-   * After this time, the image is deleted as soon as no instance refers to it. Default never.
+   * After this time, the image is deleted as soon as no instance refers to it, and no volume or snapshot waits for it. Default never.
    */
   expiresAt?: string | undefined;
   /**

@@ -7,6 +7,8 @@ export interface ExpiryDeps {
   readonly nowMs: () => number;
   /** 0 means never. */
   readonly cacheExpiryDays: () => number;
+  /** Whether a volume or a snapshot has yet to be filled from the image. */
+  readonly isAwaited: () => boolean;
   /** Deletes conditionally on the version read, because a user may just have changed the expiry. */
   readonly remove: (image: Image, signal: AbortSignal) => Promise<void>;
 }
@@ -15,8 +17,8 @@ const dayMs = 24 * 3_600_000;
 
 /** Deletes an image that has expired. Runs after `inUse`, whose condition says since when nothing refers to it. */
 export const expiry: Step<Draft<Image>, ExpiryDeps> = {
-  async run(draft, { nowMs, cacheExpiryDays, remove }, signal) {
-    if (hasExpired(draft, nowMs(), cacheExpiryDays())) await remove(draft, signal);
+  async run(draft, { nowMs, cacheExpiryDays, isAwaited, remove }, signal) {
+    if (hasExpired(draft, nowMs(), cacheExpiryDays()) && !isAwaited()) await remove(draft, signal);
     return settled;
   },
 };

@@ -5,7 +5,7 @@ import { buildCondition, buildImage, runStep } from '../../../support/build-obje
 describe('reconcilers/image/expiry', () => {
   const past = '2026-01-05T00:00:00Z';
   // Its condition InUse is ten days old.
-  for (const [name, spec, inUse, days, want] of [
+  for (const [name, spec, inUse, days, want, isAwaited] of [
     ['keeps what a person has brought', {}, 'False', 10, false],
     ['deletes what was cached and is unused for long enough', { cached: true }, 'False', 10, true],
     ['keeps it until then', { cached: true }, 'False', 11, false],
@@ -13,6 +13,7 @@ describe('reconcilers/image/expiry', () => {
     ['deletes one whose time has come', { expiresAt: past }, 'False', 0, true],
     ['keeps one whose time has not', { expiresAt: '2027-01-01T00:00:00Z' }, 'False', 10, false],
     ['keeps whatever an instance refers to', { cached: true, expiresAt: past }, 'True', 1, false],
+    ['keeps what a volume or a snapshot waits for', { expiresAt: past }, 'False', 0, false, true],
   ] as const) {
     it(name, async () => {
       let isRemoved = false;
@@ -23,6 +24,7 @@ describe('reconcilers/image/expiry', () => {
       await runStep(expiry, image, {
         nowMs: () => Date.parse('2026-01-11T00:00:00Z'),
         cacheExpiryDays: () => days,
+        isAwaited: () => isAwaited === true,
         remove() {
           isRemoved = true;
           return Promise.resolve();

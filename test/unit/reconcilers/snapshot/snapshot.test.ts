@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
+import { abandoned } from '../../../../src/reconcilers/snapshot/abandoned.ts';
 import { expiry } from '../../../../src/reconcilers/snapshot/expiry.ts';
 import { held } from '../../../../src/reconcilers/snapshot/held.ts';
 import { placement } from '../../../../src/reconcilers/snapshot/placement.ts';
@@ -25,6 +26,43 @@ const find = (status: Instance['status']) => {
 };
 
 describe('reconcilers/snapshot', () => {
+  for (const [name, minutes, image, of, ownerReferences, want] of [
+    ['waits for the instance of an import', 59, 'import-0123abcd', 'db', [], 'waiting'],
+    [
+      'is deleted if its import died before it created the instance',
+      61,
+      'import-0123abcd',
+      'db',
+      [],
+      'deleted',
+    ],
+    ['stays once the imported instance exists', 61, 'import-0123abcd', 'web', [], 'settled'],
+    [
+      'stays if it was tied to an instance',
+      61,
+      'import-0123abcd',
+      'db',
+      [{ ...owner, name: 'db' }],
+      'settled',
+    ],
+    ['stays if no import created it', 61, 'golden', 'db', [], 'settled'],
+  ] as const) {
+    it(name, async () => {
+      const metadata = { creationTimestamp: '1970-01-01T00:00:00Z', ownerReferences: [...ownerReferences] };
+      const removed: Snapshot[] = [];
+      const { kind } = await abandoned.run(
+        build(metadata, {}, { image, of: { kind: 'Instance', name: of } }),
+        {
+          ...find({}),
+          nowMs: () => minutes * 60_000,
+          remove: (one) => Promise.resolve(void removed.push(one)),
+        },
+        signal,
+      );
+      assert.equal(removed.length > 0 ? 'deleted' : kind, want);
+    });
+  }
+
   it('is tied to its instance and held, before any host has it', async () => {
     const draft = build();
     for (let pass = 0; pass < 2; pass += 1) {
