@@ -142,7 +142,10 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
   const logger = deps.logger.child({ part: 'apiserver', member: deps.memberName });
   const stopping = new AbortController();
   const links = createLinks(deps.store);
-  const shared = buildShared({ ...deps, logger }, links, stopping.signal);
+  const shared: ControllerDeps & ListenerDeps = {
+    ...buildShared({ ...deps, logger }, links, stopping.signal),
+    connectAs: (user) => inside.connect(user),
+  };
   const stopControllers = startControllers(shared);
   const { server, shown } = createServer(deps, links, logger);
   const addresses = createRemoteAddresses(server);
@@ -262,7 +265,7 @@ function buildShared(
   deps: ApiServerDeps,
   links: Links,
   stopping: AbortSignal,
-): ControllerDeps & ListenerDeps {
+): ControllerDeps & Omit<ListenerDeps, 'connectAs'> {
   const { store, clock, logger, authorities, subresources = [] } = deps;
   const registry = createKindRegistry(store, logger);
   const policies = createPolicyCache(store);

@@ -7,6 +7,7 @@ import { isMoreThanMetadata } from './audit/audit-policy.ts';
 import { impersonate } from './authn/impersonation.ts';
 import { type User, anonymousUser } from './authn/user.ts';
 import { checkRight, forbidden } from './authz/authorizer.ts';
+import { asContentAccess } from './authz/disk-rights.ts';
 import { rbacGroup } from './authz/policy-rule.ts';
 import { attributesOf } from './authz/request-attributes.ts';
 import { type FlowControl, levelOf } from './flow/flow-control.ts';
@@ -114,7 +115,9 @@ interface Checked<T extends RequestInfo> {
 function authorizeRequest({ url, log }: Exchange, { info, user, deps }: Checked<RequestInfo>): void {
   const attributes = attributesOf(info, url.searchParams);
   log.decision = deps.authorizer.decide(user, attributes);
-  const lesser = log.decision.isAllowed ? undefined : asOperation(attributes);
+  const lesser = log.decision.isAllowed
+    ? undefined
+    : (asOperation(attributes) ?? asContentAccess(attributes));
   if (lesser !== undefined) log.decision = deps.authorizer.decide(user, lesser);
   if (!log.decision.isAllowed) throw forbidden(user, attributes);
 }

@@ -1,14 +1,22 @@
-import type { X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { duplexPair, type Duplex } from 'node:stream';
 import type { Certified } from '../../base/net/read-peer-certificate.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { User } from '../authn/user.ts';
 import { containFaults } from './contain-faults.ts';
+
+const userKey = Symbol('user');
+
+/** Returns the user for whom this process opened the connection. Nothing from the network can set that. */
+export function findInnerUser(connection: object | undefined): User | undefined {
+  return (connection as { [userKey]?: User } | undefined)?.[userKey]; // set in `connect`
+}
 
 /** The API for components in this process: HTTP with the usual authorization, but without network or TLS. */
 export interface InternalListener {
-  /** Returns the client's end of a connection that is authenticated as the certificate's holder. */
-  connect(certificate: X509Certificate): Duplex;
+  /** Returns the client's end of a connection that is authenticated as the certificate's holder, or as that user. */
+  connect(sender: User | X509Certificate): Duplex;
   close(): void;
 }
 
@@ -20,9 +28,12 @@ export function createInternalListener(
   containFaults(server, logger);
   const open = new Set<Duplex>();
   return {
-    connect(certificate) {
+    connect(sender) {
       const [client, served] = duplexPair();
-      const shown: Certified = { getPeerCertificate: () => certificate };
+      const shown: Certified & { [userKey]?: User } =
+        sender instanceof X509Certificate
+          ? { getPeerCertificate: () => sender }
+          : { getPeerCertificate: () => null, [userKey]: sender };
       open.add(served);
       // Each end only hears of an orderly end of the other.
       client.once('close', () => served.destroy());

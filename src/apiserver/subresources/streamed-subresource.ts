@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
 import type { User } from '../authn/user.ts';
 import type { ResourceVerb } from '../http/request-info.ts';
 import type { JsonObject } from '../../base/json-object.ts';
@@ -9,7 +10,7 @@ export interface StreamedSubresource {
   readonly plural: string;
   readonly name: string;
   readonly verbs: readonly ResourceVerb[];
-  /** Finds the object or throws. For proxies, whose query and `NotFound` errors belong to another server. */
+  /** Finds the object or throws. For handlers that need no stored object, such as proxies and imports. */
   readonly find?: (name: string) => JsonObject;
   /**
    * Called after authentication, authorization and a fresh read of the object. Writes the response itself, with no
@@ -27,14 +28,19 @@ export interface SubresourceRequest {
   readonly object: JsonObject;
   /** Reads the current version of the object, for long operations. */
   readonly readAgain: () => Promise<JsonObject>;
+  readonly namespace: string | undefined;
   /** The path after the subresource. */
   readonly rest: string;
   readonly query: URLSearchParams;
   readonly user: User;
+  /** Opens an in-process connection to the API, whose requests are authorized, admitted and audited as those of `user`. */
+  readonly connectAsUser: () => Duplex;
   /** The sender's Session, on this member or on the one that forwarded the request. */
   readonly session?: { readonly name: string; readonly hasEnded: () => boolean } | undefined;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   /** Aborts when the client is gone or the server stops. */
   readonly signal: AbortSignal;
+  /** Aborts only when the server stops. */
+  readonly stopping: AbortSignal;
 }

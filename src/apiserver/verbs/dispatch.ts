@@ -1,7 +1,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
 import { apiError } from '../../api/api-error.ts';
 import type { WriteDeps } from '../admission/admission-rule.ts';
 import { checkMayExport } from '../admission/restriction.ts';
+import type { User } from '../authn/user.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
 import { headerOf, sendHead } from '../http/exchange.ts';
 import type { ResourceVerb } from '../http/request-info.ts';
@@ -34,6 +36,7 @@ export interface DispatchDeps
   extends CertificateDeps, MeasureDeps, ReviewDeps, TokenDeps, WatchDeps, WriteDeps {
   readonly store: WritableStore;
   readonly subresources: readonly StreamedSubresource[];
+  readonly connectAs: (user: User) => Duplex;
 }
 
 type VerbHandler = (deps: DispatchDeps, context: ResourceContext) => Promise<VerbAnswer>;
@@ -140,14 +143,17 @@ async function stream(deps: DispatchDeps, context: ResourceContext, behind = con
     verb: info.verb,
     object,
     readAgain: async () => (await getObject(deps, behind)).object,
+    namespace: info.namespace,
     rest: info.rest,
     query: exchange.url.searchParams,
     user,
+    connectAsUser: () => deps.connectAs(user),
     session: followSession(deps, exchange.log.session ?? headerOf(exchange.request, sessionHeader)),
     // Both versions of HTTP have the same methods; handlers need not know which one it is.
     request: exchange.request as IncomingMessage,
     response: exchange.response as ServerResponse,
     signal: AbortSignal.any([exchange.signal, deps.stopping, forbidden.signal]),
+    stopping: deps.stopping,
   });
   await handled.finally(stopLooking);
   return { kind: 'written' };

@@ -7,6 +7,7 @@ import { bearerTokenOf, type TokenAuthenticator } from '../authn/bearer-token.ts
 import type { Authenticator } from '../authn/client-certificate.ts';
 import { anonymousUser, unauthorized, type User } from '../authn/user.ts';
 import { connectionOf, type Exchange } from '../http/exchange.ts';
+import { findInnerUser } from '../http/internal-listener.ts';
 import { sessionCookie } from './cookies.ts';
 import type { Sessions } from './sessions.ts';
 
@@ -30,7 +31,8 @@ const barrierMs = 1_000;
 /** The certificate first, then the token, then the cookie: who has proven one identity needs no other. */
 export async function identify(exchange: Exchange, deps: IdentifyDeps): Promise<Sender> {
   const { request } = exchange;
-  const certified = deps.authenticate(connectionOf(request));
+  const connection = connectionOf(request);
+  const certified = findInnerUser(connection) ?? deps.authenticate(connection);
   if (certified !== anonymousUser) return { user: certified };
   const token = bearerTokenOf(request);
   if (token !== undefined) return { user: await deps.authenticateToken(token), token };

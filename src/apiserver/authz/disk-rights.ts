@@ -1,0 +1,18 @@
+import { images, instances, snapshots, storageVolumes } from '../../api/generated/resources.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { isPathAttributes, type Attributes } from './policy-rule.ts';
+
+/**
+ * An export reads the content of snapshots, and an import writes that of images, both as the caller. So the right to that
+ * content also admits the request, and no role needs a new rule. Returns undefined for every other request.
+ */
+export function asContentAccess(attributes: Attributes): Attributes | undefined {
+  if (isPathAttributes(attributes)) return undefined;
+  // Snapshots and Images do not have the name of the instance or volume.
+  const { name: _name, ...place } = attributes;
+  const { group, resource, subresource } = place;
+  if (group !== musterGroup || ![instances.plural, storageVolumes.plural].includes(resource))
+    return undefined;
+  if (subresource === 'export') return { ...place, resource: snapshots.plural, subresource: 'content' };
+  return subresource === 'import' ? { ...place, resource: images.plural, subresource: 'content' } : undefined;
+}
