@@ -9,14 +9,15 @@ const table = {
   reconcilers: ['api', 'base'],
   controllers: ['reconcilers', 'runtime', 'api', 'base'],
   hostagent: ['api', 'base', 'runtime'],
-  subresources: ['api', 'apiserver', 'base', 'consensus', 'hostagent', 'lxd', 'runtime'],
+  subresources: ['api', 'apiserver', 'base', 'consensus', 'export', 'hostagent', 'lxd', 'runtime'],
   manifests: ['api', 'base', 'runtime'],
   backup: ['api', 'base', 'runtime'],
+  export: ['api', 'base', 'runtime'],
   membership: ['api', 'apiserver', 'base', 'consensus', 'reconcilers', 'runtime'],
   // What the command line takes along.
   'membership/client': ['api', 'base', 'membership/pki', 'runtime'],
   'membership/pki': ['api', 'base'],
-  cli: ['api', 'backup', 'base', 'lxd', 'membership/client', 'runtime'],
+  cli: ['api', 'backup', 'base', 'export', 'lxd', 'membership/client', 'runtime'],
   daemon: [
     ...['api', 'apiserver', 'base', 'consensus', 'controllers', 'hostagent', 'manifests', 'membership'],
     ...['backup', 'lxd', 'reconcilers', 'runtime', 'subresources'],

@@ -16,6 +16,7 @@ interface Output {
 
 /** What usually takes no longer needs no words. */
 const quietMs = 3_000;
+const quietLogMs = 10_000;
 const barWidth = 20;
 const eraseLine = '\r\u001b[K';
 
@@ -37,6 +38,22 @@ export function openProgressLine(output: Output = process.stderr): ProgressLine 
     },
     clear,
     [Symbol.dispose]: clear,
+  };
+}
+
+/** For frequent progress: a log gets a line now and then, and not one for each percent. */
+export function openQuietProgress(): Omit<ProgressLine, 'clear'> {
+  const line = openProgressLine();
+  const startMs = performance.now();
+  let shownMs = -Infinity;
+  return {
+    show(message) {
+      const nowMs = performance.now();
+      if (!isWorthShowing(nowMs - startMs) || (!process.stderr.isTTY && nowMs - shownMs < quietLogMs)) return;
+      shownMs = nowMs;
+      line.show(message);
+    },
+    [Symbol.dispose]: () => line.clear(),
   };
 }
 

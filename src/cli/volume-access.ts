@@ -1,9 +1,8 @@
-import { randomBytes } from 'node:crypto';
-import { findCondition, isTrue } from '../api/conditions.ts';
 import { members, storagePools, storageVolumes } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { isSharedDriver } from '../api/storage/is-shared-driver.ts';
 import { nameInPool } from '../api/storage/name-in-pool.ts';
+import { buildNewVolume, explainNotCreated } from '../api/storage/new-volume.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { requireExisting } from './instances/require-existing.ts';
 import { UsageError } from './usage-error.ts';
@@ -14,7 +13,6 @@ export interface TargetFlags {
   readonly target?: string | undefined;
 }
 
-/** Where another member or pool has a volume of the name, the object gets a name of its own. */
 export async function makeVolume(
   { clusterApi, namespace, signal }: ClusterConnection,
   name: string,
@@ -22,21 +20,9 @@ export async function makeVolume(
   member = spec.member,
 ): Promise<StorageVolume> {
   const { items } = await clusterApi.list(storageVolumes, { namespace }, signal);
-  const mayMeet = (other: StorageVolume): boolean =>
-    member === undefined || (memberOf(other) ?? member) === member;
-  if (items.some((other) => nameInPool(other) === name && other.spec.pool === spec.pool && mayMeet(other))) {
-    throw new UsageError(
-      `pool ${spec.pool} already has a volume "${name}"; a second one must be on another member`,
-    );
-  }
-  const { apiVersion, kind } = storageVolumes;
-  const named = items.some(({ metadata }) => metadata.name === name)
-    ? {
-        metadata: { namespace, name: `${name.slice(0, 56)}-${randomBytes(3).toString('hex')}` },
-        spec: { ...spec, volumeName: name },
-      }
-    : { metadata: { namespace, name }, spec };
-  return clusterApi.create(storageVolumes, { apiVersion, kind, ...named }, signal);
+  const wanted = buildNewVolume({ name, namespace }, spec, member, items);
+  if (typeof wanted === 'string') throw new UsageError(wanted);
+  return clusterApi.create(storageVolumes, wanted, signal);
 }
 
 /** In LXD's words: by its pool, its name there, and its member where several have one of that name. */
@@ -84,13 +70,8 @@ export async function getVolumeFor(
 
 /** A snapshot of a volume without a disk would stay, and keep some later moment. One that is being made is waited for. */
 export function requireMade(volume: StorageVolume): void {
-  const { status } = volume;
-  if (status?.path !== undefined || (status?.member !== undefined && !isTrue(status, 'Stalled'))) return;
-  const why =
-    status?.member === undefined ? 'no instance has used it' : findCondition(status, 'Ready')?.message;
-  throw new UsageError(
-    `volume "${nameInPool(volume)}" has not been created yet${why === undefined ? '' : `: ${why}`}`,
-  );
+  const problem = explainNotCreated(volume);
+  if (problem !== undefined) throw new UsageError(problem);
 }
 
 export function requirePlace(

@@ -42,6 +42,7 @@ export async function sendContent(
     throw refusalFrom(response.statusCode ?? 0, await text(response), doing);
   } catch (error) {
     connection.close();
+    if (body?.errored) throw body.errored;
     throw error instanceof Error && error.name === 'ApiError' ? error : unreachable(doing, error);
   }
 }

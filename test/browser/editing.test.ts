@@ -360,7 +360,7 @@ describe('the web page: forms and YAML', function () {
         buffer: (await readFile(file)).subarray(0, 9_000),
       });
       await visit.press('Import');
-      await visit.see(visit.find('alert'), /cut\.tar is truncated/i);
+      await visit.see(visit.find('alert'), /cannot import the file: it is truncated/i);
       await chooser.setInputFiles(file);
       await visit.fill('Name', 'back');
       await visit.press('Import');

@@ -3,7 +3,6 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { text } from 'node:stream/consumers';
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
 import { useTestCluster } from '../support/cluster.ts';
@@ -12,6 +11,7 @@ import { eventually } from '../support/eventually.ts';
 import { furnish, mountBtrfs } from '../support/old-hosts/furnish.ts';
 import { startOldDaemon, type OldDaemon } from '../support/old-hosts/old-daemon.ts';
 import { useImports } from '../support/workloads/imports.ts';
+import { waitUntilReady } from '../support/workloads/instances.ts';
 import { prepareMoves } from '../support/workloads/moves.ts';
 
 const compressions = ['none', 'gzip', 'bzip2', 'xz', 'lzma', 'zstd', 'squashfs'];
@@ -171,17 +171,25 @@ describe('long: what LXD and Incus export', function () {
         }
       });
 
-      it('takes back all that it has made at Ctrl-C, also of a protected instance', () =>
-        leavesNothing(async (env) => {
-          const [program, ...words] = musterProgram();
-          const line = ['import', at('web.tar'), 'halted', '-c', 'security.protection.delete=true'];
-          const child = spawn(program, [...words, ...line], { env: { ...cluster().kubectlEnv, ...env } });
-          const [said, ended] = [text(child.stderr), once(child, 'close')];
-          await eventually('the instance', 60_000, () => cluster().get(instances, 'halted'));
-          child.kill('SIGINT');
-          assert.match(await said, /it was interrupted; everything that was created has been removed/);
-          assert.deepEqual(await ended, [1, null]);
-        }));
+      it('finishes with its snapshots after Ctrl-C, once the upload is complete', async () => {
+        const [program, ...words] = musterProgram();
+        const child = spawn(program, [...words, 'import', at('web.tar'), 'halted'], {
+          env: cluster().kubectlEnv,
+        });
+        const ended = once(child, 'close');
+        await eventually('the instance', 60_000, () => cluster().get(instances, 'halted'));
+        child.kill('SIGINT');
+        await ended;
+        await waitUntilReady(cluster(), ['halted']);
+        await cluster().kubectl([
+          'wait',
+          '--for=condition=Ready',
+          '--timeout=60s',
+          'snapshots',
+          '--field-selector=spec.of.name=halted',
+        ]);
+        await muster('delete halted');
+      });
     });
   }
 });

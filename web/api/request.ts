@@ -53,8 +53,8 @@ export async function request<T>(path: string, options?: RequestOptions): Promis
   return (await (await send(path, options)).json()) as T; // the API's schema vouches for it
 }
 
-/** Only XMLHttpRequest tells how far a body is. It fails when nothing has moved for a while. */
-export function upload(path: string, content: Blob, onProgress: (share: number) => void): Promise<void> {
+/** Returns the response's text. Only XMLHttpRequest tells how far a body is. It fails when nothing has moved for a while. */
+export function upload(path: string, content: Blob, onProgress: (share: number) => void): Promise<string> {
   const sending = new XMLHttpRequest();
   const silence = watchSilence(mostSilenceMs);
   silence.signal.onabort = () => sending.abort();
@@ -63,9 +63,10 @@ export function upload(path: string, content: Blob, onProgress: (share: number) 
       silence.reset();
       onProgress(total === 0 ? 1 : loaded / total);
     };
+    sending.onprogress = silence.reset;
     sending.onloadend = () => {
       if (sending.status === 0) reject(new Error('The upload was interrupted.'));
-      else if (sending.status < 300) resolve();
+      else if (sending.status < 300) resolve(sending.responseText);
       else reject(readRefusal(sending.status, sending.responseText));
       silence.end();
     };
@@ -73,28 +74,6 @@ export function upload(path: string, content: Blob, onProgress: (share: number) 
     sending.setRequestHeader('content-type', 'application/octet-stream');
     sending.send(content);
   });
-}
-
-/** Of any length. It fails when nothing has come for a while. */
-export async function download(
-  path: string,
-  onProgress: (bytes: number) => void,
-): Promise<{ readonly blob: Blob; readonly headers: Headers }> {
-  const silence = watchSilence(mostSilenceMs);
-  let bytes = 0;
-  const counter = new TransformStream<Uint8Array, Uint8Array>({
-    transform(piece, next) {
-      silence.reset();
-      onProgress((bytes += piece.length));
-      next.enqueue(piece);
-    },
-  });
-  try {
-    const { body, headers } = await send(path, { accept: '*/*', signal: silence.signal });
-    return { blob: await new Response(body?.pipeThrough(counter)).blob(), headers };
-  } finally {
-    silence.end();
-  }
 }
 
 /** A signal that aborts when `reset` has not been called for so long, or at `end`. */

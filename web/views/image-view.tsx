@@ -80,7 +80,7 @@ function askToUpload(): void {
       if (files.length > 2) throw new Error('select one or two files');
       // Of two, the metadata are the small one.
       const parts = files.toSorted((a, b) => a.size - b.size);
-      const { sendImage } = await import('./disks/send-image.ts');
+      const { sendImage } = await import('./send-image.ts');
       const content = {
         blob: new Blob(parts),
         metadataBytes: parts.length === 2 ? parts[0]?.size : undefined,

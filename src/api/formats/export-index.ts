@@ -1,11 +1,15 @@
+import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
 import type { InstanceSpec } from '../generated/instance.ts';
 import type { StorageVolumeSpec } from '../generated/storage-volume.ts';
 import { withoutHistory } from '../instance/without-history.ts';
+import { formatTimestamp } from './timestamp.ts';
 
 /** The last entry of an export: without it the file is not whole. */
 export const indexEntry = 'backup/index.json';
 export const diskEntry = 'backup/disk';
 const format = 'muster-export/1';
+export const mostIndexBytes = 4 * 1024 ** 2;
+export const mostSnapshots = 2_000;
 
 export interface ExportIndex {
   readonly format: typeof format;
@@ -21,6 +25,7 @@ export interface ExportIndex {
 export interface ExportedDisk {
   /** SHA-256 of the archive entry, which is in the format of an image. */
   readonly digest: string;
+  /** The size of the metadata at its start; 0 for a VM disk image. */
   readonly metadataBytes: number;
 }
 
@@ -30,8 +35,25 @@ export interface ExportedSnapshot extends ExportedDisk {
   readonly description?: string | undefined;
 }
 
+/** One line of the response of the subresource `import`. */
+export interface ImportStatus {
+  readonly phase: 'Failed' | 'Running' | 'Succeeded';
+  /** Of the Instance or StorageVolume. */
+  readonly name: string;
+  /** What differs from the file. */
+  readonly notes: readonly string[];
+  readonly message?: string;
+  readonly member?: string | undefined;
+}
+
+/** A tar header holds 100 bytes of a name. */
 export function snapshotEntry(name: string): string {
-  return `backup/snapshots/${name}`;
+  return `backup/snapshots/${name}`.slice(0, 100);
+}
+
+/** By their entry. */
+export function listDisks({ disk, snapshots }: ExportIndex): ReadonlyMap<string, ExportedDisk> {
+  return new Map([[diskEntry, disk], ...snapshots.map((one) => [snapshotEntry(one.name), one] as const)]);
 }
 
 export function buildIndex(content: Omit<ExportIndex, 'format'>): ExportIndex {
@@ -39,13 +61,49 @@ export function buildIndex(content: Omit<ExportIndex, 'format'>): ExportIndex {
 }
 
 export function parseIndex(text: string): ExportIndex {
-  const index = JSON.parse(text) as Partial<ExportIndex>;
-  if (index.format === format) return index as ExportIndex; // whoever writes the format writes all of it
-  throw new Error(`it has the format "${String(index.format)}", and this release reads "${format}"`);
+  const index: unknown = JSON.parse(text);
+  const { format: found, instance, volume, disk, snapshots } = isJsonObject(index) ? index : {};
+  if (found !== format)
+    throw new Error(`it has the format ${JSON.stringify(found)}, and this release reads "${format}"`);
+  const isNamed = (one: unknown): one is JsonObject => isJsonObject(one) && typeof one['name'] === 'string';
+  const isDisk = (one: unknown): boolean =>
+    isJsonObject(one) && typeof one['digest'] === 'string' && Number.isInteger(one['metadataBytes']);
+  const subject = instance ?? volume;
+  const hasDisks =
+    isDisk(disk) && Array.isArray(snapshots) && snapshots.every((one) => isNamed(one) && isDisk(one));
+  if (hasDisks && isNamed(subject) && isJsonObject(subject['spec'])) return index as ExportIndex; // the API validates the rest
+  throw new Error('it is damaged: its index is incomplete');
 }
 
 /** What belongs to the place that it was in does not come along, nor does it run before somebody has looked at it. */
 export function specForImport(spec: InstanceSpec, image: string): InstanceSpec {
   const { placement: _placement, ...kept } = withoutHistory(spec);
   return { ...kept, image, running: false };
+}
+
+/** Keeps what describes the content of a volume, and not where it was or came from. */
+export function volumeSpecForImport(spec: StorageVolumeSpec): StorageVolumeSpec {
+  const { pool, contentType, shared, size, description, snapshots } = spec;
+  return { pool, contentType, shared, size, description, snapshots };
+}
+
+/** Drops an expiry that has passed: the snapshot would be deleted at once, and may be the reason for the import. */
+export function fitExpiry(
+  name: string,
+  expiry: string | null | undefined,
+  nowMs: number,
+): { readonly expiresAt?: string; readonly note?: string } {
+  const endMs = readTime(expiry);
+  if (endMs === undefined) return {};
+  if (endMs >= nowMs + soonMs) return { expiresAt: formatTimestamp(endMs) };
+  return { note: `Snapshot ${name} was to expire at ${formatTimestamp(endMs)}, and is kept` };
+}
+
+/** It has to outlive the import. */
+const soonMs = 3_600_000;
+
+/** Go writes "never" as the year 1. */
+export function readTime(text: string | null | undefined): number | undefined {
+  const ms = Date.parse(text ?? '');
+  return ms > 0 && ms < Date.UTC(10_000, 0) ? ms : undefined;
 }

@@ -1,4 +1,5 @@
-import type { Snapshot } from '../generated/snapshot.ts';
+import { compareText } from '../../base/compare-text.ts';
+import type { Snapshot, SnapshotOf } from '../generated/snapshot.ts';
 import { nameVolumeSnapshot } from './snapshot-source.ts';
 
 /** A parsed snapshot argument, such as `web/before`. */
@@ -18,12 +19,23 @@ export function nameSnapshot({ instance, snapshot }: SnapshotWord): string {
   return `${instance}.${snapshot}`;
 }
 
+export function nameSnapshotOf({ kind, name }: SnapshotOf, snapshot: string): string {
+  return kind === 'Instance'
+    ? nameSnapshot({ instance: name, snapshot })
+    : nameVolumeSnapshot(name, snapshot);
+}
+
+/** Returns the snapshots of that kind of source, oldest first, without the temporary one of a standby copy. */
+export function selectSnapshots(all: readonly Snapshot[], kind: string): readonly Snapshot[] {
+  const timeOf = ({ metadata }: Snapshot): string => metadata.creationTimestamp ?? '';
+  return all
+    .filter(({ metadata, spec }) => spec.of.kind === kind && metadata.labels?.[standbyLabel] === undefined)
+    .toSorted((a, b) => compareText(timeOf(a), timeOf(b)));
+}
+
 /** What it is called among those of its instance or volume. */
 export function shortNameOf({ metadata, spec: { of } }: Snapshot): string {
-  const prefix =
-    of.kind === 'Instance'
-      ? nameSnapshot({ instance: of.name, snapshot: '' })
-      : nameVolumeSnapshot(of.name, '');
+  const prefix = nameSnapshotOf(of, '');
   return metadata.name.startsWith(prefix) ? metadata.name.slice(prefix.length) : metadata.name;
 }
 

@@ -2,11 +2,14 @@ import { randomBytes } from 'node:crypto';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import { systemClock } from '../../base/clock.ts';
-import { bringSnapshot } from '../commands/instance/instance-import.ts';
+import { CreatedObjects } from '../../export/created-objects.ts';
+import { stageDisk } from '../../export/stage-disk.ts';
+import { asClient } from '../export-routes.ts';
 import type { FittedSnapshot } from '../import/fit-snapshots.ts';
 import { openBackup } from '../import/open-backup.ts';
 import { readBackup } from '../import/read-backup.ts';
 import { openSpool } from '../import/scratch-file.ts';
+import { waitForSnapshot } from '../instances/snapshot-access.ts';
 import { waitUntil } from '../wait-until-ready.ts';
 import { describeDisk } from './choose-groups.ts';
 import { download } from './download.ts';
@@ -49,7 +52,7 @@ export async function bringDiskByExport(adoption: Adoption, disk: Disk): Promise
 }
 
 async function bring(adoption: Adoption, disk: Disk, wanted: readonly FittedSnapshot[]): Promise<void> {
-  const { signal } = adoption;
+  const { clusterApi, signal } = adoption;
   const connection = { ...adoption, namespace: disk.object.metadata.namespace ?? '' };
   await using exported = await fetchExport(
     adoption,
@@ -62,12 +65,24 @@ async function bring(adoption: Adoption, disk: Disk, wanted: readonly FittedSnap
   );
   if (backup === undefined) throw new Error(`the export of ${describeDisk(disk)} is not a valid archive`);
   await using spool = await openSpool();
-  const read = await readBackup(connection, backup, `the export of ${describeDisk(disk)}`, spool);
+  const findDisk = await readBackup(connection, backup, `the export of ${describeDisk(disk)}`, spool);
   const member = (await findAdopted(adoption, disk))?.status?.member;
-  for (const { was, ...snapshot } of wanted) {
-    const { archive, disk: sent } = await read.treeOf(was, snapshot.name);
-    const place = { of: snapshotOf(disk), name: nameSnapshotOf(disk, snapshot.name).name, member };
-    await bringSnapshot(connection, archive, place, { ...snapshot, ...sent });
+  const client = asClient(connection);
+  for (const { was, name, expiresAt, description } of wanted) {
+    const { described, read } = await findDisk(was);
+    const temporary = new CreatedObjects(client);
+    try {
+      const image = await stageDisk(client, temporary, { ...described, member, content: read() });
+      const { apiVersion, kind } = snapshots;
+      const metadata = nameSnapshotOf(disk, name);
+      const spec = { of: snapshotOf(disk), image: image.metadata.name, expiresAt, description };
+      const created = await clusterApi.create(snapshots, { apiVersion, kind, metadata, spec }, signal);
+      await waitAtMost(connection, 'copy', `snapshot ${metadata.name}`, (bounded) =>
+        waitForSnapshot(bounded, created),
+      );
+    } finally {
+      await temporary.deleteAll();
+    }
   }
 }
 

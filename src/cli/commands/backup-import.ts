@@ -1,5 +1,8 @@
-import { findCondition } from '../../api/conditions.ts';
-import type { Instance } from '../../api/generated/instance.ts';
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { parse } from 'node:path';
+import { specForImport, volumeSpecForImport } from '../../api/formats/export-index.ts';
+import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import {
   instances,
   networks,
@@ -7,41 +10,31 @@ import {
   storagePools,
   storageVolumes,
 } from '../../api/generated/resources.ts';
-import type { SnapshotOf } from '../../api/generated/snapshot.ts';
-import { classifyProgress, type Progress } from '../../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { readyCondition } from '../../api/report-condition.ts';
 import type { Resource } from '../../api/resource.ts';
-import { nameSnapshot } from '../../api/storage/snapshot-names.ts';
-import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
+import { showText } from '../../base/tar/entry.ts';
+import { isoMetadata, wrapIso } from '../../export/iso-disk.ts';
+import { requireFreeName, withFreeAddresses } from '../../export/plan-import.ts';
+import { mapName } from '../../lxd/map-name.ts';
+import { translateVolume } from '../../lxd/translate-instance.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { allOrNothing } from '../import/all-or-nothing.ts';
-import type { Backup } from '../import/backup.ts';
+import { asClient, throwAsUsage } from '../export-routes.ts';
+import { measureDisk, type Backup } from '../import/backup.ts';
 import { fitInstance, type FitFlags, type Here } from '../import/fit-instance.ts';
 import { fitSnapshots, type FittedSnapshot } from '../import/fit-snapshots.ts';
 import { openBackup } from '../import/open-backup.ts';
-import { readBackup, type ReadBackup } from '../import/read-backup.ts';
-import { openSpool } from '../import/scratch-file.ts';
-import { showText } from '../../base/tar/entry.ts';
+import { openExport } from '../import/open-export.ts';
+import { readBackup } from '../import/read-backup.ts';
+import { openSpool, type Spool } from '../import/scratch-file.ts';
+import { upload, type LocalDisks } from '../import/upload.ts';
 import { choosePlace, type PlaceFlags } from '../instances/choose-place.ts';
+import { applyOverrides } from '../instances/override-spec.ts';
 import { listIfAllowed } from '../instances/require-existing.ts';
-import { waitForInstance } from '../instances/wait-for-instance.ts';
-import { mapName } from '../../lxd/map-name.ts';
-import { translateVolume } from '../../lxd/translate-instance.ts';
 import type { SizeFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
-import { makeVolume, requirePlace, waitForVolume, type TargetFlags } from '../volume-access.ts';
+import { requirePlace, type TargetFlags } from '../volume-access.ts';
 import { formatYaml } from '../yaml.ts';
-import {
-  bringSnapshot,
-  importInstance,
-  requireFreeName,
-  withFreeAddresses,
-  withImage,
-  withoutRootSize,
-} from './instance/instance-import.ts';
-import { importVolume } from './storage/volume-export.ts';
 
 interface DryRunFlags {
   readonly dryRun?: boolean;
@@ -64,41 +57,54 @@ export async function importAnyInstance(
   }
   const { wanted, snapshots } = await planInstance(connection, backup, { file, given }, flags);
   if (flags.dryRun === true) return void process.stdout.write(formatYaml(wanted));
-  const { name } = wanted.metadata;
-  await allOrNothing(connection, async (own) => {
-    await using spool = await openSpool();
-    const read = await readBackup(own, backup, file, spool);
-    const tree = {
-      ...(await read.treeOf('')),
-      type: wanted.spec.type,
-      member: wanted.spec.placement?.member,
-    };
-    const made = await withImage(own, tree, async (image) => {
-      const created = await own.clusterApi.create(
-        instances,
-        { ...wanted, spec: { ...wanted.spec, image } },
-        own.signal,
-      );
-      return waitForInstance(own, created, { evaluate: evaluateMaking, done: 'is created' });
-    });
-    if (made === undefined) throw new Error(`${name} was deleted during the import`);
-    await bringSnapshots(
-      own,
-      read,
-      { of: { kind: 'Instance', name }, member: made.status?.member },
-      snapshots,
-    );
+  await using spool = await openSpool();
+  const disks = await convert(connection, backup, { file, snapshots, spool });
+  await upload(connection, { instance: { name: wanted.metadata.name, spec: wanted.spec } }, disks, {
+    isAtomic: true,
   });
-  console.error(
-    `Instance ${name} imported with ${snapshots.length} snapshots; "muster start ${name}" starts it`,
-  );
 }
 
-/** A member tries for ever to unpack what it cannot. */
-function evaluateMaking(instance: Instance): Progress {
-  const progress = classifyProgress(instance);
-  const hasFailed = findCondition(instance.status, readyCondition)?.reason === 'Failed';
-  return progress.kind === 'waiting' && hasFailed ? { ...progress, isStalled: true } : progress;
+async function importInstance(
+  connection: ClusterConnection,
+  file: string,
+  given: string | undefined,
+  flags: FitFlags & PlaceFlags & SizeFlags,
+): Promise<void> {
+  await using archive = await openExport(file);
+  const { instance } = archive.index;
+  if (instance === undefined) throw new UsageError(`${file} contains a volume; use "muster volume import"`);
+  const name = given ?? instance.name;
+  await requireFreeName(asClient(connection), name).catch(throwAsUsage);
+  const free = await freeAddresses(connection, specForImport(instance.spec, 'import'));
+  const { spec } = await place(connection, name, await applyOverrides(connection, free, flags), flags);
+  await upload(connection, { instance: { name, spec } }, archive);
+}
+
+async function freeAddresses(connection: ClusterConnection, wanted: InstanceSpec): Promise<InstanceSpec> {
+  const { spec, notes } = await withFreeAddresses(connection, wanted);
+  for (const note of notes) console.error(showText(note));
+  return spec;
+}
+
+/** Applies `--target`, `--storage` and `--no-size`. */
+async function place(
+  connection: ClusterConnection,
+  name: string,
+  spec: InstanceSpec,
+  flags: PlaceFlags & SizeFlags,
+): Promise<Instance> {
+  const { apiVersion, kind } = instances;
+  const head = { apiVersion, kind, metadata: { name, namespace: connection.namespace } };
+  const { placement, devices } = await choosePlace(connection, { ...head, spec }, flags);
+  const placed = structuredClone({
+    ...spec,
+    image: 'import',
+    ...(placement && { placement }),
+    ...(devices && { devices }),
+  });
+  for (const { disk } of Object.values(placed.devices ?? {}))
+    if (flags.size === false && disk?.path === '/') delete disk.size;
+  return { ...head, spec: placed };
 }
 
 /** Whatever the cluster would refuse, it refuses before the file is read. */
@@ -108,20 +114,16 @@ async function planInstance(
   { file, given }: { readonly file: string; readonly given: string | undefined },
   flags: FitFlags & PlaceFlags & SizeFlags,
 ) {
-  const { clusterApi, namespace, signal } = connection;
+  const { clusterApi, signal } = connection;
   if (backup.instance === undefined)
     throw new UsageError(`${file} contains a volume; use "muster volume import"`);
   const name = given ?? mapName('instance', backup.instance.name);
-  await requireFreeName(connection, name);
+  await requireFreeName(asClient(connection), name).catch(throwAsUsage);
   const { spec: fitted, left, notes } = fitInstance(backup.instance, flags, await lookAround(connection));
   // An address that was given with -d is not replaced.
-  const spec = flags.device.length > 0 ? fitted : await withFreeAddresses(connection, fitted);
+  const spec = flags.device.length > 0 ? fitted : await freeAddresses(connection, fitted);
   const snapshots = announce(backup, file, left, notes);
-  const { apiVersion, kind } = instances;
-  const head = { apiVersion, kind, metadata: { name, namespace } };
-  const { placement, devices } = await choosePlace(connection, { ...head, spec }, flags);
-  const placed = { ...spec, image: 'import', ...(placement && { placement }), ...(devices && { devices }) };
-  const wanted: Instance = { ...head, spec: flags.size === false ? withoutRootSize(placed) : placed };
+  const wanted = await place(connection, name, spec, flags);
   await clusterApi.apply(
     instances,
     wanted,
@@ -154,9 +156,10 @@ export async function importAnyVolume(
   const backup = isIso ? undefined : await openBackup({ file, signal: connection.signal }, 'volume');
   if (backup === undefined && flags.dryRun === true)
     throw new UsageError('--dry-run is not supported for ISO images and Muster exports');
-  if (backup === undefined) return importVolume(connection, pool, file, given, flags);
-  if (backup.volume === undefined) throw new UsageError(`${file} contains an instance; use "muster import"`);
   await requirePlace(connection, pool, flags.target);
+  if (backup === undefined)
+    return (isIso ? importIso : importVolume)(connection, { pool, file, given }, flags);
+  if (backup.volume === undefined) throw new UsageError(`${file} contains an instance; use "muster import"`);
   const name = given ?? mapName('volume', backup.volume.name);
   const { spec: translated, left } = translateVolume(backup.volume, pool);
   const spec =
@@ -169,27 +172,53 @@ export async function importAnyVolume(
     const metadata = { name, namespace: connection.namespace };
     return void process.stdout.write(formatYaml({ apiVersion, kind, metadata, spec }));
   }
-  await allOrNothing(connection, async (own) => {
-    await using spool = await openSpool();
-    const read = await readBackup(own, backup, file, spool);
-    const made = await withImage(
-      own,
-      { ...(await read.treeOf('')), member: flags.target },
-      async (image, member) =>
-        waitForVolume(
-          own,
-          await makeVolume(own, name, { ...spec, member, from: { kind: 'Image', name: image } }),
-        ),
-    );
-    const { member } = made.spec;
-    await bringSnapshots(
-      own,
-      read,
-      { of: { kind: 'StorageVolume', name: made.metadata.name }, member },
-      snapshots,
-    );
-    console.error(`Volume ${name} imported on ${member ?? 'its member'} with ${snapshots.length} snapshots`);
-  });
+  await using spool = await openSpool();
+  const disks = await convert(connection, backup, { file, snapshots, spool });
+  await upload(connection, { volume: { name, spec } }, disks, { target: flags.target, isAtomic: true });
+}
+
+interface VolumeWords {
+  readonly pool: string;
+  readonly file: string;
+  readonly given: string | undefined;
+}
+
+async function importVolume(
+  connection: ClusterConnection,
+  { pool, file, given }: VolumeWords,
+  { size, target }: SizeFlags & TargetFlags,
+): Promise<void> {
+  await using archive = await openExport(file);
+  const { volume } = archive.index;
+  if (volume === undefined) throw new UsageError(`${file} contains an instance; use "muster import"`);
+  const spec = { ...volumeSpecForImport(volume.spec), pool, ...(size === false && { size: undefined }) };
+  await upload(connection, { volume: { name: given ?? volume.name, spec } }, archive, { target });
+}
+
+/** Sent as an export, which a member of an earlier release can take too. */
+async function importIso(
+  connection: ClusterConnection,
+  { pool, file, given }: VolumeWords,
+  { target }: TargetFlags,
+): Promise<void> {
+  const name =
+    given ??
+    parse(file)
+      .name.toLowerCase()
+      .replaceAll(/[^a-z0-9]+/g, '-');
+  const disk = await stat(file)
+    .then(({ size }) =>
+      measureDisk(() => wrapIso(createReadStream(file), size), isoMetadata.length, connection.signal),
+    )
+    .catch((cause: unknown) => {
+      throw new UsageError(`cannot import ${file}`, { cause });
+    });
+  await upload(
+    connection,
+    { volume: { name, spec: { pool, contentType: 'iso' } } },
+    { disk, snapshots: [] },
+    { target },
+  );
 }
 
 function announce(backup: Backup, file: string, left: readonly string[], notes: readonly string[]) {
@@ -200,18 +229,18 @@ function announce(backup: Backup, file: string, left: readonly string[], notes: 
   return fitted.snapshots;
 }
 
-async function bringSnapshots(
+/** Repacks the disks of another program's backup into the spool. */
+async function convert(
   connection: ClusterConnection,
-  read: ReadBackup,
-  { of, member }: { readonly of: SnapshotOf; readonly member: string | undefined },
-  snapshots: readonly FittedSnapshot[],
-): Promise<void> {
-  for (const { was, ...snapshot } of snapshots) {
-    const { archive, disk } = await read.treeOf(was, snapshot.name);
-    const name =
-      of.kind === 'Instance'
-        ? nameSnapshot({ instance: of.name, snapshot: snapshot.name })
-        : nameVolumeSnapshot(of.name, snapshot.name);
-    await bringSnapshot(connection, archive, { of, name, member }, { ...snapshot, ...disk });
-  }
+  backup: Backup,
+  {
+    file,
+    snapshots,
+    spool,
+  }: { readonly file: string; readonly snapshots: readonly FittedSnapshot[]; readonly spool: Spool },
+): Promise<LocalDisks> {
+  const findDisk = await readBackup(connection, backup, file, spool);
+  const converted = [];
+  for (const { was, ...snapshot } of snapshots) converted.push({ ...snapshot, disk: await findDisk(was) });
+  return { disk: await findDisk(''), snapshots: converted };
 }

@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
 import { packTexts } from '../../base/tar/plain-files.ts';
-import type { ExportedDisk } from '../../api/formats/export-index.ts';
 import type { LxdInstance, LxdSnapshot, LxdVolume } from '../../lxd/lxd-objects.ts';
-import type { Range, Spool } from './scratch-file.ts';
+import type { Range } from '../../base/nameless-file.ts';
+import type { Spool } from './scratch-file.ts';
 import type { LeaveOut } from './tree-writer.ts';
+import type { LocalDisk } from './upload.ts';
 
 /** A backup written by another program, described in LXD's terms, which are then translated. */
 export interface Backup {
@@ -51,15 +52,16 @@ export async function* readDisk({ metadata, open }: Disk): AsyncGenerator<Buffer
 }
 
 export async function measureDisk(
-  disk: Disk,
+  read: LocalDisk['read'],
+  metadataBytes: number,
   signal: AbortSignal,
-): Promise<Pick<ExportedDisk, 'digest'> & { readonly sizeBytes: number }> {
+): Promise<LocalDisk> {
   const hash = createHash('sha256');
   let sizeBytes = 0;
-  for await (const chunk of readDisk(disk)) {
+  for await (const chunk of read()) {
     signal.throwIfAborted();
     hash.update(chunk);
     sizeBytes += chunk.length;
   }
-  return { digest: `sha256:${hash.digest('hex')}`, sizeBytes };
+  return { described: { digest: `sha256:${hash.digest('hex')}`, metadataBytes }, sizeBytes, read };
 }

@@ -1,3 +1,4 @@
+import { fitExpiry, readTime } from '../../api/formats/export-index.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { LxdSnapshot } from '../../lxd/lxd-objects.ts';
 import { mapNames } from '../../lxd/map-name.ts';
@@ -31,25 +32,4 @@ export function fitSnapshots(known: readonly LxdSnapshot[], nowMs: number) {
     };
   });
   return { snapshots, notes };
-}
-
-/** Drops an expiry that has passed: the snapshot would be deleted at once, and may be the reason for the import. */
-export function fitExpiry(
-  name: string,
-  expiry: string | null | undefined,
-  nowMs: number,
-): { readonly expiresAt?: string; readonly note?: string } {
-  const endMs = readTime(expiry);
-  if (endMs === undefined) return {};
-  if (endMs >= nowMs + soonMs) return { expiresAt: formatTimestamp(endMs) };
-  return { note: `Snapshot ${name} was to expire at ${formatTimestamp(endMs)}, and is kept` };
-}
-
-/** It has to outlive the import. */
-const soonMs = 3_600_000;
-
-/** Go writes "never" as the year 1. */
-function readTime(text: string | null | undefined): number | undefined {
-  const ms = Date.parse(text ?? '');
-  return ms > 0 && ms < Date.UTC(10_000, 0) ? ms : undefined;
 }

@@ -2,7 +2,7 @@ import { open } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { UsageError } from '../usage-error.ts';
 import { readTool } from './read-tool.ts';
-import { readRange } from './scratch-file.ts';
+import { readRange } from '../../base/nameless-file.ts';
 import { createByteReader, type ByteReader } from '../../base/tar/byte-reader.ts';
 import { isTarHeader } from '../../base/tar/header.ts';
 

@@ -1,4 +1,5 @@
-import { constants, open, statfs, type FileHandle } from 'node:fs/promises';
+import { statfs, type FileHandle } from 'node:fs/promises';
+import { openNamelessFile, readRange, type Range } from '../../base/nameless-file.ts';
 
 /** Not /tmp, which is memory on many systems. */
 export function findScratchDirectory(): string {
@@ -6,14 +7,11 @@ export function findScratchDirectory(): string {
 }
 
 const keptFreeBytes = 256 * 1024 ** 2;
-const chunkBytes = 1024 ** 2;
-/** O_TMPFILE, for which Node has no name. */
-const withoutName = 0o20_000_000 | constants.O_DIRECTORY;
+const recheckBytes = 64 * 1024 ** 2;
 
-/** It never has a name, so nothing is left of it however this program ends. */
 export function openScratchFile(): Promise<FileHandle> {
   const scratchDirectory = findScratchDirectory();
-  return open(scratchDirectory, withoutName | constants.O_RDWR, 0o600).catch((cause: unknown) => {
+  return openNamelessFile(scratchDirectory).catch((cause: unknown) => {
     throw new Error(`creating a temporary file in ${scratchDirectory}; set TMPDIR to use another directory`, {
       cause,
     });
@@ -29,22 +27,6 @@ export async function requireSpace(): Promise<number> {
   throw new Error(`not enough space in ${scratchDirectory}; set TMPDIR to use another directory`);
 }
 
-export interface Range {
-  readonly start: number;
-  readonly end: number;
-}
-
-export async function* readRange(file: FileHandle, { start, end }: Range): AsyncGenerator<Buffer> {
-  for (let at = start; at < end;) {
-    const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(Math.min(chunkBytes, end - at)), {
-      position: at,
-    });
-    if (bytesRead === 0) return;
-    yield buffer.subarray(0, bytesRead);
-    at += bytesRead;
-  }
-}
-
 /** A temporary file that holds the upload until the whole archive has been validated. */
 export interface Spool extends AsyncDisposable {
   append(bytes: Buffer): Promise<Range>;
@@ -56,7 +38,7 @@ export async function openSpool(): Promise<Spool> {
   let [end, checkedEnd] = [0, 0];
   return {
     async append(bytes) {
-      if (end >= checkedEnd) checkedEnd = end + Math.min(await requireSpace(), 64 * chunkBytes);
+      if (end >= checkedEnd) checkedEnd = end + Math.min(await requireSpace(), recheckBytes);
       await file.appendFile(bytes);
       end += bytes.length;
       return { start: end - bytes.length, end };

@@ -7,7 +7,8 @@ import { withoutHoles } from '../../base/tar/find-holes.ts';
 import { formatHeaders } from '../../base/tar/format-headers.ts';
 import { tarEnd, tarPadding } from '../../base/tar/header.ts';
 import { withAclsAsAttributes, type FindId } from './owners.ts';
-import type { Range, Spool } from './scratch-file.ts';
+import type { Range } from '../../base/nameless-file.ts';
+import type { Spool } from './scratch-file.ts';
 
 /** Packs files in the format that members unpack, without writing them to this host's file system. */
 export interface TreeWriter {

@@ -4,9 +4,8 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { shortNameOf, standbyLabel } from '../../api/storage/snapshot-names.ts';
+import { selectSnapshots, shortNameOf } from '../../api/storage/snapshot-names.ts';
 import { nameSource } from '../../api/storage/snapshot-source.ts';
-import { compareText } from '../../base/compare-text.ts';
 import { formatTable } from '../../base/format-table.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { isWorthShowing, openProgressLine } from '../progress-line.ts';
@@ -26,11 +25,7 @@ export async function listSnapshots(
     { namespace, fieldSelector: `spec.of.name=${name}` },
     signal,
   );
-  const timeOf = ({ metadata }: Snapshot): string => metadata.creationTimestamp ?? '';
-  const own = items.filter(
-    ({ metadata, spec }) => spec.of.kind === kind && metadata.labels?.[standbyLabel] === undefined,
-  );
-  return own.toSorted((a, b) => compareText(timeOf(a), timeOf(b)));
+  return selectSnapshots(items, kind);
 }
 
 export async function getSnapshot(

@@ -31,12 +31,7 @@ export function addSnapshotCommands(program: Command): void {
     .description('export an instance with its snapshots to a file, even while it runs')
     .option('--instance-only', 'omit its snapshots')
     .addOption(namespaceOption())
-    .action(
-      doesInCluster(
-        async () => (await import('../commands/instance/instance-export.ts')).exportInstance,
-        longestMs,
-      ),
-    );
+    .action(doesInCluster(async () => (await import('../commands/export.ts')).exportInstance, longestMs));
   program
     .command('import <file> [name]')
     .description(

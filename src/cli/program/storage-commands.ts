@@ -178,12 +178,7 @@ function addVolumeCopyCommands(volume: Command): void {
     .option('--volume-only', 'omit its snapshots')
     .addOption(whoseOption())
     .addOption(namespaceOption())
-    .action(
-      doesInCluster(
-        async () => (await import('../commands/storage/volume-export.ts')).exportVolume,
-        longestMs,
-      ),
-    );
+    .action(doesInCluster(async () => (await import('../commands/export.ts')).exportVolume, longestMs));
   volume
     .command('import <pool> <file> [name]')
     .description('import a volume from a Muster, LXD or Incus export, a tarball or an ISO image')

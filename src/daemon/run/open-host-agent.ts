@@ -37,6 +37,7 @@ import { createInstanceSubresources } from '../../subresources/instance-subresou
 import { createUploads } from '../../hostagent/image/uploads.ts';
 import type { Surroundings } from '../../subresources/forward-request.ts';
 import { MemberConnections } from '../../subresources/member-connections.ts';
+import { createExportImport } from '../../subresources/export-import.ts';
 import { createImageContent } from '../../subresources/image-content.ts';
 import { createRemoteImages } from '../../subresources/remote-images.ts';
 import { createFillSubresources } from '../../subresources/serve-fill.ts';
@@ -134,6 +135,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
         clock: context.clock,
         find: findSurroundings,
       }),
+      ...createExportImport({ ...serving, spoolDirectory: describePlaces(context.dataDir.root).images }),
       createRemoteImages(context.clock),
       createNetworkState(serving),
       createMemberResources({

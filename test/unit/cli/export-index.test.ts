@@ -10,6 +10,21 @@ describe('cli/export/export-index', () => {
     assert.throws(() => parseIndex('{"format":"muster-export/2"}'), /"muster-export\/2".*"muster-export\/1"/);
   });
 
+  it('refuses an index that lacks a part', () => {
+    const disk = { digest: 'sha256:0', metadataBytes: 0 };
+    const whole = { format: 'muster-export/1', volume: { name: 'data', spec: {} }, disk, snapshots: [] };
+    parseIndex(JSON.stringify(whole));
+    for (const change of [
+      { volume: null },
+      { volume: { name: 'a' } },
+      { disk: {} },
+      { snapshots: 1 },
+      { snapshots: [disk] },
+    ])
+      assert.throws(() => parseIndex(JSON.stringify({ ...whole, ...change })), /its index is incomplete/);
+    assert.throws(() => parseIndex('null'), /has the format/);
+  });
+
   it('takes along what an instance is, and not where it was', () => {
     const spec = {
       ...{ image: 'debian', profiles: ['web'], running: true, placement: { member: 'n1' } },

@@ -1,63 +1,78 @@
 import { Disc, Download, Upload } from 'lucide';
 
+import type { ImportStatus } from '../../../src/api/formats/export-index.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
-import { snapshots, storagePools } from '../../../src/api/generated/resources.ts';
+import { instances, snapshots, storagePools, storageVolumes } from '../../../src/api/generated/resources.ts';
 import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
+import { resourcePath } from '../../../src/api/resource.ts';
 import { navigate } from '../../api/address.ts';
 import { namespaceForNew } from '../../api/namespace.ts';
 import { listNames } from '../../api/objects.ts';
-import { linkTo } from '../../model/links.ts';
+import { upload, withQuery } from '../../api/request.ts';
+import { refer } from '../../model/kinds.ts';
+import { linkTo, type Query } from '../../model/links.ts';
 import type { Action, Maker } from '../../objects/view.ts';
 import { ask, type Answers } from '../../widgets/ask.tsx';
-import { listSnapshotsOf, whyNotKnown } from '../storage/snapshot-view.tsx';
-import type { Order } from './import-disks.ts';
 
-const stayOpen = 'Keep this page open until the transfer finishes.';
-// The browser has taken it over long before.
-const keptMs = 600_000;
+type Subjects = typeof instances | typeof storageVolumes;
+
+const stayOpen = 'Keep this page open until the upload finishes.';
 
 export const exportAction: Action<Instance | StorageVolume> = {
   label: 'Export',
   icon: Download,
   right: { verb: 'get', resource: snapshots, subresource: 'content' },
-  whyNot: whyNotKnown,
-  run([source]) {
-    const known = listSnapshotsOf(source);
+  run: ([{ kind, metadata }]) =>
     ask({
-      title: `Export ${source.metadata.name}`,
-      text: `Exports the configuration, disk and snapshots as one file. The browser buffers the whole file, so for large disks use “muster export”. ${stayOpen}`,
+      title: `Export ${metadata.name}`,
+      text: 'Downloads the configuration, disk and snapshots as one file. The download starts once a snapshot is taken.',
       confirm: 'Export',
-      async run({ showProgress }) {
-        const { buildExport } = await import('./export-file.ts');
-        const href = URL.createObjectURL(await buildExport(source, known, showProgress));
-        Object.assign(document.createElement('a'), { href, download: `${source.metadata.name}.tar` }).click();
-        setTimeout(() => URL.revokeObjectURL(href), keptMs);
+      run() {
+        const path =
+          kind === instances.kind
+            ? resourcePath(instances, metadata)
+            : resourcePath(storageVolumes, metadata);
+        Object.assign(document.createElement('a'), {
+          href: `${path}/export`,
+          download: `${metadata.name}.tar`,
+        }).click();
       },
-    });
-  },
-};
-
-function toOrder({ files: [file, another], values: { name }, showProgress }: Answers<'name'>): Order {
-  if (file === undefined || another !== undefined) throw new Error('select exactly one file');
-  return { file, name, namespace: namespaceForNew(), showProgress };
-}
-
-export const importMaker: Maker = {
-  label: 'Import',
-  icon: Upload,
-  run: () =>
-    ask({
-      title: 'Import an instance or a volume',
-      text: stayOpen,
-      prompts: [
-        { name: 'file', label: 'File', type: 'file', hint: 'An archive from Export or “muster export”.' },
-        { name: 'name', label: 'Name', hint: 'Leave empty to keep the original name.', isOptional: true },
-      ],
-      confirm: 'Import',
-      run: async (answers) =>
-        navigate(linkTo(await (await import('./import-disks.ts')).importExport(toOrder(answers)))),
     }),
 };
+
+async function importFile(
+  resource: Subjects,
+  { files: [file, another], values: { name }, showProgress }: Answers<'name'>,
+  query?: Query,
+): Promise<void> {
+  if (file === undefined || another !== undefined) throw new Error('select exactly one file');
+  const namespace = namespaceForNew();
+  const path = `${resourcePath(resource, { namespace, name: name || '-' })}/import`;
+  const lines = await upload(withQuery(path, query), file, (share) =>
+    showProgress(share < 1 ? `Uploading: ${Math.floor(100 * share)} %` : 'Unpacking…'),
+  );
+  const status = JSON.parse(lines.trim().split('\n').at(-1) ?? '') as ImportStatus; // the route's format
+  if (status.phase === 'Failed') throw new Error(status.message);
+  navigate(linkTo(refer(resource, status.name, namespace)));
+}
+
+export function createImportMaker(resource: Subjects): Maker {
+  return {
+    label: 'Import',
+    icon: Upload,
+    run: () =>
+      ask({
+        title: resource === instances ? 'Import an instance' : 'Import a volume',
+        text: stayOpen,
+        prompts: [
+          { name: 'file', label: 'File', type: 'file', hint: 'An archive from Export or “muster export”.' },
+          { name: 'name', label: 'Name', hint: 'Leave empty to keep the original name.', isOptional: true },
+        ],
+        confirm: 'Import',
+        run: (answers) => importFile(resource, answers),
+      }),
+  };
+}
 
 export const isoMaker: Maker = {
   label: 'Upload ISO',
@@ -72,9 +87,6 @@ export const isoMaker: Maker = {
         { name: 'file', label: 'File', type: 'file' },
       ],
       confirm: 'Upload',
-      run: async (answers) =>
-        navigate(
-          linkTo(await (await import('./import-disks.ts')).importIso(toOrder(answers), answers.values.pool)),
-        ),
+      run: (answers) => importFile(storageVolumes, answers, { type: 'iso', pool: answers.values.pool }),
     }),
 };

@@ -18,7 +18,7 @@ import { descriptionColumn, linkColumn, stateColumn, timeColumn } from '../../ob
 import type { Action, View } from '../../objects/view.ts';
 import { Button } from '../../widgets/button.tsx';
 import { Loading } from '../../widgets/lazy.tsx';
-import { exportAction, importMaker } from '../disks/disk-actions.tsx';
+import { createImportMaker, exportAction } from '../disks/disk-actions.tsx';
 import { snapshotAction, snapshotsTab } from '../storage/snapshot-view.tsx';
 import { usageColumns } from '../usage-card.tsx';
 import { InstanceCards } from './cards.tsx';
@@ -92,7 +92,7 @@ function findPool(instance: Instance): string | undefined {
 export const instanceView: View<Instance> = {
   resource: instances,
   loses: 'the root disk and its snapshots',
-  moreMakers: [importMaker],
+  moreMakers: [createImportMaker(instances)],
   columns: [
     stateColumn,
     linkColumn('Member', 'status.member', members, { width: 6.5 }),

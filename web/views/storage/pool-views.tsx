@@ -14,7 +14,7 @@ import { descriptionColumn, fieldColumn, linkColumn, stateColumn } from '../../o
 import type { View } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
 import { Meter, Card, Facts } from '../../widgets/parts.tsx';
-import { exportAction, importMaker, isoMaker } from '../disks/disk-actions.tsx';
+import { createImportMaker, exportAction, isoMaker } from '../disks/disk-actions.tsx';
 import { PartsCard, partsColumn } from '../member-parts.tsx';
 import { snapshotAction, snapshotsTab } from './snapshot-view.tsx';
 
@@ -103,7 +103,7 @@ function askToAttach({
 export const volumeView: View<StorageVolume> = {
   resource: storageVolumes,
   title: 'Volumes',
-  moreMakers: [importMaker, isoMaker],
+  moreMakers: [createImportMaker(storageVolumes), isoMaker],
   loses: 'all data on the volume and its snapshots',
   columns: [
     stateColumn,

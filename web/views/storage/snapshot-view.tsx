@@ -31,10 +31,7 @@ import { askForCopy, askForImage } from '../instance/copy-actions.ts';
 import { takeSnapshot } from './take-snapshot.ts';
 
 /** Oldest first, and without the one that is there just for a standby copy. */
-export function listSnapshotsOf({
-  kind,
-  metadata: { name, namespace },
-}: KubernetesObject): readonly Snapshot[] {
+function listSnapshotsOf({ kind, metadata: { name, namespace } }: KubernetesObject): readonly Snapshot[] {
   const timeOf = ({ metadata }: Snapshot): string => metadata.creationTimestamp ?? '';
   return listObjects(snapshots, namespace)
     .items.filter(
@@ -44,7 +41,7 @@ export function listSnapshotsOf({
     .toSorted((a, b) => timeOf(a).localeCompare(timeOf(b)));
 }
 
-export function whyNotKnown({ metadata }: KubernetesObject): string | undefined {
+function whyNotKnown({ metadata }: KubernetesObject): string | undefined {
   const { isLoaded, refusal } = listObjects(snapshots, metadata.namespace);
   return isLoaded ? refusal : 'Snapshots are still loading.';
 }

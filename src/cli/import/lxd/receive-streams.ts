@@ -1,5 +1,6 @@
 import { diskFile, type Reading } from '../backup.ts';
-import { openSpool, spoolAll, type Range } from '../scratch-file.ts';
+import type { Range } from '../../../base/nameless-file.ts';
+import { openSpool, spoolAll } from '../scratch-file.ts';
 import { createByteReader } from '../../../base/tar/byte-reader.ts';
 import { readText, showName, showText, type Entry } from '../../../base/tar/entry.ts';
 import { cleanName, readEntries } from '../../../base/tar/read-entries.ts';

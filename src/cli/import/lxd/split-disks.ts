@@ -1,6 +1,6 @@
 import { machine } from 'node:os';
 import { diskFile, packMetadata, spooledDisk, type Disk, type Reading } from '../backup.ts';
-import type { Range } from '../scratch-file.ts';
+import type { Range } from '../../../base/nameless-file.ts';
 import { describeFile, readText, showName, showText, type Entry } from '../../../base/tar/entry.ts';
 import { unshift, type IdRange } from '../owners.ts';
 import { createTreeWriter, type TreeWriter } from '../tree-writer.ts';

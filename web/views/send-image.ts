@@ -1,29 +1,25 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 
-import type { Image } from '../../../src/api/generated/image.ts';
-import { images } from '../../../src/api/generated/resources.ts';
-import { importerOf } from '../../../src/api/image/image-source.ts';
-import { resourcePath } from '../../../src/api/resource.ts';
-import { upload, withQuery } from '../../api/request.ts';
-import { create, remove, waitFor } from '../../api/write.ts';
+import type { Image } from '../../src/api/generated/image.ts';
+import { images } from '../../src/api/generated/resources.ts';
+import { importerOf } from '../../src/api/image/image-source.ts';
+import { resourcePath } from '../../src/api/resource.ts';
+import { upload, withQuery } from '../api/request.ts';
+import { create, remove, waitFor } from '../api/write.ts';
 
-export type ShowProgress = (text: string) => void;
+type ShowProgress = (text: string) => void;
 
-export interface Content {
+interface Content {
   readonly blob: Blob;
   /** Of an image that is two files, the size of the first one. */
   readonly metadataBytes?: number | undefined;
-  /** Worked out unless it is known; the member checks it. */
-  readonly digest?: string;
-  /** Who is to have it; the cluster chooses unless said. */
-  readonly member?: string | undefined;
 }
 
 const pieceBytes = 4 * 2 ** 20;
 
 /** Piece by piece: the browser's own function takes only what is in memory as a whole. */
-export async function digestOf(blob: Blob, showProgress: ShowProgress): Promise<string> {
+async function digestOf(blob: Blob, showProgress: ShowProgress): Promise<string> {
   const hash = sha256.create();
   for (let at = 0; at < blob.size; at += pieceBytes) {
     showProgress(`Computing checksum: ${Math.floor((100 * at) / blob.size)} %`);
@@ -36,13 +32,13 @@ export async function digestOf(blob: Blob, showProgress: ShowProgress): Promise<
 export async function sendImage(
   metadata: Image['metadata'],
   spec: Omit<Image['spec'], 'source'>,
-  content: Content,
+  { blob, metadataBytes }: Content,
   showProgress: ShowProgress,
 ): Promise<Image> {
-  const { blob, metadataBytes, member, digest = await digestOf(blob, showProgress) } = content;
+  const digest = await digestOf(blob, showProgress);
   const image = await create(images, {
     metadata,
-    spec: { ...spec, source: { file: 'upload', member }, digest },
+    spec: { ...spec, source: { file: 'upload' }, digest },
   });
   try {
     await waitFor(images, image, importerOf);

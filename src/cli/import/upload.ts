@@ -1,0 +1,113 @@
+import { createInterface } from 'node:readline';
+import { Readable } from 'node:stream';
+import {
+  diskEntry,
+  snapshotEntry,
+  type ExportedDisk,
+  type ExportedSnapshot,
+  type ExportIndex,
+  type ImportStatus,
+} from '../../api/formats/export-index.ts';
+import { systemClock } from '../../base/clock.ts';
+import { showText } from '../../base/tar/entry.ts';
+import { tarEnd } from '../../base/tar/header.ts';
+import { streamFile } from '../../base/tar/plain-files.ts';
+import { importArchive } from '../../export/import-archive.ts';
+import { formatIndex } from '../../export/index-entry.ts';
+import { withQuery } from '../../runtime/request.ts';
+import { sendContent } from '../../runtime/send-content.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { asClient, findSubresource, throwAsUsage } from '../export-routes.ts';
+import { openQuietProgress } from '../progress-line.ts';
+
+export interface LocalDisk {
+  readonly described: ExportedDisk;
+  readonly sizeBytes: number;
+  readonly read: () => AsyncIterable<Buffer>;
+}
+
+export interface LocalDisks {
+  readonly disk: LocalDisk;
+  readonly snapshots: readonly (Omit<ExportedSnapshot, keyof ExportedDisk> & { readonly disk: LocalDisk })[];
+}
+
+/** With the name and the spec that it is to have. */
+type Subject = Pick<ExportIndex, 'instance' | 'volume'>;
+
+/** Sends an instance or a volume in one request, and follows the import to its end. */
+export async function upload(
+  connection: ClusterConnection,
+  subject: Subject,
+  disks: LocalDisks,
+  { target, isAtomic = false }: { readonly target?: string | undefined; readonly isAtomic?: boolean } = {},
+): Promise<void> {
+  const kind = subject.instance === undefined ? 'StorageVolume' : 'Instance';
+  const { name = '' } = subject.instance ?? subject.volume ?? {};
+  const statuses: ImportStatus[] = [];
+  {
+    using progress = openQuietProgress();
+    const report = (status: ImportStatus): void => {
+      if (statuses.length === 0) for (const note of status.notes) console.error(showText(note));
+      statuses[0] = status;
+      if (status.phase === 'Running' && status.message !== undefined) progress.show(status.message);
+    };
+    const content = pack(subject, disks, (percent) => progress.show(`Uploading: ${percent} %`));
+    const order = { kind, name, target, isPrepared: true, isAtomic } as const;
+    const path = await findSubresource(connection, { kind, name }, 'import');
+    const query = { prepared: 'true', atomic: String(isAtomic), ...(target === undefined ? {} : { target }) };
+    await (
+      path === undefined
+        ? importArchive(asClient(connection), order, { content }, report)
+        : send(connection, withQuery(path, query), content, report)
+    ).catch((error: unknown) => {
+      if (statuses.length === 0) throwAsUsage(error);
+    });
+  }
+  const [{ phase, message, member = 'its member' } = {}] = statuses;
+  if (phase === 'Failed') throw new Error(message);
+  if (phase !== 'Succeeded')
+    throw new Error(
+      `the member stopped responding after it accepted ${name}; the import continues in the cluster`,
+    );
+  const count = `with ${disks.snapshots.length} snapshots`;
+  console.error(
+    kind === 'Instance'
+      ? `Instance ${name} imported ${count}; "muster start ${name}" starts it`
+      : `Volume ${name} imported on ${member} ${count}`,
+  );
+}
+
+async function send(
+  { endpoint, signal }: ClusterConnection,
+  path: string,
+  content: AsyncIterable<Buffer>,
+  report: (status: ImportStatus) => void,
+): Promise<void> {
+  const body = Readable.from(content, { objectMode: false });
+  const input = await sendContent(endpoint, { method: 'PUT', path, body }, signal);
+  for await (const line of createInterface({ input })) report(JSON.parse(line) as ImportStatus); // the route's format
+}
+
+/** An export with its index first, so that a refusal comes before the disks are sent. */
+async function* pack(
+  subject: Subject,
+  { disk, snapshots }: LocalDisks,
+  show: (percent: number) => void,
+): AsyncGenerator<Buffer> {
+  const nowMs = systemClock.now();
+  const listed = snapshots.map(({ disk: { described }, ...snapshot }) => ({ ...snapshot, ...described }));
+  yield formatIndex({ ...subject, disk: disk.described, snapshots: listed }, nowMs);
+  const files = [
+    [diskEntry, disk] as const,
+    ...snapshots.map((one) => [snapshotEntry(one.name), one.disk] as const),
+  ];
+  const allBytes = files.reduce((sum, [, { sizeBytes }]) => sum + sizeBytes, 0);
+  let sentBytes = 0;
+  for (const [name, { sizeBytes, read }] of files) {
+    for await (const chunk of streamFile({ name, sizeBytes }, read(), nowMs)) {
+      show(Math.min(100, Math.floor((100 * (sentBytes += chunk.length)) / allBytes)));
+      yield chunk;
+    }
+  }
+  yield tarEnd;
+}

@@ -1,0 +1,76 @@
+import { apiError } from '../api/api-error.ts';
+import { findCondition } from '../api/conditions.ts';
+import type { Condition, KubernetesObject } from '../api/meta.ts';
+import { readyCondition } from '../api/report-condition.ts';
+import type { Resource } from '../api/resource.ts';
+import { systemClock } from '../base/clock.ts';
+import type { ApiEndpoint } from '../runtime/api-connection.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
+import { outlastElection } from '../runtime/outlast-election.ts';
+
+/** The API as the user who exports or imports, on a member or in the CLI. Every step is an ordinary request of that user. */
+export interface Client {
+  readonly clusterApi: ClusterApi;
+  readonly endpoint: ApiEndpoint;
+  readonly namespace: string;
+  /** Aborts when the user gives up. */
+  readonly signal: AbortSignal;
+  /** For the work that goes on without the user: cleaning up, and finishing an accepted import. */
+  readonly lasting: AbortSignal;
+}
+
+/** Temporary Snapshots and Images expire after this time, in case the process that created them dies. */
+export const temporaryMs = 24 * 3_600_000;
+/** A member reports no progress while it copies a disk. */
+const copyLimitMinutes = 180;
+
+const pollMs = 300;
+
+export function read<T extends KubernetesObject>(
+  { clusterApi, namespace, signal }: Client,
+  resource: Resource<T>,
+  name: string,
+): Promise<T | undefined> {
+  return outlastElection(() => clusterApi.get(resource, { namespace, name }, signal));
+}
+
+/** Returns false if `isDone` has not returned true within the time. */
+export async function poll(
+  { signal }: Client,
+  limitMs: number,
+  isDone: () => Promise<boolean>,
+): Promise<boolean> {
+  const endMs = systemClock.monotonicMs() + limitMs;
+  while (!(await isDone())) {
+    if (systemClock.monotonicMs() > endMs) return false;
+    await systemClock.sleep(pollMs, signal);
+  }
+  return true;
+}
+
+export interface Awaited extends KubernetesObject {
+  readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
+}
+
+/** Waits until `isDone`, which may throw to give up. */
+export async function waitFor<T extends Awaited>(
+  client: Client,
+  resource: Resource<T>,
+  created: T,
+  isDone: (seen: T) => boolean,
+): Promise<T> {
+  const { name, uid } = created.metadata;
+  let last = created;
+  const isInTime = await poll(client, copyLimitMinutes * 60_000, async () => {
+    const seen = await read(client, resource, name);
+    if (seen === undefined || seen.metadata.uid !== uid || seen.metadata.deletionTimestamp !== undefined)
+      throw apiError('Conflict', `${resource.kind} ${name} was deleted meanwhile`);
+    return isDone((last = seen));
+  });
+  if (isInTime) return last;
+  throw apiError('Timeout', `${describeState(last)}; gave up after ${copyLimitMinutes} minutes`);
+}
+
+export function describeState({ metadata: { name }, status }: Awaited): string {
+  return `${name}: ${findCondition(status, readyCondition)?.message || 'waiting for its member'}`;
+}

@@ -1,0 +1,102 @@
+import { randomBytes } from 'node:crypto';
+import { apiError } from '../api/api-error.ts';
+import { findCondition, isTrue } from '../api/conditions.ts';
+import { diskEntry, snapshotEntry, type ExportIndex } from '../api/formats/export-index.ts';
+import { formatTimestamp } from '../api/formats/timestamp.ts';
+import { instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
+import type { Snapshot, SnapshotOf } from '../api/generated/snapshot.ts';
+import { explainNotCreated } from '../api/storage/new-volume.ts';
+import { exportedAnnotation } from '../api/storage/snapshot-content.ts';
+import { nameSnapshotOf, selectSnapshots, shortNameOf } from '../api/storage/snapshot-names.ts';
+import { nameSource } from '../api/storage/snapshot-source.ts';
+import { systemClock } from '../base/clock.ts';
+import { tarEnd } from '../base/tar/header.ts';
+import { outlastElection } from '../runtime/outlast-election.ts';
+import { describeState, read, temporaryMs, waitFor, type Client } from './client.ts';
+import { CreatedObjects } from './created-objects.ts';
+import { exportDisk } from './export-disk.ts';
+import { formatIndex } from './index-entry.ts';
+
+export interface ExportOrder {
+  readonly of: SnapshotOf;
+  readonly withSnapshots: boolean;
+  /** Where a packed disk is kept until its size is known. */
+  readonly spoolDirectory: string;
+}
+
+type Subject = Pick<ExportIndex, 'instance' | 'volume'>;
+
+/** Yields the file of an export. The first chunk is empty, and comes once the API has allowed every step. */
+export async function* exportArchive(
+  client: Client,
+  { of, withSnapshots, spoolDirectory }: ExportOrder,
+): AsyncGenerator<Buffer, void> {
+  const subject = await readSubject(client, of);
+  const taken = withSnapshots ? await listTaken(client, of) : [];
+  const created = new CreatedObjects(client);
+  try {
+    const now = await takeTemporary(client, created, of);
+    const exported = [];
+    for (const one of taken) {
+      const [name, { expiresAt, description }] = [shortNameOf(one), one.spec];
+      const { disk } = yield* exportDisk(client, one, snapshotEntry(name), spoolDirectory);
+      exported.push({ name, expiresAt, description, ...disk });
+    }
+    const { disk, idCount } = yield* exportDisk(client, now, diskEntry, spoolDirectory);
+    yield formatIndex({ ...withIdCount(subject, idCount), disk, snapshots: exported }, systemClock.now());
+    yield tarEnd;
+  } finally {
+    await created.deleteAll();
+  }
+}
+
+/** Refuses a subject without a disk, whose snapshot would wait for one. */
+async function readSubject(client: Client, of: SnapshotOf): Promise<Subject> {
+  const { kind, name } = of;
+  const instance = kind === 'Instance' ? await read(client, instances, name) : undefined;
+  if (instance?.status?.imageDigest !== undefined) return { instance: { name, spec: instance.spec } };
+  if (instance !== undefined)
+    throw apiError('Conflict', `${name} has no disk yet; "muster info ${name}" shows what it is waiting for`);
+  const volume = kind === 'Instance' ? undefined : await read(client, storageVolumes, name);
+  if (volume === undefined) throw apiError('NotFound', `${nameSource(of)} not found`);
+  const problem = explainNotCreated(volume);
+  if (problem !== undefined) throw apiError('Conflict', problem);
+  return { volume: { name: volume.spec.volumeName ?? name, spec: volume.spec } };
+}
+
+async function listTaken(
+  { clusterApi, namespace, signal }: Client,
+  of: SnapshotOf,
+): Promise<readonly Snapshot[]> {
+  const options = { namespace, fieldSelector: `spec.of.name=${of.name}` };
+  const { items } = await outlastElection(() => clusterApi.list(snapshots, options, signal));
+  // The temporary snapshot of another export could vanish during this one.
+  return selectSnapshots(items, of.kind).filter(
+    ({ metadata, status }) =>
+      isTrue(status, 'Ready') &&
+      metadata.deletionTimestamp === undefined &&
+      metadata.annotations?.[exportedAnnotation] === undefined,
+  );
+}
+
+async function takeTemporary(client: Client, created: CreatedObjects, of: SnapshotOf): Promise<Snapshot> {
+  const { apiVersion, kind } = snapshots;
+  const name = nameSnapshotOf(of, `export-${randomBytes(3).toString('hex')}`);
+  const metadata = { name, namespace: client.namespace, annotations: { [exportedAnnotation]: 'true' } };
+  const spec = { of, expiresAt: formatTimestamp(systemClock.now() + temporaryMs) };
+  const snapshot = await created.create(snapshots, { apiVersion, kind, metadata, spec });
+  return waitFor(client, snapshots, snapshot, (seen) => {
+    if (isTrue(seen.status, 'Stalled') || findCondition(seen.status, 'Ready')?.reason === 'MemberOffline')
+      throw apiError('Conflict', describeState(seen));
+    return isTrue(seen.status, 'Ready');
+  });
+}
+
+/** The disk may have more IDs than the spec asks for: the setting was removed, or is in a profile that the importer lacks. */
+function withIdCount(subject: Subject, idCount: number): Subject {
+  const { instance } = subject;
+  // A disk reserves whole multiples of 65,536.
+  if (instance === undefined || (instance.spec.security?.idmapSize ?? 0) > idCount - 65_536) return subject;
+  const security = { ...instance.spec.security, idmapSize: idCount };
+  return { instance: { ...instance, spec: { ...instance.spec, security } } };
+}

@@ -1,0 +1,158 @@
+import { apiError, ApiError, isApiError } from '../api/api-error.ts';
+import { findCondition, isTrue } from '../api/conditions.ts';
+import { diskEntry, snapshotEntry, type ImportStatus } from '../api/formats/export-index.ts';
+import type { Image } from '../api/generated/image.ts';
+import { images, snapshots } from '../api/generated/resources.ts';
+import type { Snapshot } from '../api/generated/snapshot.ts';
+import { importerOf } from '../api/image/image-source.ts';
+import { systemClock } from '../base/clock.ts';
+import { describeError } from '../base/describe-error.ts';
+import { outlastElection } from '../runtime/outlast-election.ts';
+import { describeState, poll, read, waitFor, type Awaited, type Client } from './client.ts';
+import { CreatedObjects } from './created-objects.ts';
+import { buildSnapshot, isInstance, withImage, type ImportOrder, type Subject } from './plan-import.ts';
+import { receiveArchive, receiveIso, type Received, type Upload } from './receive-archive.ts';
+
+interface Accepted extends Received {
+  readonly subject: Subject;
+  readonly snapshots: readonly Snapshot[];
+}
+
+/** The snapshots of a namesake that was just deleted need moments to go. */
+const namesakeMs = 30_000;
+/** Shorter trouble is normal while objects are new, or after an election. */
+const troubleMs = 5_000;
+
+/**
+ * Imports an instance or a volume. Until the upload is complete and accepted, a failure deletes everything and rejects.
+ * From then on controllers and members do the work, and this only reports it, and cleans up.
+ */
+export async function importArchive(
+  client: Client,
+  order: ImportOrder,
+  upload: Upload,
+  report: (status: ImportStatus) => void,
+): Promise<void> {
+  const { isAtomic = false } = order;
+  const receive = upload.isoBytes === undefined ? receiveArchive : receiveIso;
+  const created = new CreatedObjects(client);
+  const lasting = { ...client, signal: client.lasting };
+  let accepted: Accepted;
+  try {
+    accepted = await commit(lasting, created, await receive(client, created, order, upload));
+  } catch (error) {
+    const problem = isApiError(error)
+      ? error
+      : apiError('BadRequest', `cannot import the file: ${describeError(error)}`);
+    if (created.isEmpty) throw problem;
+    throw new ApiError({ ...problem.status, message: await undo(created, problem) });
+  }
+  const about = { name: accepted.subject.metadata.name, notes: accepted.plan.notes };
+  report({ phase: 'Running', ...about });
+  try {
+    const member = await waitForDisks(lasting, accepted, (message) =>
+      report({ phase: 'Running', ...about, message }),
+    );
+    await releaseImages(lasting, accepted, true);
+    report({ phase: 'Succeeded', ...about, member });
+  } catch (error) {
+    client.lasting.throwIfAborted();
+    if (!isAtomic) await releaseImages(lasting, accepted, false);
+    const message = isAtomic
+      ? await undo(created, error)
+      : `${describeError(error)}; the import continues once that is fixed, or delete ${about.name} to cancel it`;
+    report({ phase: 'Failed', ...about, message });
+  }
+}
+
+/** The instance or volume comes last, so that this one write decides. Without it, the snapshots are deleted as abandoned. */
+async function commit(
+  client: Client,
+  created: CreatedObjects,
+  { plan, staged }: Received,
+): Promise<Accepted> {
+  const imageOf = (entry: string): string => staged.get(entry)?.metadata.name ?? '';
+  const pending: Snapshot[] = [];
+  for (const one of plan.snapshots) {
+    const wanted = buildSnapshot(plan.subject, one, imageOf(snapshotEntry(one.name)));
+    const { name } = wanted.metadata;
+    await poll(client, namesakeMs, async () => (await read(client, snapshots, name)) === undefined);
+    // Snapshots are listed by the second of their creation, and then by name.
+    if (name < (pending.at(-1)?.metadata.name ?? '')) await systemClock.sleep(1_000, client.signal);
+    pending.push(await created.create(snapshots, wanted));
+  }
+  const main = staged.get(diskEntry);
+  const subject = await created.create(
+    plan.resource,
+    withImage(plan.subject, imageOf(diskEntry), main && importerOf(main)),
+  );
+  return { plan, staged, subject, snapshots: pending };
+}
+
+/** Returns the member that has the disks. */
+async function waitForDisks(
+  client: Client,
+  accepted: Accepted,
+  show: (message: string) => void,
+): Promise<string | undefined> {
+  const createCheck = () => {
+    let [troubledMs, lastMs] = [0, systemClock.monotonicMs()];
+    return (seen: Awaited): boolean => {
+      if (isTrue(seen.status, 'Ready')) return true;
+      const nowMs = systemClock.monotonicMs();
+      // Added up, because a member that retries reports its failure only between the attempts.
+      if (isInTrouble(seen)) troubledMs += Math.min(nowMs - lastMs, 1_000);
+      lastMs = nowMs;
+      if (troubledMs > troubleMs) throw new Error(describeState(seen));
+      show(describeState(seen));
+      return false;
+    };
+  };
+  const member = (await waitFor(client, accepted.plan.resource, accepted.subject, createCheck())).status
+    ?.member;
+  for (const snapshot of accepted.snapshots) {
+    // A leader of an earlier release does not send a snapshot's Image to the snapshot's member.
+    await patchImage(client, snapshot.spec.image ?? '', { source: { member } });
+    await waitFor(client, snapshots, snapshot, createCheck());
+  }
+  return member;
+}
+
+function isInTrouble({ status }: Awaited): boolean {
+  const isUnplaced = findCondition(status, 'Placed')?.reason === 'NoSuitableMember';
+  return isUnplaced || isTrue(status, 'Stalled') || findCondition(status, 'Ready')?.reason === 'Failed';
+}
+
+/**
+ * An Image that is still needed expires instead of being deleted: it stays usable, and goes with its last user. An instance
+ * refers to its Image for good, and needs the templates in it after a copy or a move.
+ */
+async function releaseImages(client: Client, { staged, subject }: Accepted, isDone: boolean): Promise<void> {
+  const { clusterApi, signal } = client;
+  for (const [entry, { metadata }] of staged) {
+    if (!isDone || (entry === diskEntry && isInstance(subject)))
+      await patchImage(client, metadata.name, { expiresAt: metadata.creationTimestamp });
+    else await outlastElection(() => clusterApi.delete(images, metadata, {}, signal)).catch(() => undefined);
+  }
+}
+
+/** A failure is ignored: the import works without the change, and the Image expires within a day. */
+async function patchImage(
+  { clusterApi, namespace, signal }: Client,
+  name: string,
+  spec: Partial<Image['spec']>,
+): Promise<void> {
+  await outlastElection(() => clusterApi.mergePatch(images, { namespace, name }, { spec }, {}, signal)).catch(
+    () => undefined,
+  );
+}
+
+/** Returns the error's message with the outcome. */
+async function undo(created: CreatedObjects, error: unknown): Promise<string> {
+  const left = await created.deleteAll();
+  const outcome =
+    left.length === 0
+      ? 'everything that was created has been removed'
+      : `not yet deleted: ${left.join(', ')}`;
+  return `${describeError(error)}; ${outcome}`;
+}

@@ -1,0 +1,143 @@
+import { PassThrough } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { apiError } from '../api/api-error.ts';
+import type { ImportStatus } from '../api/formats/export-index.ts';
+import type { SnapshotOf } from '../api/generated/snapshot.ts';
+import { musterGroup } from '../api/meta.ts';
+import { snapshotSources } from '../api/storage/snapshot-source.ts';
+import type {
+  StreamedSubresource,
+  SubresourceRequest,
+} from '../apiserver/subresources/streamed-subresource.ts';
+import type { Clock } from '../base/clock.ts';
+import { createDeadline } from '../base/deadline.ts';
+import { temporaryMs, type Client } from '../export/client.ts';
+import { exportArchive } from '../export/export-archive.ts';
+import { importArchive } from '../export/import-archive.ts';
+import { createClusterApi } from '../runtime/create-cluster-api.ts';
+
+export interface ExportImportDeps {
+  readonly memberName: string;
+  readonly clock: Clock;
+  readonly spoolDirectory: string;
+}
+
+type Serve = (
+  deps: ExportImportDeps,
+  of: SnapshotOf,
+  asked: SubresourceRequest,
+  client: Client,
+) => Promise<void>;
+
+/** A transfer must end before its temporary objects expire. */
+const limitMs = temporaryMs - 3_600_000;
+/** The end of an upload is read ahead, so that its sender may leave while the last disk is verified. */
+const readAheadBytes = 8 * 1024 ** 2;
+const heartbeatMs = 10_000;
+
+/** `export` and `import` of instances and volumes. Any member serves them, as an API client with the caller's rights. */
+export function createExportImport(deps: ExportImportDeps): readonly StreamedSubresource[] {
+  const describe = (
+    kind: SnapshotOf['kind'],
+    name: string,
+    verb: 'get' | 'update',
+    serve: Serve,
+  ): StreamedSubresource => ({
+    ...{ group: musterGroup, plural: snapshotSources[kind].plural, name, verbs: [verb] },
+    // An import has no object yet, and an export reads it with the caller's rights.
+    find: (subject) => ({ name: subject }),
+    async handle(asked) {
+      const { namespace = '', object, connectAsUser, stopping: lasting } = asked;
+      const endpoint = { server: `https://${deps.memberName}`, caPem: '', connectInside: connectAsUser };
+      const clusterApi = createClusterApi(endpoint);
+      using deadline = createDeadline(deps.clock, limitMs, `serving an ${name}`, asked.signal);
+      const client = { clusterApi, endpoint, namespace, lasting, signal: deadline.signal };
+      await serve(deps, { kind, name: String(object['name']) }, asked, client).finally(() =>
+        clusterApi.close(),
+      );
+    },
+  });
+  return (['Instance', 'StorageVolume'] as const).flatMap((kind) => [
+    describe(kind, 'export', 'get', serveExport),
+    describe(kind, 'import', 'update', serveImport),
+  ]);
+}
+
+const serveExport: Serve = async ({ spoolDirectory }, of, { query, response }, client) => {
+  const { snapshots } = readQuery(query, { snapshots: flag });
+  const chunks = exportArchive(client, { of, withSnapshots: snapshots !== 'false', spoolDirectory });
+  try {
+    // A refusal comes before the first chunk, and still gets a response of its own.
+    await chunks.next();
+    response.setHeader('content-type', 'application/x-tar');
+    response.setHeader('content-disposition', `attachment; filename="${of.name}.tar"`);
+    response.flushHeaders();
+    await pipeline(chunks, response, { signal: client.signal });
+  } finally {
+    await chunks.return();
+  }
+};
+
+const serveImport: Serve = async ({ clock, memberName }, of, asked, client) => {
+  const { request, response } = asked;
+  const { order, isoBytes } = readImportOrder(of, asked);
+  const content = request.pipe(new PassThrough({ highWaterMark: readAheadBytes }));
+  const givenUp = new AbortController();
+  const giveUp = (): void => {
+    if (request.readableEnded) return;
+    givenUp.abort(client.signal.reason);
+    content.on('error', () => undefined).destroy(new Error('the upload was interrupted'));
+  };
+  client.signal.addEventListener('abort', giveUp, { once: true });
+  if (client.signal.aborted) giveUp();
+  let last = { line: '', atMs: 0 };
+  const report = (status: ImportStatus): void => {
+    const now = { line: `${JSON.stringify(status)}\n`, atMs: clock.monotonicMs() };
+    if (asked.signal.aborted || (now.line === last.line && now.atMs - last.atMs < heartbeatMs)) return;
+    if (!response.headersSent) response.setHeader('content-type', 'application/x-ndjson');
+    response.write((last = now).line);
+  };
+  const signal = AbortSignal.any([givenUp.signal, client.lasting]);
+  try {
+    await importArchive({ ...client, signal }, order, { content, member: memberName, isoBytes }, report);
+    response.end();
+  } finally {
+    request.unpipe(content);
+  }
+};
+
+function readImportOrder({ kind, name }: SnapshotOf, { query, request }: SubresourceRequest) {
+  const ofVolume = kind === 'StorageVolume' ? { pool: objectName, type: /^(backup|iso)$/ } : {};
+  const { target, pool, type, prepared, atomic } = readQuery(query, {
+    target: objectName,
+    prepared: flag,
+    atomic: flag,
+    ...ofVolume,
+  });
+  const isoBytes = type === 'iso' ? Number(request.headers['content-length']) : undefined;
+  if (isoBytes !== undefined && (Number.isNaN(isoBytes) || pool === undefined || name === '-'))
+    throw apiError(
+      'BadRequest',
+      'an ISO upload needs a volume name, the parameter pool and the header Content-Length',
+    );
+  const flags = { isPrepared: prepared === 'true', isAtomic: atomic === 'true' };
+  return { order: { kind, name: name === '-' ? undefined : name, target, pool, ...flags }, isoBytes };
+}
+
+const flag = /^(true|false)$/;
+const objectName = /^[a-z0-9][a-z0-9.-]{0,252}$/;
+
+/** Refuses other parameters: a `dryRun`, for one, must not be ignored. kubectl adds `timeout` by itself. */
+function readQuery(
+  query: URLSearchParams,
+  known: Readonly<Record<string, RegExp | undefined>>,
+): Partial<Record<string, string>> {
+  for (const [key, value] of query) {
+    if (key === 'timeout' || (Object.hasOwn(known, key) && known[key]?.test(value) === true)) continue;
+    throw apiError(
+      'BadRequest',
+      `invalid parameter ${key}=${value}; supported: ${Object.keys(known).join(', ')}`,
+    );
+  }
+  return Object.fromEntries(query);
+}
