@@ -30,7 +30,9 @@ export class CreatedObjects {
     } catch (error) {
       if (isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
       // A repeated request is refused if the first one was stored: for its name, or earlier for a quota.
-      const own = await this.#findOwn(resource, wanted);
+      const own = await this.#findOwn(resource, wanted).catch((cause: unknown) => {
+        if (!isApiError(cause, 'Forbidden')) throw cause;
+      });
       if (own !== undefined) return own;
       this.#all.pop();
       throw error;

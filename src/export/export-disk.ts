@@ -69,11 +69,16 @@ async function spoolWhileItFits(
     if (spool !== undefined && sizeBytes > checkedBytes) {
       checkedBytes = sizeBytes + recheckBytes;
       const { bavail, bsize } = await statfs(directory);
-      if (bavail * bsize < checkedBytes + keptFreeBytes) spool = void (await spool.truncate());
+      if (bavail * bsize < checkedBytes + keptFreeBytes) spool = await discard(spool);
     }
     await spool?.appendFile(chunk);
   }
   return { spool, sizeBytes };
+}
+
+/** Frees the space at once; the file is closed only after the disk is sent. */
+async function discard(spool: FileHandle): Promise<undefined> {
+  await spool.truncate();
 }
 
 /** Extends gzipped content to that size with an empty gzip member, whose comment takes up the difference (RFC 1952). */

@@ -58,9 +58,11 @@ export async function importArchive(
   } catch (error) {
     client.lasting.throwIfAborted();
     if (!isAtomic) await releaseImages(lasting, accepted, false);
-    const message = isAtomic
-      ? await undo(created, error)
-      : `${describeError(error)}; the import continues once that is fixed, or delete ${about.name} to cancel it`;
+    // A conflict means that it was deleted.
+    const advice = isApiError(error, 'Conflict')
+      ? ''
+      : `; the import continues once that is fixed, or delete ${about.name} to cancel it`;
+    const message = isAtomic ? await undo(created, error) : `${describeError(error)}${advice}`;
     report({ phase: 'Failed', ...about, message });
   }
 }

@@ -11,6 +11,8 @@ import type {
 } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
+import { describeError } from '../base/describe-error.ts';
+import type { Logger } from '../base/logger.ts';
 import { temporaryMs, type Client } from '../export/client.ts';
 import { exportArchive } from '../export/export-archive.ts';
 import { importArchive } from '../export/import-archive.ts';
@@ -19,6 +21,7 @@ import { createClusterApi } from '../runtime/create-cluster-api.ts';
 export interface ExportImportDeps {
   readonly memberName: string;
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly spoolDirectory: string;
 }
 
@@ -63,7 +66,7 @@ export function createExportImport(deps: ExportImportDeps): readonly StreamedSub
   ]);
 }
 
-const serveExport: Serve = async ({ spoolDirectory }, of, { query, response }, client) => {
+const serveExport: Serve = async ({ logger, spoolDirectory }, of, { query, response }, client) => {
   const { snapshots } = readQuery(query, { snapshots: flag });
   const chunks = exportArchive(client, { of, withSnapshots: snapshots !== 'false', spoolDirectory });
   try {
@@ -73,6 +76,14 @@ const serveExport: Serve = async ({ spoolDirectory }, of, { query, response }, c
     response.setHeader('content-disposition', `attachment; filename="${of.name}.tar"`);
     response.flushHeaders();
     await pipeline(chunks, response, { signal: client.signal });
+  } catch (error) {
+    // The client sees only that the download is cut off.
+    if (response.headersSent)
+      logger.warn(
+        { ...of, namespace: client.namespace, reason: describeError(error) },
+        'an export ended early',
+      );
+    throw error;
   } finally {
     await chunks.return();
   }

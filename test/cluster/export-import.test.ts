@@ -278,19 +278,24 @@ describe('cluster: the subresources export and import', function () {
     await restart(leader);
   });
 
-  it('finishes an import once, although the client leaves and the leader dies while its objects are created', async () => {
-    const leader = await leaderNumber();
-    const other = leader === 1 ? 3 : 1;
-    const importing = begin('PUT', `instances/left/import?target=n${other}`, other).end(file);
-    await eventually('the first snapshot', 60_000, () =>
-      cluster().get(snapshots, 'left.older', { member: other }),
-    );
-    importing.destroy();
-    await cluster().kill(cluster().lab.member(leader));
-    await finished('left', other);
-    await restart(leader);
-    await remove('left');
-  });
+  for (const [name, when] of [
+    ['early', 'right after the last byte'],
+    ['late', 'while the objects are created'],
+  ] as const) {
+    it(`finishes an import once, although the client leaves and the leader dies ${when}`, async () => {
+      const leader = await leaderNumber();
+      const member = leader === 1 ? 3 : 1;
+      const importing = begin('PUT', `instances/${name}/import?target=n${member}`, member).end(file);
+      await once(importing, 'finish');
+      if (name === 'late')
+        await eventually('a snapshot', 60_000, () => cluster().get(snapshots, 'late.older', { member }));
+      importing.destroy();
+      await cluster().kill(cluster().lab.member(leader));
+      await finished(name, member);
+      await restart(leader);
+      await remove(name);
+    });
+  }
 
   it('finishes an accepted import although the leader that served it dies, and its Images expire', async () => {
     const leader = await leaderNumber();

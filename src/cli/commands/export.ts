@@ -68,7 +68,7 @@ async function download(
   } catch (cause) {
     await rm(draft, { force: true });
     throw systemCodeOf(cause) === 'ECONNRESET'
-      ? new Error(`the export of ${of.name} was interrupted; try again`)
+      ? new Error(`the export of ${of.name} was interrupted; the member's log shows why`)
       : cause;
   }
   await using written = await openExport(target);

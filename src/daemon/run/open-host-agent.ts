@@ -135,7 +135,11 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
         clock: context.clock,
         find: findSurroundings,
       }),
-      ...createExportImport({ ...serving, spoolDirectory: describePlaces(context.dataDir.root).images }),
+      ...createExportImport({
+        ...serving,
+        logger: context.logger,
+        spoolDirectory: describePlaces(context.dataDir.root).images,
+      }),
       createRemoteImages(context.clock),
       createNetworkState(serving),
       createMemberResources({

@@ -8,6 +8,7 @@ import { keyOf, type ObjectName } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import type { Informer } from '../../runtime/informer.ts';
+import { outlastElection } from '../../runtime/outlast-election.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
@@ -165,13 +166,9 @@ async function bring(
       { ...arrival.watch(source), digest: wanted ?? source.digest, checkSize },
       deadline.signal,
     );
-    await report(
-      deps,
-      stored,
-      image,
-      `imported from ${source.description}, ${image.sizeBytes} bytes`,
-      signal,
-    );
+    const message = `imported from ${source.description}, ${image.sizeBytes} bytes`;
+    // An upload cannot be read again, so an election must not fail it.
+    await outlastElection(() => report(deps, stored, image, message, signal));
     failures.delete(keyOf(stored));
     source.settle?.();
   } catch (error) {

@@ -43,7 +43,7 @@ async function* foldEntries(reader: ByteReader, folding: Folding): AsyncGenerato
   for (;;) {
     const { blocks: extensions, records } = await readExtensions(reader, mostHeaderBytes);
     // The end marker, or damage that tar reports.
-    if (!isTarHeader(await reader.peek(tarBlockBytes))) return yield* readSome(reader);
+    if (!isTarHeader(await reader.peek(tarBlockBytes))) break;
     const header = await reader.exactly(tarBlockBytes);
     yield* foldEntry({ extensions, records, header }, folding);
     const type = readType(header);
@@ -56,6 +56,7 @@ async function* foldEntries(reader: ByteReader, folding: Folding): AsyncGenerato
     const size = Number(find(records, 'size') ?? readSize(header));
     if (type !== '1' && type !== '5') yield* readSome(reader, paddedBytes(size));
   }
+  yield* readSome(reader);
 }
 
 interface Entry {
