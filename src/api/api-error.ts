@@ -122,3 +122,12 @@ export function isApiError(error: unknown, ...reasons: readonly StatusReason[]):
   if (!(error instanceof ApiError)) return false;
   return reasons.length === 0 || (error.reason !== undefined && reasons.includes(error.reason));
 }
+
+/** For `catch`: turns an API error with one of these reasons into undefined, and rethrows any other. */
+export function ignoreReasons(
+  ...reasons: readonly [StatusReason, ...StatusReason[]]
+): (error: unknown) => undefined {
+  return (error) => {
+    if (!isApiError(error, ...reasons)) throw error;
+  };
+}

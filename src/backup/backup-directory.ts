@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { isJsonObject } from '../base/json-object.ts';
+import { isJsonObject, parseJson } from '../base/json-object.ts';
 import { labelFormat, type BackupIndex, type BackupLabel, type StoredFile } from './backup-index.ts';
 import type { BackupKey } from './encryption.ts';
 import type { Chunks, BackupStore } from './backup-store.ts';
@@ -64,7 +64,7 @@ export class BackupDirectory {
   }
 
   async readIndex(signal: AbortSignal): Promise<BackupIndex> {
-    const index = await parseJson(await this.#open(indexFile, signal), mostIndexBytes);
+    const index = await readJson(await this.#open(indexFile, signal), mostIndexBytes);
     if (
       isJsonObject(index) &&
       isJsonObject(index['store']) &&
@@ -82,7 +82,7 @@ export class BackupDirectory {
   /** Undefined for a directory that is no backup, or a copy of one under another name. */
   async readLabel(signal: AbortSignal): Promise<BackupLabel | undefined> {
     const chunks = await this.#backupStore.open(this.#id, labelFile, signal);
-    const label = chunks && (await parseJson(chunks, mostLabelBytes));
+    const label = chunks && (await readJson(chunks, mostLabelBytes));
     const isOurs = isJsonObject(label) && label['format'] === labelFormat && label['id'] === this.#id;
     return isOurs ? (label as unknown as BackupLabel) : undefined; // whoever writes the format writes all of it
   }
@@ -124,7 +124,7 @@ function formatJson(content: object): Chunks {
 }
 
 /** Undefined for what is none, or too long. What cannot be read at all is an error. */
-async function parseJson(chunks: Chunks, mostBytes: number): Promise<unknown> {
+async function readJson(chunks: Chunks, mostBytes: number): Promise<unknown> {
   const held: Uint8Array[] = [];
   let sizeBytes = 0;
   for await (const chunk of chunks) {
@@ -132,9 +132,5 @@ async function parseJson(chunks: Chunks, mostBytes: number): Promise<unknown> {
     if (sizeBytes > mostBytes) return undefined;
     held.push(chunk);
   }
-  try {
-    return JSON.parse(Buffer.concat(held).toString());
-  } catch {
-    return undefined;
-  }
+  return parseJson(Buffer.concat(held).toString());
 }

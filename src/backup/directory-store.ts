@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 import { mkdir, open, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { systemCodeOf } from '../base/system-code-of.ts';
+import { ignoreCodes, systemCodeOf } from '../base/system-code-of.ts';
 import type { BackupStore } from './backup-store.ts';
 
 const readAtOnceBytes = 1024 * 1024;
@@ -21,7 +21,7 @@ export function openDirectoryStore(directory: string): BackupStore {
   return {
     async listDirectories() {
       const entries = await readdir(directory, { withFileTypes: true }).catch((cause: unknown) => {
-        throw hasCode(cause, 'ENOENT')
+        throw systemCodeOf(cause) === 'ENOENT'
           ? new Error(`directory ${directory} does not exist: create or mount it`)
           : cause;
       });
@@ -29,7 +29,7 @@ export function openDirectoryStore(directory: string): BackupStore {
     },
     listFiles: (dir) => readdir(join(directory, dir)),
     async write(dir, file, chunks, signal) {
-      await mkdir(join(directory, dir), { mode: 0o700 }).catch(ignore('EEXIST'));
+      await mkdir(join(directory, dir), { mode: 0o700 }).catch(ignoreCodes('EEXIST'));
       await using parent = await hold(dir);
       const draft = join(parent.path, `${file}.part`);
       await rm(draft, { force: true });
@@ -43,33 +43,24 @@ export function openDirectoryStore(directory: string): BackupStore {
       }
       // Older backups are removed on the strength of this one.
       await using top = await open(directory, O_RDONLY | O_DIRECTORY);
-      for (const changed of [parent.handle, top]) await changed.sync().catch(ignore('EINVAL'));
+      for (const changed of [parent.handle, top]) await changed.sync().catch(ignoreCodes('EINVAL'));
     },
     async open(dir, file, signal) {
-      await using parent = await hold(dir).catch(ignore('ENOENT'));
+      await using parent = await hold(dir).catch(ignoreCodes('ENOENT'));
       if (parent === undefined) return undefined;
       const flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
-      const handle = await open(join(parent.path, file), flags).catch(ignore('ENOENT', 'ELOOP', 'ENXIO'));
+      const handle = await open(join(parent.path, file), flags).catch(
+        ignoreCodes('ENOENT', 'ELOOP', 'ENXIO'),
+      );
       if ((await handle?.stat())?.isFile() === true)
         return handle?.createReadStream({ highWaterMark: readAtOnceBytes, signal });
       await handle?.close();
       return undefined;
     },
     async remove(dir, file) {
-      await using parent = await hold(dir).catch(ignore('ENOENT'));
+      await using parent = await hold(dir).catch(ignoreCodes('ENOENT'));
       if (parent !== undefined) await rm(join(parent.path, file), { force: true });
-      await rmdir(join(directory, dir)).catch(ignore('ENOTEMPTY', 'ENOENT'));
+      await rmdir(join(directory, dir)).catch(ignoreCodes('ENOTEMPTY', 'ENOENT'));
     },
-  };
-}
-
-function hasCode(error: unknown, ...codes: readonly string[]): boolean {
-  return codes.includes(systemCodeOf(error) ?? '');
-}
-
-function ignore(...codes: readonly string[]): (error: unknown) => undefined {
-  return (error) => {
-    if (!hasCode(error, ...codes)) throw error;
-    return undefined;
   };
 }

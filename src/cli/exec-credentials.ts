@@ -2,7 +2,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { isatty } from 'node:tty';
 import type { Clock } from '../base/clock.ts';
-import { isJsonObject } from '../base/json-object.ts';
+import { asObject, parseJson } from '../base/json-object.ts';
 import type { ExecPlugin } from '../membership/client/kubeconfig-user.ts';
 import { createExecAuthenticator, type KubeconfigPlugin } from '../membership/client/read-kubeconfig.ts';
 import type { Credentials, CredentialSource } from '../runtime/api-connection.ts';
@@ -76,10 +76,10 @@ function findProblem({ apiVersion, installHint }: ExecPlugin, outcome: ChildOutc
     return `was not found${installHint === undefined ? '' : `\n${installHint}`}`;
   if (failure !== undefined) return failure;
   if (exitCode !== 0) return `failed with exit code ${exitCode}`;
-  const output = parseObject(stdout);
-  if (output?.['kind'] !== 'ExecCredential') return 'did not print an ExecCredential in JSON';
+  const output = asObject(parseJson(stdout));
+  if (output['kind'] !== 'ExecCredential') return 'did not print an ExecCredential in JSON';
   if (output['apiVersion'] !== apiVersion) return `did not print the configured apiVersion ${apiVersion}`;
-  return findStatusProblem(isJsonObject(output['status']) ? output['status'] : {});
+  return findStatusProblem(asObject(output['status']));
 }
 
 function findStatusProblem(status: Readonly<Record<string, unknown>>): string | undefined {
@@ -104,14 +104,5 @@ function isKeyPair(cert: string, key: string): boolean {
     return new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));
   } catch {
     return false;
-  }
-}
-
-function parseObject(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const parsed: unknown = JSON.parse(text);
-    return isJsonObject(parsed) ? parsed : undefined;
-  } catch {
-    return undefined;
   }
 }

@@ -1,6 +1,5 @@
 import { isApiError } from '../api/api-error.ts';
 import type { ConditionText } from '../api/conditions.ts';
-import { controllerComponent } from '../api/names.ts';
 import { readyCondition, recheckStalledMs } from '../api/report-condition.ts';
 import { keyOf, type Resource } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
@@ -12,7 +11,6 @@ import type { Draft } from '../reconcilers/draft.ts';
 import type { Step } from '../reconcilers/step.ts';
 import type { Random } from '../runtime/backoff.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
-import { commit } from '../runtime/commit.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, type KeyStream } from '../runtime/key-stream.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
@@ -22,6 +20,7 @@ import {
   type WorkQueueCounts,
   type WorkResult,
 } from '../runtime/work-queue.ts';
+import { commitDraft } from './commit-draft.ts';
 import { createConditionEvents, type ConditionEvents, type Reconcilable } from './condition-events.ts';
 import { createOwnWrites, type OwnWrites } from './own-writes.ts';
 import { runSteps, say } from './run-steps.ts';
@@ -89,24 +88,17 @@ export function createController<T extends Reconcilable, Deps>(
     logger,
     handle: (key, signal) => reconcile(kind, { ...tools, conditionEvents, ownWrites }, key, signal),
   });
-  return {
-    name,
-    get counts() {
-      return queue.counts;
-    },
-    async run(signal) {
-      mergeKeys(ownKeys(informer), ...alsoOn).feed(queue, signal);
-      try {
-        await queue.run(signal);
-      } finally {
-        conditionEvents.close();
-      }
-    },
-  };
+  const keys = mergeKeys(ownKeys(informer), ...alsoOn);
+  return createQueueController(name, queue, keys, () => conditionEvents.close());
 }
 
 /** For work that is not the steps of one kind: a queue, and what wakes it. */
-export function createQueueController(name: string, queue: WorkQueue, keys: KeyStream): Controller {
+export function createQueueController(
+  name: string,
+  queue: WorkQueue,
+  keys: KeyStream,
+  close: (signal: AbortSignal) => void = () => undefined,
+): Controller {
   return {
     name,
     get counts() {
@@ -114,7 +106,7 @@ export function createQueueController(name: string, queue: WorkQueue, keys: KeyS
     },
     async run(signal) {
       keys.feed(queue, signal);
-      await queue.run(signal);
+      await queue.run(signal).finally(() => close(signal));
     },
   };
 }
@@ -162,11 +154,7 @@ async function reconcileMetadata<T extends Reconcilable, Deps>(
 ): Promise<boolean> {
   const deps = depsFor(stored);
   for (const step of metadataSteps) await step.run(draft, deps, signal);
-  const written = await commit(
-    clusterApi,
-    { resource, stored, draft, fieldManager: controllerComponent },
-    signal,
-  );
+  const written = await commitDraft(clusterApi, { resource, stored, draft }, signal);
   if (written === stored) return false;
   ownWrites.note(keyOf(written), written);
   return true;
@@ -186,11 +174,7 @@ async function reconcileStatus<T extends Reconcilable, Deps>(
   if (summary !== undefined) say(draft, readyCondition, summary, nowMs);
   if (result.error === undefined && !saysReady(kind))
     draft.status.observedGeneration = stored.metadata.generation;
-  const written = await commit(
-    clusterApi,
-    { resource, stored, draft, fieldManager: controllerComponent },
-    signal,
-  );
+  const written = await commitDraft(clusterApi, { resource, stored, draft }, signal);
   if (written !== stored) ownWrites.note(keyOf(written), written);
   conditionEvents.report(stored, result.changed);
   if (result.error !== undefined) throw new Error(`reconciling ${resource.kind}`, { cause: result.error });

@@ -1,19 +1,19 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isApiError } from '../api/api-error.ts';
+import { ignoreReasons } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { NetworkPort } from '../api/generated/network-port.ts';
 import { networkPorts as resource, networks as networkResource } from '../api/generated/resources.ts';
 import { expandInstance } from '../api/instance/expand-instance.ts';
-import { controllerComponent, defaultNamespace } from '../api/names.ts';
+import { defaultNamespace } from '../api/names.ts';
 import { admitsNamespace, spansMembers } from '../api/network/network.ts';
 import { keyBeside, keyOf } from '../api/resource.ts';
 import { hasLeftItsAddresses, listDesiredPorts } from '../reconcilers/network/desired-ports.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
-import { commit } from '../runtime/commit.ts';
 import type { InformerChange } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createWorkQueue } from '../runtime/work-queue.ts';
+import { commitDraft } from './commit-draft.ts';
 import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
 import { isBeside, isReferenceChange, onChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
@@ -123,12 +123,10 @@ function isOwner({ metadata }: Instance, port: NetworkPort): boolean {
 function update(clusterApi: PortWriter, stored: NetworkPort, desired: NetworkPort, signal: AbortSignal) {
   const { labels: _labels, ...metadata } = stored.metadata;
   const draft = { ...stored, metadata: { ...metadata, ...desired.metadata }, spec: desired.spec };
-  return commit(clusterApi, { resource, stored, draft, fieldManager: controllerComponent }, signal);
+  return commitDraft(clusterApi, { resource, stored, draft }, signal);
 }
 
 /** The cache is behind, and brings the key back when it has caught up. */
 async function ignoreRace(write: Promise<unknown>): Promise<void> {
-  await write.catch((error: unknown) => {
-    if (!isApiError(error, 'AlreadyExists', 'NotFound')) throw error;
-  });
+  await write.catch(ignoreReasons('AlreadyExists', 'NotFound'));
 }

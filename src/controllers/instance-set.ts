@@ -1,4 +1,4 @@
-import { isApiError } from '../api/api-error.ts';
+import { ignoreReasons } from '../api/api-error.ts';
 import type { InstanceSet } from '../api/generated/instance-set.ts';
 import { instances, instanceSets as resource } from '../api/generated/resources.ts';
 import { findOwningSet } from '../api/instance/instance-set.ts';
@@ -22,12 +22,8 @@ export function createInstanceSetController(
       indexes.instancesBySet.of(keyOf(set)).filter((one) => findOwningSet(one)?.uid === set.metadata.uid),
     exists: (name) => informers.instances.get(formatKey({ ...set.metadata, name })) !== undefined,
     async create(instance, signal) {
-      try {
-        await clusterApi.create(instances, instance, signal);
-      } catch (error) {
-        // Made in the pass before, and not in the cache yet.
-        if (!isApiError(error, 'AlreadyExists')) throw error;
-      }
+      // Made in the pass before, and not in the cache yet.
+      await clusterApi.create(instances, instance, signal).catch(ignoreReasons('AlreadyExists'));
     },
     remove: ({ metadata }, signal) =>
       clusterApi.delete(instances, metadata, { uid: metadata.uid ?? '' }, signal),

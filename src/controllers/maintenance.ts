@@ -1,17 +1,16 @@
 import { isApiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource } from '../api/generated/resources.ts';
-import { controllerComponent } from '../api/names.ts';
 import { keyOf } from '../api/resource.ts';
 import { Round, type Entry } from '../reconcilers/maintenance/plan.ts';
 import { planMember } from '../reconcilers/maintenance/plan-member.ts';
 import { evaluateHold, planRebalance, type RebalanceDeps } from '../reconcilers/maintenance/rebalance.ts';
 import { planRelease } from '../reconcilers/maintenance/return.ts';
-import { commit } from '../runtime/commit.ts';
 import { burstKeys, mergeKeys, periodicKeys } from '../runtime/key-stream.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
-import type { Controller, ControllerTools } from './controller.ts';
+import { commitDraft } from './commit-draft.ts';
+import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
 import { createOwnWrites } from './own-writes.ts';
 import { listMaintained, viewMaintenance } from './views/maintenance-view.ts';
 import type { World } from './views/world.ts';
@@ -91,17 +90,8 @@ export function createMaintenanceController(world: World, tools: ControllerTools
     burstKeys(clusters, isOtherSpec, () => ['balance'], window),
     periodicKeys(() => ['evacuations', 'balance'], lookEveryMs, clock),
   );
-  return {
-    name,
-    get counts() {
-      return queue.counts;
-    },
-    async run(signal) {
-      keys.feed(queue, signal);
-      queue.add('evacuations');
-      await queue.run(signal);
-    },
-  };
+  queue.add('evacuations');
+  return createQueueController(name, queue, keys);
 }
 
 function planEvacuations({ indexes }: World, view: RebalanceDeps): readonly Write[] {
@@ -134,11 +124,7 @@ async function write(
   const draft = { ...stored, status: { ...stored.status, ...change } };
   if (to !== undefined) assumed.assume(keyOf(stored), to);
   try {
-    const changed = await commit(
-      clusterApi,
-      { resource, stored, draft, fieldManager: controllerComponent },
-      signal,
-    );
+    const changed = await commitDraft(clusterApi, { resource, stored, draft }, signal);
     // That it moves is told by the move itself.
     if (message !== undefined)
       events.record(stored, 'Normal', to === undefined ? 'HeldStopped' : 'Rebalancing', message);

@@ -1,14 +1,14 @@
 import { isApiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource, networkForwards, snapshots } from '../api/generated/resources.ts';
-import { controllerComponent, defaultNamespace } from '../api/names.ts';
+import { defaultNamespace } from '../api/names.ts';
 import { keyBeside } from '../api/resource.ts';
 import { findSource } from '../api/storage/snapshot-source.ts';
 import { planRename, renameSnapshot, renameTargets } from '../reconcilers/instance/rename.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { commit } from '../runtime/commit.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createWorkQueue } from '../runtime/work-queue.ts';
+import { commitDraft } from './commit-draft.ts';
 import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
 import type { World } from './views/world.ts';
 
@@ -41,8 +41,8 @@ export function createRenameController(
         ? { name: heir.metadata.name, uid: heir.metadata.uid ?? '' }
         : undefined;
     const draft = { ...former, status: { ...former.status, renamedTo } };
-    const change = { resource, stored: former, draft, fieldManager: controllerComponent };
-    await commit(clusterApi, change, signal).catch(reportRefusal);
+    const change = { resource, stored: former, draft };
+    await commitDraft(clusterApi, change, signal).catch(reportRefusal);
   }
 
   const queue = createWorkQueue({
@@ -96,11 +96,7 @@ async function finish(
   }
   for (const stored of (await clusterApi.list(networkForwards, { namespace }, signal)).items) {
     const draft = renameTargets(stored, metadata.name, heir);
-    await commit(
-      clusterApi,
-      { resource: networkForwards, stored, draft, fieldManager: controllerComponent },
-      signal,
-    );
+    await commitDraft(clusterApi, { resource: networkForwards, stored, draft }, signal);
   }
   await clusterApi.delete(resource, { namespace, name: metadata.name }, { uid }, signal);
 }

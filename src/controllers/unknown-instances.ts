@@ -1,12 +1,11 @@
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource } from '../api/generated/resources.ts';
 import { isUnheard } from '../api/healing/is-unheard.ts';
-import { controllerComponent } from '../api/names.ts';
 import type { Draft } from '../reconcilers/draft.ts';
 import { looksKnown, reportUnknown } from '../reconcilers/instance/unknown.ts';
-import { commit } from '../runtime/commit.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createWorkQueue } from '../runtime/work-queue.ts';
+import { commitDraft } from './commit-draft.ts';
 import { type Controller, type ControllerTools, createQueueController } from './controller.ts';
 import type { World } from './views/world.ts';
 
@@ -31,7 +30,7 @@ export function createUnknownInstancesController(
       if (stored === undefined || !isDue(stored)) return undefined;
       const draft = structuredClone(stored) as Draft<Instance>; // one without a status is on no member, and never due
       reportUnknown(draft, clock.now());
-      await commit(clusterApi, { resource, stored, draft, fieldManager: controllerComponent }, signal);
+      await commitDraft(clusterApi, { resource, stored, draft }, signal);
       return undefined;
     },
   });

@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { isJsonObject } from '../base/json-object.ts';
+import { isJsonObject, parseJson } from '../base/json-object.ts';
 import type { LogLevel } from '../base/logger.ts';
 import { readVersion } from '../base/release-root.ts';
 import { parseAddress } from '../membership/client/address.ts';
@@ -264,12 +264,8 @@ function checkAddress(value: string): string {
 
 /** The rest is judged by the API, once there is one. */
 function readPoolSpec(text: string): object {
-  try {
-    const spec: unknown = JSON.parse(text);
-    if (isJsonObject(spec) && typeof spec['driver'] === 'string') return spec;
-  } catch {
-    // Answered below, like all else that is no spec.
-  }
+  const spec = parseJson(text);
+  if (isJsonObject(spec) && typeof spec['driver'] === 'string') return spec;
   throw new InvalidArgumentError('write it like {"driver": "btrfs", "size": "20GiB"}');
 }
 

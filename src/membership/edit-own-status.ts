@@ -1,4 +1,4 @@
-import { isApiError } from '../api/api-error.ts';
+import { ignoreReasons } from '../api/api-error.ts';
 import type { Member } from '../api/generated/member.ts';
 import { members } from '../api/generated/resources.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
@@ -20,11 +20,6 @@ export async function editOwnStatus(
   if (stored === undefined) return undefined;
   const draft = structuredClone(stored);
   edit((draft.status ??= {}), stored);
-  try {
-    await commit(clusterApi, { resource: members, stored, draft, fieldManager }, signal);
-    return stored;
-  } catch (error) {
-    if (isApiError(error, 'Conflict')) return undefined;
-    throw error;
-  }
+  const written = commit(clusterApi, { resource: members, stored, draft, fieldManager }, signal);
+  return written.then(() => stored, ignoreReasons('Conflict'));
 }

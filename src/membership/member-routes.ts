@@ -1,3 +1,4 @@
+import { parseJson } from '../base/json-object.ts';
 import { readPeerCertificate } from '../base/net/read-peer-certificate.ts';
 import { apiError } from '../api/api-error.ts';
 import { jsonAnswer, type Answer } from '../apiserver/http/answer.ts';
@@ -17,11 +18,7 @@ export interface LedDeps {
 export async function readPosted(exchange: Exchange): Promise<unknown> {
   if (exchange.method !== 'POST') throw apiError('MethodNotAllowed', 'this path requires POST');
   const body = await readBody(exchange);
-  try {
-    return JSON.parse(body.toString());
-  } catch {
-    return undefined;
-  }
+  return parseJson(body.toString());
 }
 
 /** SHA-256 of the key that the caller holds, as the handshake has proven. Nobody vouches for the rest of his certificate. */

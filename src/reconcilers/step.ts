@@ -25,6 +25,10 @@ export type Outcome =
 
 export const settled: Outcome = { kind: 'settled' };
 
+export function settledFalse(reason: string, message: string): Outcome {
+  return { kind: 'settled', status: 'False', reason, message };
+}
+
 export function blocked(reason: string, message: string, isStalled = false): Outcome {
   return { kind: 'blocked', reason, message, ...(isStalled ? { isStalled } : {}) };
 }

@@ -1,4 +1,4 @@
-import { isApiError } from '../api/api-error.ts';
+import { ignoreReasons } from '../api/api-error.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
 import { resourcePath } from '../api/resource.ts';
@@ -40,12 +40,9 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
 
   return {
     async get<T extends KubernetesObject>(resource: Resource<T>, name: ObjectName, signal: AbortSignal) {
-      try {
-        return await send<T>({ method: 'GET', path: resourcePath(resource, name) }, signal);
-      } catch (error) {
-        if (isApiError(error, 'NotFound')) return undefined;
-        throw error;
-      }
+      return send<T>({ method: 'GET', path: resourcePath(resource, name) }, signal).catch(
+        ignoreReasons('NotFound'),
+      );
     },
 
     async list<T extends KubernetesObject>(
@@ -108,11 +105,9 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
         ...(resourceVersion === undefined ? {} : { resourceVersion }),
       };
       const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions };
-      try {
-        await send({ method: 'DELETE', path: resourcePath(resource, name), body }, signal);
-      } catch (error) {
-        if (!isApiError(error, 'NotFound')) throw error;
-      }
+      await send({ method: 'DELETE', path: resourcePath(resource, name), body }, signal).catch(
+        ignoreReasons('NotFound'),
+      );
     },
 
     close() {

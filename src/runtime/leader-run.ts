@@ -1,8 +1,7 @@
 import type { Clock } from '../base/clock.ts';
-import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
-import { backoffMs, isAborted, pause, type Random } from './backoff.ts';
-import { stopInTime } from './stop-in-time.ts';
+import type { Random } from './backoff.ts';
+import { restartOnExit } from './restart-on-exit.ts';
 
 /** A source of leadership state, such as the store. */
 export interface TermView {
@@ -26,10 +25,6 @@ export function leaderHeaders(term: number): Readonly<Record<string, string>> {
   return { 'Muster-Leader-Term': String(term) };
 }
 
-const backoff = { initialMs: 500, maxMs: 30_000 };
-// A term may last for months: what ends a run that lived this long is not counted as one more failure in a row.
-const healthyMs = 60_000;
-
 /**
  * Runs once per term while this member leads, one run at a time: the next term starts only after the last one
  * has ended. Resolves after the last run, once the signal has aborted.
@@ -45,35 +40,13 @@ export async function runWhileLeading(options: LeaderRunOptions, signal: AbortSi
         continue;
       }
       logger.info({ term }, 'this member is the leader: starting the controllers');
-      await runTerm(options, term, AbortSignal.any([signal, terms.endOf(term)]));
+      // A run that hangs may go on, because its writes carry a term that is over.
+      const ofTerm = AbortSignal.any([signal, terms.endOf(term)]);
+      await restartOnExit('controllers', (until) => options.run(term, until), options, ofTerm);
       logger.info({ term }, 'controllers have stopped');
     }
   } finally {
     terms.close();
-  }
-}
-
-/** Repeats a run that ended although its term goes on. */
-async function runTerm(
-  { run, clock, random, logger }: LeaderRunOptions,
-  term: number,
-  signal: AbortSignal,
-): Promise<void> {
-  for (let failures = 1; !signal.aborted; failures += 1) {
-    const startedMs = clock.monotonicMs();
-    try {
-      // What hangs may go on: its writes carry a term that is over.
-      await stopInTime(run(term, signal), { part: 'controllers', clock, logger }, signal);
-    } catch (error) {
-      if (!isAborted(signal)) {
-        logger.error(
-          { term, err: error, reason: describeError(error) },
-          'the controllers failed, restarting them',
-        );
-      }
-    }
-    if (clock.monotonicMs() - startedMs >= healthyMs) failures = 1;
-    if (!isAborted(signal)) await pause(clock, backoffMs(backoff, failures, random), signal);
   }
 }
 

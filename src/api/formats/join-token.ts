@@ -1,3 +1,4 @@
+import { parseJson } from '../../base/json-object.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 
 /** What a host needs to join a cluster, encoded as one line. The field names are LXD's, so that its tools can read them. */
@@ -48,12 +49,8 @@ export function decodeJoinToken(text: string): JoinToken {
 
 function parseFields(text: string): Readonly<Record<string, unknown>> {
   if (/^[A-Za-z0-9+/_-]+={0,2}$/.test(text)) {
-    try {
-      const fields: unknown = JSON.parse(Buffer.from(text, 'base64').toString());
-      if (typeof fields === 'object' && fields !== null) return fields as Record<string, unknown>; // checked field by field
-    } catch {
-      // Falls through: a parser's message would quote the token.
-    }
+    const fields = parseJson(Buffer.from(text, 'base64').toString());
+    if (typeof fields === 'object' && fields !== null) return fields as Record<string, unknown>; // checked field by field
   }
   throw new JoinTokenError(
     'this is not a join token; copy the whole line that "muster cluster add NAME" prints on a member',

@@ -1,6 +1,6 @@
 import type { AuditEntry } from '../../api/access/audit.ts';
 import { behindView } from '../authz/authorizer.ts';
-import { asObject, type JsonObject } from '../../base/json-object.ts';
+import { asObject, parseJson, type JsonObject } from '../../base/json-object.ts';
 import { dryRunAnnotation } from './audit-event.ts';
 
 export interface AuditFilter {
@@ -80,11 +80,7 @@ function readObjectName(reference: JsonObject, verb: string): Partial<AuditEntry
 function parseObject(line: string): JsonObject {
   // What is thrown costs far more than what is parsed, and a window can hold half a million lines of rubbish.
   if (line.length < 64 || !line.startsWith('{')) return {};
-  try {
-    return asObject(JSON.parse(line));
-  } catch {
-    return {};
-  }
+  return asObject(parseJson(line));
 }
 
 function readText(value: unknown): string | undefined {

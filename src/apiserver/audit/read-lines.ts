@@ -1,6 +1,6 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
-import { systemCodeOf } from '../../base/system-code-of.ts';
+import { ignoreCodes } from '../../base/system-code-of.ts';
 import type { LineFileOptions } from './line-file.ts';
 
 export interface LinePage {
@@ -71,7 +71,7 @@ async function openGenerations(
 ): Promise<readonly Generation[]> {
   const found = new Map<string, Generation>();
   for (let age = 0; age <= maxBackups; age += 1) {
-    const file = await openIfThere(age === 0 ? path : `${path}.${age}`);
+    const file = await open(age === 0 ? path : `${path}.${age}`).catch(ignoreCodes('ENOENT'));
     if (file === undefined) continue;
     opened.use(file);
     const { ino, mtimeMs } = await file.stat();
@@ -80,15 +80,6 @@ async function openGenerations(
     if (head.length === headBytes) found.set(id, { id, file, changedMs: mtimeMs });
   }
   return [...found.values()].toReversed();
-}
-
-async function openIfThere(path: string): Promise<FileHandle | undefined> {
-  try {
-    return await open(path);
-  } catch (error) {
-    if (systemCodeOf(error) === 'ENOENT') return undefined;
-    throw error;
-  }
 }
 
 async function readAt(file: FileHandle, position: number, length: number): Promise<Buffer> {

@@ -2,7 +2,7 @@ import type { JSONWebKeySet, JWTVerifyGetKey } from 'jose';
 import type { ClusterOidc } from '../../api/generated/cluster.ts';
 import { systemClock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
-import { asObject, asText, asTexts, type JsonObject } from '../../base/json-object.ts';
+import { asObject, asText, asTexts, parseJson, type JsonObject } from '../../base/json-object.ts';
 import { fetchOutbound, type OutboundInit } from '../../base/net/outbound/fetch-outbound.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { createKeyCache, type KeyCacheDeps } from './oidc-keys.ts';
@@ -119,10 +119,5 @@ async function ask(url: string, { caBundle }: Settings, init: OutboundInit = {})
   const text = await response.text().catch((cause: unknown) => {
     throw new Error(`reading ${url}`, { cause });
   });
-  try {
-    return { status: response.status, body: asObject(JSON.parse(text)) };
-  } catch {
-    // The parser's message would quote the answer, with its tokens.
-    return { status: response.status, body: {} };
-  }
+  return { status: response.status, body: asObject(parseJson(text)) };
 }

@@ -1,4 +1,4 @@
-import { isApiError } from '../../api/api-error.ts';
+import { ignoreReasons } from '../../api/api-error.ts';
 import type { StoredEntry } from '../../consensus/store/store.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { typesOfKind } from '../managed-fields/field-types.ts';
@@ -75,12 +75,8 @@ async function remove(
   const { name, namespace, deletionTimestamp } = metadataOf(object);
   if (deletionTimestamp !== undefined) return;
   const removal = { kind, place: { name, namespace }, options, user: controllerUser, term: context.term };
-  try {
-    await removeObject(context, removal, context.signal);
-  } catch (error) {
-    // Gone already, or another one by now: the next pass sees what is left.
-    if (!isApiError(error, 'NotFound', 'Conflict')) throw error;
-  }
+  // Gone already, or another one by now: the next pass sees what is left.
+  await removeObject(context, removal, context.signal).catch(ignoreReasons('NotFound', 'Conflict'));
 }
 
 /** Deletes them at once, whatever finalizers they have; not a single one when one has changed meanwhile. */

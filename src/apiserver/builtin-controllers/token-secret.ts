@@ -1,5 +1,5 @@
 import type { ObjectMeta } from '../../api/meta.ts';
-import { isApiError } from '../../api/api-error.ts';
+import { ignoreReasons } from '../../api/api-error.ts';
 import { decodeSecretText, encodeSecretText } from '../../api/formats/secret-text.ts';
 import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries, followPrefix } from '../registry/follow-prefix.ts';
@@ -125,11 +125,6 @@ async function fill(
 /** Not one of a CA that the cluster has exchanged since, nor that of whom the Secret has named before. */
 async function isTokenOf(uid: string, tokens: ControllerContext['tokens'], token: unknown): Promise<boolean> {
   if (asText(token) === '') return false;
-  try {
-    const user = await tokens.verify(decodeSecretText(asText(token)));
-    return user.uid === uid;
-  } catch (error) {
-    if (isApiError(error, 'Unauthorized')) return false;
-    throw error;
-  }
+  const user = await tokens.verify(decodeSecretText(asText(token))).catch(ignoreReasons('Unauthorized'));
+  return user?.uid === uid;
 }

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { decodeJwt, type JWTPayload } from 'jose';
-import { apiError, isApiError } from '../../api/api-error.ts';
+import { apiError, ignoreReasons } from '../../api/api-error.ts';
 import { controllersGroup, membersGroup } from '../../api/names.ts';
 import type { TokenAuthenticator } from '../authn/bearer-token.ts';
 import { keyFingerprint } from '../authn/client-certificate.ts';
@@ -40,10 +40,7 @@ export async function checkCredential(
       return user.uid === undefined ? user : deps.identities.find(user.name, user.uid);
     }
     case 'Token':
-      return deps.authenticateToken(credential.token).catch((error: unknown) => {
-        if (isApiError(error, 'Unauthorized')) return undefined;
-        throw error;
-      });
+      return deps.authenticateToken(credential.token).catch(ignoreReasons('Unauthorized'));
     case 'SingleSignOn':
       return checkClaims(credential, deps.oidcSettings());
   }

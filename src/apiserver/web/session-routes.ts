@@ -1,7 +1,7 @@
 import type { SessionState, SignInCode } from '../../api/access/web-session.ts';
-import { apiError, isApiError } from '../../api/api-error.ts';
+import { apiError, ignoreReasons } from '../../api/api-error.ts';
 import { sessions as resource } from '../../api/generated/resources.ts';
-import { isJsonObject } from '../../base/json-object.ts';
+import { isJsonObject, parseJson } from '../../base/json-object.ts';
 import { readCookie } from '../../base/net/read-cookie.ts';
 import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
@@ -25,7 +25,7 @@ const mostSecretLength = 16_384;
 
 export async function showSession(exchange: Exchange, deps: SessionRouteDeps): Promise<SessionState> {
   const [sender, hasQuorum] = await Promise.all([
-    identify(exchange, deps).catch(ignoreUnauthorized),
+    identify(exchange, deps).catch(ignoreReasons('Unauthorized')),
     catchUp(deps, exchange.signal),
   ]);
   return describe(sender, hasQuorum, deps);
@@ -42,7 +42,8 @@ export async function signIn(exchange: Exchange, deps: SessionRouteDeps): Promis
 
 /** Anybody can send a link of their own. It would end the session of whoever opens it, who then works in the sender's name. */
 async function refuseTakeover(exchange: Exchange, { user }: Proof, deps: SessionRouteDeps): Promise<void> {
-  const { user: present = anonymousUser } = (await identify(exchange, deps).catch(ignoreUnauthorized)) ?? {};
+  const { user: present = anonymousUser } =
+    (await identify(exchange, deps).catch(ignoreReasons('Unauthorized'))) ?? {};
   if (present === anonymousUser || present.name === user.name) return;
   throw apiError(
     'Conflict',
@@ -70,7 +71,7 @@ export async function beginSession(
 
 /** The browser forgets its cookie in any case: without a quorum that is all that can be done. */
 export async function signOut(exchange: Exchange, deps: SessionRouteDeps): Promise<SessionState> {
-  const sender = await identify(exchange, deps).catch(ignoreUnauthorized);
+  const sender = await identify(exchange, deps).catch(ignoreReasons('Unauthorized'));
   if (sender !== undefined) note(exchange, sender);
   setCookie(exchange, sessionCookie, '');
   const hasQuorum = await catchUp(deps, exchange.signal);
@@ -134,7 +135,7 @@ async function requireSender(exchange: Exchange, deps: SessionRouteDeps): Promis
 }
 
 async function checkToken(token: string, { authenticateToken }: SessionRouteDeps): Promise<Proof> {
-  const user = await authenticateToken(token).catch(ignoreUnauthorized);
+  const user = await authenticateToken(token).catch(ignoreReasons('Unauthorized'));
   if (user !== undefined) return proveByToken(token, user);
   const advice = 'create one with "kubectl create token ACCOUNT"';
   throw apiError('Unauthorized', `the token is expired or not valid for this cluster: ${advice}`);
@@ -150,19 +151,6 @@ async function readSecrets(exchange: Exchange): Promise<{ readonly code?: string
   if (given.length === 1 && typeof value === 'string' && value.length <= mostSecretLength)
     return { [key]: value.trim() };
   throw apiError('BadRequest', 'to sign in, send {"code": "..."} or {"token": "..."} as application/json');
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined; // The parser's message would quote the secret.
-  }
-}
-
-function ignoreUnauthorized(error: unknown): undefined {
-  if (isApiError(error, 'Unauthorized')) return undefined;
-  throw error;
 }
 
 /** For the audit log. */

@@ -44,9 +44,7 @@ export async function initHost(flags: InitFlags): Promise<void> {
   const { dataDir } = flags;
   const daemon = findDaemon();
   const host = detectHost();
-  const report = (line: string): void => {
-    console.error(line);
-  };
+  const report: (line: string) => void = console.error;
   const plan = planHeldMember(flags) ?? planInit(await readPreseed(flags), host);
   if (flags.discover === true && flags.yes !== true && !process.stdin.isTTY) {
     throw new UsageError('stdin is not a terminal, so joining hosts cannot be confirmed: pass --yes');

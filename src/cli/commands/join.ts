@@ -29,9 +29,7 @@ export async function joinHost(flags: JoinFlags): Promise<void> {
   const detected = detectHost();
   const address = withPort(flags.address ?? detected.address, '--address');
   const name = flags.name ?? detected.name;
-  const report = (line: string): void => {
-    console.error(line);
-  };
+  const report: (line: string) => void = console.error;
   const by = {
     token: token ?? (await discoverToken({ ...flags, name, address, report, askPassphrase: readSecret })),
   };

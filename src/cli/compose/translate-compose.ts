@@ -4,7 +4,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { imageRemotes, images, instances, storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameRemoteImage } from '../../api/image/remote-word.ts';
-import { isJsonObject } from '../../base/json-object.ts';
+import { asObject, isJsonObject } from '../../base/json-object.ts';
 import { toName } from '../instances/docker-words.ts';
 import { UsageError } from '../usage-error.ts';
 import { interpolate, type Note } from './interpolate.ts';
@@ -38,17 +38,17 @@ export function translateCompose(document: unknown, requests: ComposeOptions): C
     volumes,
     version: _version,
     ...others
-  } = fieldsOf(interpolate(document, requests.variables, note));
+  } = asObject(interpolate(document, requests.variables, note));
   if (!isJsonObject(services)) throw new UsageError('it has no services, so it is not a Compose file');
   for (const key of Object.keys(others)) if (!key.startsWith('x-')) note(key, 'is not supported');
   const project = toName(String(name).slice(0, 63)) || 'compose';
   const made = Object.entries(services).flatMap(([service, fields]) =>
-    makeService(service, fieldsOf(fields), { ...requests, project }, (key, why) =>
+    makeService(service, asObject(fields), { ...requests, project }, (key, why) =>
       note(`services.${service}${key && `.${key}`}`, why),
     ),
   );
   const all = [
-    ...Object.entries(fieldsOf(volumes)).flatMap((volume) => makeVolume(volume, requests.pool, note)),
+    ...Object.entries(asObject(volumes)).flatMap((volume) => makeVolume(volume, requests.pool, note)),
     ...made,
   ];
   const objects = new Map<string, Made>();
@@ -118,15 +118,11 @@ function makeVolume(
   pool: string,
   note: Note,
 ): readonly StorageVolume[] {
-  const { external, ...others } = fieldsOf(fields);
+  const { external, ...others } = asObject(fields);
   for (const key of Object.keys(others)) note(`volumes.${name}.${key}`, 'is not supported');
   return external === true ? [] : [{ ...headOf(storageVolumes, toName(name)), spec: { pool } }];
 }
 
 function headOf({ apiVersion, kind }: { readonly apiVersion: string; readonly kind: string }, name: string) {
   return { apiVersion, kind, metadata: { name } };
-}
-
-function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
-  return isJsonObject(value) ? value : {};
 }

@@ -1,4 +1,5 @@
-import { createCipheriv, createDecipheriv, hkdfSync, randomBytes, scrypt } from 'node:crypto';
+import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
+import { scrypt } from '../../base/scrypt.ts';
 
 export type Direction = 'to-initiator' | 'to-joiner';
 
@@ -44,10 +45,5 @@ export async function createSeal(passphrase: string, sessionId: string): Promise
 }
 
 function derive(passphrase: string, salt: string): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    scrypt(passphrase, salt, keyBytes, cost, (error, key) => {
-      if (error === null) resolve(key);
-      else reject(error);
-    });
-  });
+  return scrypt(passphrase, salt, keyBytes, cost);
 }

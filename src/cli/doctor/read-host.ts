@@ -1,10 +1,11 @@
 import { execFile } from 'node:child_process';
 import path from 'node:path';
-import { access, constants, open, readFile, rm, statfs } from 'node:fs/promises';
+import { constants, open, readFile, rm, statfs } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { promisify } from 'node:util';
 import type { HostSettings } from '../../base/host-checks/check-host-settings.ts';
 import { readHostSettings } from '../../base/host-checks/read-host-settings.ts';
+import { isThere } from '../../base/is-there.ts';
 import { findLxcfsDirectory } from '../../base/lxcfs.ts';
 import { makeDirectory } from '../../base/make-directory.ts';
 import type { HostReading } from './evaluate-host.ts';
@@ -33,12 +34,12 @@ const connectMs = 2_000;
 /** Looks at this host; changes nothing but a file that it removes again. */
 export async function readHost(dataDir: string): Promise<HostReading> {
   const member = await readMember(dataDir);
-  const exists = await canRead(dataDir);
+  const exists = await isThere(dataDir, constants.R_OK);
   return {
     isRoot: process.getuid?.() === 0,
     missingPackages: await findMissing(programs),
     missingForApplications: await findMissing(forApplications),
-    hasUserNamespaces: await canRead('/proc/self/ns/user'),
+    hasUserNamespaces: await isThere('/proc/self/ns/user', constants.R_OK),
     subordinateIds: await readSubordinateIds(),
     dataDir,
     freeBytes: exists ? await readFreeBytes(dataDir) : undefined,
@@ -64,7 +65,7 @@ async function findMissing(wanted: typeof programs): Promise<readonly string[]> 
   const missing: string[] = [];
   for (const [program, debianPackage] of wanted) {
     const places = directories.map((directory) => path.resolve(directory, program));
-    const found = await Promise.all(places.map((place) => canRead(place, constants.X_OK)));
+    const found = await Promise.all(places.map((place) => isThere(place, constants.X_OK)));
     if (!found.includes(true)) missing.push(debianPackage);
   }
   return missing;
@@ -125,11 +126,4 @@ function answers(address: string): Promise<boolean> {
     };
     socket.once('connect', end(true)).once('error', end(false)).once('timeout', end(false));
   });
-}
-
-function canRead(file: string, mode = constants.R_OK): Promise<boolean> {
-  return access(file, mode).then(
-    () => true,
-    () => false,
-  );
 }

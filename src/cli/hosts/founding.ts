@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { link, readFile, rm, writeFile } from 'node:fs/promises';
 import { describeError } from '../../base/describe-error.ts';
-import { isJsonObject } from '../../base/json-object.ts';
+import { asObject, parseJson } from '../../base/json-object.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Goal } from './bring-up.ts';
@@ -22,7 +22,7 @@ const mostAddresses = 4;
 export async function readFounding(kubeconfig: string): Promise<Founding | undefined> {
   const file = fileOf(kubeconfig);
   if (!existsSync(file)) return undefined;
-  const { key, ...fields } = parseFields(await readFile(file, 'utf8'));
+  const { key, ...fields } = asObject(parseJson(await readFile(file, 'utf8')));
   const host = readRecord(fields);
   if (host !== undefined && typeof key === 'string') return { host, key };
   throw new UsageError(
@@ -71,15 +71,6 @@ async function rewrite(file: string, text: string): Promise<void> {
     await link(draft, file);
   } finally {
     await rm(draft, { force: true });
-  }
-}
-
-function parseFields(text: string): Readonly<Record<string, unknown>> {
-  try {
-    const fields: unknown = JSON.parse(text);
-    return isJsonObject(fields) ? fields : {};
-  } catch {
-    return {}; // The parser's message would quote the key.
   }
 }
 

@@ -3,6 +3,7 @@ import { namespaces } from '../../api/builtin.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName, defaultNamespace } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
+import type { Values } from '../../lxd/lxd-objects.ts';
 import { UsageError } from '../usage-error.ts';
 import {
   clusterKeys,
@@ -21,8 +22,6 @@ import { translateDevice } from '../../lxd/translate-device.ts';
 
 export const trustPasswordKey = 'core.trust_password';
 const maasKeys = ['maas.api.url', 'maas.api.key', 'maas.machine'];
-
-type Values = Readonly<Record<string, string>>;
 
 /**
  * The objects that say what the preseed says, in the order in which they have to be made. The pool `local`, the

@@ -1,4 +1,4 @@
-import { isApiError } from '../../api/api-error.ts';
+import { ignoreReasons } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { Condition, KubernetesObject } from '../../api/meta.ts';
@@ -77,12 +77,8 @@ export async function listIfAllowed<T extends KubernetesObject>(
   resource: Resource<T>,
   namespace: string,
 ): Promise<readonly T[] | undefined> {
-  try {
-    return (await clusterApi.list(resource, resource.namespaced ? { namespace } : {}, signal)).items;
-  } catch (error) {
-    if (isApiError(error, 'Forbidden')) return undefined;
-    throw error;
-  }
+  const scope = resource.namespaced ? { namespace } : {};
+  return (await clusterApi.list(resource, scope, signal).catch(ignoreReasons('Forbidden')))?.items;
 }
 
 function enumerate(names: readonly string[] = []): string {

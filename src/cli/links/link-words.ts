@@ -5,7 +5,8 @@ import { failoverCondition } from '../../api/link/failover.ts';
 import { isAnswering, linkTypeOf, linkUserName } from '../../api/link/link.ts';
 import { formatTable } from '../../base/format-table.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { formatObject, formatObjects, type Column } from '../output.ts';
+import { createListCommand } from '../list-command.ts';
+import { formatObject, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { readKeyValues } from '../words/key-values.ts';
 import { getLink } from './link-access.ts';
@@ -21,13 +22,7 @@ const columns: readonly Column<ClusterLink>[] = [
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
 ];
 
-export async function listLinks(
-  { clusterApi, signal }: ClusterConnection,
-  flags: OutputFlags,
-): Promise<void> {
-  const { items } = await clusterApi.list(clusterLinks, {}, signal);
-  process.stdout.write(formatObjects(items, columns, flags.output));
-}
+export const listLinks = createListCommand(clusterLinks, columns);
 
 export async function showLink(
   connection: ClusterConnection,

@@ -7,6 +7,7 @@ import { replicatorLabel } from '../../api/link/replica.ts';
 import { isApiError } from '../../api/api-error.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { createListCommand } from '../list-command.ts';
 import { readKeyValues } from '../words/key-values.ts';
 import { formatObject, formatObjects, type Column } from '../output.ts';
 import type { OutputFlags, WaitFlags } from '../program/flags.ts';
@@ -45,13 +46,7 @@ export async function getReplicator(
   throw new UsageError(`replicator "${name}" does not exist in namespace ${namespace}`);
 }
 
-export async function listReplicators(
-  { clusterApi, namespace, signal }: ClusterConnection,
-  { output }: OutputFlags,
-): Promise<void> {
-  const { items } = await clusterApi.list(replicators, { namespace }, signal);
-  process.stdout.write(formatObjects(items, columns, output));
-}
+export const listReplicators = createListCommand(replicators, columns);
 
 export async function showReplicator(
   connection: ClusterConnection,

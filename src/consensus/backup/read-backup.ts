@@ -1,3 +1,4 @@
+import { parseJson } from '../../base/json-object.ts';
 import type { StoredEntry } from '../store/store.ts';
 import { backupFormat, describeFile, manifestName, storeName, type BackupManifest } from './manifest.ts';
 import { parseTar } from '../../base/tar/plain-files.ts';
@@ -33,19 +34,11 @@ export function readBackup(archive: Buffer): ReadBackup {
 }
 
 function parseManifest(content: Buffer | undefined): BackupManifest {
-  const manifest = content === undefined ? undefined : parseJson(content.toString());
+  const manifest = parseJson(content?.toString() ?? '') as BackupManifest | undefined; // its format is checked, and then its checksums
   if (manifest?.format === backupFormat) return manifest;
   const said =
     typeof manifest?.format === 'string' ? `its format is ${String(manifest.format)}` : 'it has no manifest';
   throw new Error(`this release cannot read it: ${said}, and ${backupFormat} is expected`);
-}
-
-function parseJson(text: string): BackupManifest | undefined {
-  try {
-    return JSON.parse(text) as BackupManifest; // its format is checked, and then its checksums
-  } catch {
-    return undefined; // Says the same as no manifest: it is no backup.
-  }
 }
 
 function parseStore(content: Buffer): readonly StoredEntry[] {

@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { systemCodeOf } from '../../base/system-code-of.ts';
+import { ignoreCodes } from '../../base/system-code-of.ts';
 import { checkClosedSegment, checkOpenSegment } from './check-segment.ts';
 import { findSnapshotDataProblem, findSnapshotMetaProblem } from './check-snapshot.ts';
 
@@ -24,7 +24,7 @@ const metadataBytes = 32;
  * a changed vote in the metadata, which has no checksum.
  */
 export async function checkDatabase(directory: string): Promise<DatabaseCheck> {
-  const names = (await listFiles(directory)).toSorted();
+  const names = ((await readdir(directory).catch(ignoreCodes('ENOENT'))) ?? []).toSorted();
   const isPart = (name: string): boolean =>
     metadataNames.includes(name) || [closedName, openName, snapshotName].some((form) => form.test(name));
   if (!names.some(isPart)) return { kind: 'empty' };
@@ -48,15 +48,6 @@ export async function checkDatabase(directory: string): Promise<DatabaseCheck> {
 class Damage extends Error {}
 
 type ReadFile = (name: string) => Promise<Buffer>;
-
-async function listFiles(directory: string): Promise<readonly string[]> {
-  try {
-    return await readdir(directory);
-  } catch (error) {
-    if (systemCodeOf(error) === 'ENOENT') return [];
-    throw error;
-  }
-}
 
 /** Two copies, written in turn; one that is cut off is what a power failure leaves. */
 async function checkMetadata(names: readonly string[], read: ReadFile): Promise<number> {

@@ -1,7 +1,7 @@
 import { mkdir, open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { systemCodeOf } from '../../base/system-code-of.ts';
+import { ignoreCodes } from '../../base/system-code-of.ts';
 
 /** Lies in the database directory and goes when that goes. */
 const insideName = 'muster.id';
@@ -28,12 +28,7 @@ export async function markDatabase(dataDir: string, directory: string, id: strin
 }
 
 async function readText(path: string): Promise<string | undefined> {
-  try {
-    return (await readFile(path, 'utf8')).trim();
-  } catch (error) {
-    if (systemCodeOf(error) === 'ENOENT') return undefined;
-    throw error;
-  }
+  return (await readFile(path, 'utf8').catch(ignoreCodes('ENOENT')))?.trim();
 }
 
 async function writeText(path: string, text: string): Promise<void> {

@@ -9,7 +9,6 @@ import { instances, members } from '../../api/generated/resources.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
 import { isDeclaredOff } from '../../api/healing/outage.ts';
 import { findRunLease, healableCondition } from '../../api/healing/run-lease.ts';
-import { controllerComponent as fieldManager } from '../../api/names.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Draft } from '../../reconcilers/draft.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
@@ -19,7 +18,7 @@ import { orderByTurns } from '../../reconcilers/healing/order-by-turns.ts';
 import { findRescue, healOn, type Rescue } from '../../reconcilers/healing/rescue.ts';
 import type { FindPlace } from '../../reconcilers/placement/place.ts';
 import { orderWaiting } from '../../reconcilers/placement/waiting-order.ts';
-import { commit } from '../../runtime/commit.ts';
+import { commitDraft } from '../commit-draft.ts';
 import type { ControllerTools } from '../controller.ts';
 import type { World } from '../views/world.ts';
 import type { PowerCuts } from './power-cuts.ts';
@@ -208,7 +207,7 @@ export class Healer {
     const draft = { ...stored, status: structuredClone(stored.status ?? {}) };
     edit(draft);
     try {
-      await commit(this.#deps.clusterApi, { resource: instances, stored, draft, fieldManager }, signal);
+      await commitDraft(this.#deps.clusterApi, { resource: instances, stored, draft }, signal);
       return true;
     } catch (error) {
       if (isApiError(error, 'Conflict', 'NotFound')) return false;
@@ -221,7 +220,7 @@ export class Healer {
     const before = stored.status?.healing;
     if (isDeepStrictEqual(before, healing)) return;
     const draft = { ...stored, status: { ...stored.status, healing } };
-    await commit(clusterApi, { resource: members, stored, draft, fieldManager }, signal);
+    await commitDraft(clusterApi, { resource: members, stored, draft }, signal);
     if (before === undefined || healing === undefined || before.message === healing.message) return;
     events.record(stored, healing.state === 'Watched' ? 'Normal' : 'Warning', healing.state, healing.message);
   }

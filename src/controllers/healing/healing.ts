@@ -17,7 +17,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
 import { createWorkQueue } from '../../runtime/work-queue.ts';
-import type { Controller, ControllerTools } from '../controller.ts';
+import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
 import { findSharedPool, listSharedVolumes } from '../views/shared-storage.ts';
 import { onChange } from '../views/wakers.ts';
 import type { World } from '../views/world.ts';
@@ -63,16 +63,7 @@ export function createHealingController(
     relatedKeys(instances, ({ after }) => (isConcerned(after) ? memberOf(after) : []), { quietMs, clock }),
     relatedKeys(snapshots, ({ before, after }) => memberOf(after ?? before), { quietMs, clock }),
   );
-  return {
-    name,
-    get counts() {
-      return queue.counts;
-    },
-    async run(signal) {
-      keys.feed(queue, signal);
-      await queue.run(signal).finally(() => over.abort(signal.reason));
-    },
-  };
+  return createQueueController(name, queue, keys, (signal) => over.abort(signal.reason));
 }
 
 function isConcerned(instance: Instance | undefined): instance is Instance {

@@ -3,16 +3,15 @@ import { findCondition, setCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { controllerComponent as fieldManager } from '../../api/names.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { listCopiedDisks, nameStandbySnapshot } from '../../api/healing/standby.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { planStandby, describeStandby } from '../../reconcilers/healing/standby.ts';
 import { findRootDisk } from '../../reconcilers/instance/devices.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { commit } from '../../runtime/commit.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { createWorkQueue } from '../../runtime/work-queue.ts';
+import { commitDraft } from '../commit-draft.ts';
 import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
 import { listCarriedVolumes } from '../views/carried-volumes.ts';
 import { keyOfStandby } from '../views/indexes.ts';
@@ -82,7 +81,7 @@ async function reconcileStatus(
   if (fresh === undefined)
     status.conditions = status.conditions?.filter(({ type }) => type !== freshCondition);
   else setCondition(status, { type: freshCondition, ...fresh }, nowMs);
-  const written = await commit(clusterApi, { resource: instances, stored, draft, fieldManager }, signal);
+  const written = await commitDraft(clusterApi, { resource: instances, stored, draft }, signal);
   if (fresh?.reason === 'TooOld' && findCondition(stored.status, freshCondition)?.reason !== 'TooOld')
     events.record(stored, 'Warning', 'StandbyTooOld', fresh.message);
   return written;

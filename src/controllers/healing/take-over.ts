@@ -6,7 +6,6 @@ import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import { clusterLinks } from '../../api/generated/resources.ts';
 import { failoverCondition, heirAnnotation } from '../../api/link/failover.ts';
 import { replicaModeLabel } from '../../api/link/replica.ts';
-import { controllerComponent } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import {
@@ -17,8 +16,8 @@ import {
 } from '../../reconcilers/clusterlink/failover.ts';
 import { groupFenceDevices, type FenceGroup } from '../../reconcilers/healing/fence-groups.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { commit } from '../../runtime/commit.ts';
 import { dropUnfinishedFetches } from '../../runtime/drop-unfinished-fetches.ts';
+import { commitDraft } from '../commit-draft.ts';
 import type { ControllerTools } from '../controller.ts';
 import type { FenceAgents } from './fence-agents.ts';
 import { runOnEach, switchOffGroup } from './switch-off-group.ts';
@@ -148,8 +147,7 @@ async function say(
   if (saying === undefined)
     status.conditions = status.conditions?.filter(({ type }) => type !== failoverCondition);
   else setCondition(status, { type: failoverCondition, ...saying, observedGeneration }, clock.now());
-  const fieldManager = controllerComponent;
-  const written = await commit(clusterApi, { resource: clusterLinks, stored, draft, fieldManager }, signal);
+  const written = await commitDraft(clusterApi, { resource: clusterLinks, stored, draft }, signal);
   if (saying !== undefined && saying.reason !== findCondition(stored.status, failoverCondition)?.reason)
     events.record(stored, saying.reason === 'Armed' ? 'Normal' : 'Warning', saying.reason, saying.message);
   return written;

@@ -1,12 +1,11 @@
 import { isIP } from 'node:net';
 import type { Cluster, ClusterStatusOvn } from '../../api/generated/cluster.ts';
 import { clusters, members as memberResource } from '../../api/generated/resources.ts';
-import { controllerComponent } from '../../api/names.ts';
 import { isOvn } from '../../api/network/ovn.ts';
 import { isConnected, planSeats, type Seat } from '../../reconcilers/ovn/database-seats.ts';
 import { hashOf } from '../../reconcilers/ovn/rows.ts';
-import { commit } from '../../runtime/commit.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
+import { commitDraft } from '../commit-draft.ts';
 import type { OvnTerm } from './ovn-term.ts';
 
 /** For so long a server may be out of the databases before it is given up: a reboot takes less. */
@@ -20,17 +19,10 @@ export async function reconcileDeployment(
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { clusterApi, informers } = term;
-  const write = (ovn: ClusterStatusOvn | undefined) =>
-    commit(
-      clusterApi,
-      {
-        resource: clusters,
-        stored: cluster,
-        draft: { ...cluster, status: { ...cluster.status, ovn } },
-        fieldManager: controllerComponent,
-      },
-      signal,
-    );
+  const write = (ovn: ClusterStatusOvn | undefined) => {
+    const draft = { ...cluster, status: { ...cluster.status, ovn } };
+    return commitDraft(clusterApi, { resource: clusters, stored: cluster, draft }, signal);
+  };
   const isManaged = cluster.spec?.ovn === undefined;
   if (!informers.networks.list().some(isOvn)) {
     // Its own databases go with all that they hold.
@@ -60,11 +52,7 @@ async function planDatabases(
       if (ovn?.publicKey === undefined) return;
       const certificate = await authority.certify(stored.metadata.name, ovn.publicKey, ovn.certificate);
       const draft = { ...stored, status: { ...stored.status, ovn: { ...ovn, certificate } } };
-      await commit(
-        clusterApi,
-        { resource: memberResource, stored, draft, fieldManager: controllerComponent },
-        signal,
-      );
+      await commitDraft(clusterApi, { resource: memberResource, stored, draft }, signal);
     }),
   );
   const { id, databases: seats = [] } = cluster.status?.ovn ?? {};

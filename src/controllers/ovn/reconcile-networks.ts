@@ -3,7 +3,7 @@ import type { ConditionText } from '../../api/conditions.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { networks as resource } from '../../api/generated/resources.ts';
-import { controllerComponent, systemNamespace } from '../../api/names.ts';
+import { systemNamespace } from '../../api/names.ts';
 import {
   isOvn,
   listRemotes,
@@ -21,8 +21,8 @@ import { describeError } from '../../base/describe-error.ts';
 import { renderCluster, type RenderedCluster } from '../../reconcilers/ovn/render-cluster.ts';
 import { programmedCondition } from '../../reconcilers/ovn/programmed.ts';
 import { describeWay, type WayVerdict } from '../../reconcilers/ovn/uplinks.ts';
-import { commit } from '../../runtime/commit.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
+import { commitDraft } from '../commit-draft.ts';
 import { removeOtherChassis, writeRows } from './northbound.ts';
 import type { OvnTerm } from './ovn-term.ts';
 import { connectToLeader, type OvsdbConnection } from './ovsdb-connection.ts';
@@ -105,7 +105,7 @@ async function report(
   const status = (draft.status ??= {});
   status.ovn = way === undefined || 'problem' in way ? undefined : describeWay(way);
   reportCondition(draft.metadata, status, programmedCondition, saying, clock.now());
-  await commit(clusterApi, { resource, stored, draft, fieldManager: controllerComponent }, signal);
+  await commitDraft(clusterApi, { resource, stored, draft }, signal);
 }
 
 async function sweepChassis(term: OvnTerm, cluster: Cluster, signal: AbortSignal): Promise<void> {

@@ -5,7 +5,6 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Replicator, ReplicatorStatus } from '../../api/generated/replicator.ts';
 import { replicators as resource } from '../../api/generated/resources.ts';
 import { readReplicaState, replicatorLabel } from '../../api/link/replica.ts';
-import { controllerComponent } from '../../api/names.ts';
 import { readyCondition, reportCondition } from '../../api/report-condition.ts';
 import { keyBeside, parseKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -13,10 +12,10 @@ import { briefLine } from '../../base/plain-line.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { findOldestCopy, evaluateLag, reportRun } from '../../reconcilers/replicator/report.ts';
 import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
-import { commit } from '../../runtime/commit.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import { commitDraft } from '../commit-draft.ts';
 import { createQueueController, type Controller } from '../controller.ts';
 import type { ControllerInformers } from '../informers.ts';
 import { beginRun } from './begin-run.ts';
@@ -100,7 +99,7 @@ async function reconcile(
   Object.assign(status, { lastRunStatus, copiedAt: isLeader ? findOldestCopy(outgoing) : undefined });
   reportCondition(stored.metadata, status, readyCondition, ready, clock.now());
   reportCondition(stored.metadata, status, 'Fresh', fresh, clock.now());
-  await commit(clusterApi, { resource, stored, draft, fieldManager: controllerComponent }, signal);
+  await commitDraft(clusterApi, { resource, stored, draft }, signal);
   announce(tools, stored, status, { ready, fresh });
   return { recheckMs: Math.max(0, Math.min(lookEveryMs, (nextMs ?? Infinity) - clock.now())) };
 }

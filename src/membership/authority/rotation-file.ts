@@ -1,5 +1,5 @@
 import { readFile, rm } from 'node:fs/promises';
-import { systemCodeOf } from '../../base/system-code-of.ts';
+import { ignoreCodes } from '../../base/system-code-of.ts';
 import type { DataDir } from '../files/data-dir.ts';
 import { writeFileAtomically } from '../files/write-file.ts';
 import { parseRotation, type OpenRotation } from './rotation-record.ts';
@@ -9,13 +9,8 @@ import { parseRotation, type OpenRotation } from './rotation-record.ts';
  * `cluster.key`: two files cannot change at once, and a member has to start after a power cut between them.
  */
 export async function readRotationFile({ exchange }: DataDir): Promise<OpenRotation | undefined> {
-  let text: string;
-  try {
-    text = await readFile(exchange, 'utf8');
-  } catch (error) {
-    if (systemCodeOf(error) === 'ENOENT') return undefined;
-    throw error;
-  }
+  const text = await readFile(exchange, 'utf8').catch(ignoreCodes('ENOENT'));
+  if (text === undefined) return undefined;
   return parseRotation(text, exchange) as OpenRotation; // written by this member
 }
 

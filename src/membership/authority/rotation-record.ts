@@ -1,4 +1,5 @@
 import type { RotationStep, RotationView } from '../../api/cluster/authority.ts';
+import { parseJson } from '../../base/json-object.ts';
 import type { KeyedCertificate } from '../pki/certificates.ts';
 import { fingerprintOf } from '../pki/keys.ts';
 
@@ -19,13 +20,10 @@ export interface CaRotation {
 /** An exchange of which members still have something to carry out. */
 export type OpenRotation = CaRotation & Required<Pick<CaRotation, 'keys'>>;
 
-/** The parser's own words would quote a key. */
 export function parseRotation(text: string, where: string): CaRotation {
-  try {
-    return JSON.parse(text) as CaRotation; // written by a member
-  } catch {
-    throw new Error(`${where} is damaged: it is not JSON`);
-  }
+  const rotation = parseJson(text);
+  if (rotation === undefined) throw new Error(`${where} is damaged: it is not JSON`);
+  return rotation as CaRotation; // written by a member
 }
 
 export function isOpen(exchange: CaRotation | undefined): exchange is OpenRotation {

@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import { encodeSecretText } from '../../api/formats/secret-text.ts';
 import { isRenewalDue } from '../../reconcilers/certificate-expiry.ts';
 import { signClientCertificate, type KeyedCertificate } from '../pki/certificates.ts';
 import { isIssuedBy } from '../pki/is-member-of.ts';
@@ -50,7 +51,7 @@ async function renew(named: NamedUser, authority: SigningAuthority, nowMs: numbe
   if (vouching === authority.certPem && !isDue) return named;
   const publicKeyPem = publicKeyPemOf(fromBase64(keyData));
   const certPem = await signClientCertificate(authority, { ...subject, publicKeyPem }, nowMs);
-  return { ...named, user: { ...named.user, 'client-certificate-data': toBase64(certPem) } };
+  return { ...named, user: { ...named.user, 'client-certificate-data': encodeSecretText(certPem) } };
 }
 
 interface Subject {
@@ -71,8 +72,4 @@ function readSubject({ subject }: X509Certificate): Subject | undefined {
 
 function fromBase64(text: string): string {
   return Buffer.from(text, 'base64').toString();
-}
-
-function toBase64(pem: string): string {
-  return Buffer.from(pem).toString('base64');
 }

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { isApiError } from '../../api/api-error.ts';
+import { ignoreReasons, isApiError } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
 import { memberAddressOf } from '../../api/cluster/client-address.ts';
 import { clusterSettings } from '../../api/defaults.ts';
@@ -106,24 +106,13 @@ async function listMembers(
   signal: AbortSignal,
 ): Promise<readonly Member[]> {
   for (let look = 0; look < mostLooks; look += 1) {
-    const items = await listIfDefined(clusterApi, signal);
+    // The kind may not be defined yet in the first second of a cluster.
+    const { items = [] } =
+      (await clusterApi.list(members, {}, signal).catch(ignoreReasons('NotFound'))) ?? {};
     if (items.length > 0) return items;
     await clock.sleep(lookAgainMs, signal);
   }
   throw new JoinTokenError('the cluster has no member address to put in a token yet; try again');
-}
-
-/** The kinds themselves are defined in the first second of a cluster. */
-async function listIfDefined(
-  clusterApi: Pick<ClusterApi, 'list'>,
-  signal: AbortSignal,
-): Promise<readonly Member[]> {
-  try {
-    return (await clusterApi.list(members, {}, signal)).items;
-  } catch (error) {
-    if (isApiError(error, 'NotFound')) return [];
-    throw error;
-  }
 }
 
 /** Members that can answer; all of them while nothing is known of any. */

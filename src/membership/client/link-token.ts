@@ -1,5 +1,5 @@
 import { parseLinkServerName } from '../../api/link/link.ts';
-import { isJsonObject } from '../../base/json-object.ts';
+import { asObject, parseJson } from '../../base/json-object.ts';
 import { parseAddress } from './address.ts';
 
 /** What a cluster needs to link to another, encoded as one line. */
@@ -33,7 +33,7 @@ export function encodeLinkToken({
 
 /** Says what is wrong with it, and never repeats it. */
 export function decodeLinkToken(text: string): LinkToken | { readonly problem: string } {
-  const fields = parseFields(text.trim());
+  const fields = asObject(parseJson(Buffer.from(text.trim(), 'base64').toString()));
   const { server_name: serverName, fingerprint, addresses, secret, expires_at: expiresAt, type } = fields;
   if (type !== tokenType) {
     return {
@@ -66,13 +66,4 @@ function isAddress(value: unknown): boolean {
 
 function isHex(value: unknown): value is string {
   return typeof value === 'string' && sha256Pattern.test(value);
-}
-
-function parseFields(text: string): Readonly<Record<string, unknown>> {
-  try {
-    const fields: unknown = JSON.parse(Buffer.from(text, 'base64').toString());
-    return isJsonObject(fields) ? fields : {};
-  } catch {
-    return {}; // A parser's message would quote the token.
-  }
 }

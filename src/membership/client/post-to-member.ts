@@ -1,5 +1,6 @@
 import { TLSSocket } from 'node:tls';
 import { Agent, buildConnector, request } from 'undici';
+import { asObject, parseJson } from '../../base/json-object.ts';
 import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
 import { memberServerName } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -67,7 +68,7 @@ export async function postToMember(
       dispatcher,
       ...(signal === undefined ? {} : { signal }),
     });
-    return readReply(statusCode, parseObject(await body.text()));
+    return readReply(statusCode, asObject(parseJson(await body.text())));
   } finally {
     await dispatcher.destroy();
   }
@@ -112,13 +113,4 @@ function createConnector(
       callback(new Error('the certificate that it presents is not that of a member'), null);
     });
   };
-}
-
-function parseObject(text: string): Readonly<Record<string, unknown>> {
-  try {
-    const body: unknown = JSON.parse(text);
-    return typeof body === 'object' && body !== null ? (body as Record<string, unknown>) : {};
-  } catch {
-    return {}; // Whatever answered is no member; its code is all that can be told.
-  }
 }

@@ -1,6 +1,7 @@
-import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
+import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Secret } from '../../api/builtin.ts';
 import { systemNamespace } from '../../api/names.ts';
+import { scrypt } from '../../base/scrypt.ts';
 
 /** Where the cluster keeps what it needs to recognise the trust password. */
 export const trustPasswordPlace = { namespace: systemNamespace, name: 'trust-password' } as const;
@@ -52,10 +53,5 @@ function readHash(secret: Secret | undefined): Buffer | undefined {
 }
 
 function derive(password: string, salt: Buffer): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    scrypt(password, salt, hashBytes, { N: 16_384, r: 8, p: 1 }, (error, key) => {
-      if (error === null) resolve(key);
-      else reject(error);
-    });
-  });
+  return scrypt(password, salt, hashBytes, { N: 16_384, r: 8, p: 1 });
 }

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { dump, load } from 'js-yaml';
-import { systemCodeOf } from '../../base/system-code-of.ts';
+import { ignoreCodes } from '../../base/system-code-of.ts';
 import { writeFileAtomically } from './write-file.ts';
 
 /** Serializes the edits of this host's admin kubeconfig. */
@@ -19,13 +19,8 @@ export function createKubeconfigEditor(path: string): KubeconfigEditor {
   async function editNow<T extends object>(
     change: (file: T) => Promise<T | undefined> | T | undefined,
   ): Promise<boolean> {
-    let text: string;
-    try {
-      text = await readFile(path, 'utf8');
-    } catch (error) {
-      if (systemCodeOf(error) === 'ENOENT') return false;
-      throw error;
-    }
+    const text = await readFile(path, 'utf8').catch(ignoreCodes('ENOENT'));
+    if (text === undefined) return false;
     const changed = await change(load(text) as T); // written by us
     if (changed === undefined) return false;
     await writeFileAtomically(path, dump(changed, { noRefs: true, lineWidth: -1 }), 0o600);

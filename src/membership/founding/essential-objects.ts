@@ -1,4 +1,4 @@
-import { isApiError } from '../../api/api-error.ts';
+import { ignoreReasons, isApiError } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
 import { clusters, members, storagePools } from '../../api/generated/resources.ts';
 import { musterApiVersion, type KubernetesObject } from '../../api/meta.ts';
@@ -83,9 +83,5 @@ async function ensure<T extends KubernetesObject>(
   signal: AbortSignal,
 ): Promise<void> {
   if ((await clusterApi.get(resource, { name: object.metadata.name }, signal)) !== undefined) return;
-  try {
-    await clusterApi.create(resource, object, signal);
-  } catch (error) {
-    if (!isApiError(error, 'AlreadyExists')) throw error;
-  }
+  await clusterApi.create(resource, object, signal).catch(ignoreReasons('AlreadyExists'));
 }

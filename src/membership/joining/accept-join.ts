@@ -1,4 +1,4 @@
-import { apiError, isApiError } from '../../api/api-error.ts';
+import { apiError, ignoreReasons } from '../../api/api-error.ts';
 import { findLevelProblem, ownFeatureLevels } from '../../api/cluster/feature-level.ts';
 import { clusters, members } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
@@ -96,11 +96,7 @@ export async function ensureMember(
 ): Promise<void> {
   if ((await clusterApi.get(members, { name }, signal)) !== undefined) return;
   const member = { apiVersion: musterApiVersion, kind: members.kind, metadata: { name }, spec: { address } };
-  try {
-    await clusterApi.create(members, member, signal);
-  } catch (error) {
-    if (!isApiError(error, 'AlreadyExists')) throw error;
-  }
+  await clusterApi.create(members, member, signal).catch(ignoreReasons('AlreadyExists'));
 }
 
 function provePossession({ publicKey }: JoinRequest, provenKeySha256: string | undefined): string {

@@ -1,4 +1,5 @@
 import { dump } from 'js-yaml';
+import { encodeSecretText } from '../../api/formats/secret-text.ts';
 import type { KeyedCertificate } from './certificates.ts';
 
 export interface AdminKubeconfig {
@@ -16,23 +17,19 @@ export function formatKubeconfig({ address, caPem, admin }: AdminKubeconfig): st
     clusters: [
       {
         name: 'muster',
-        cluster: { server: `https://${address}`, 'certificate-authority-data': toBase64(caPem) },
+        cluster: { server: `https://${address}`, 'certificate-authority-data': encodeSecretText(caPem) },
       },
     ],
     users: [
       {
         name: 'admin',
         user: {
-          'client-certificate-data': toBase64(admin.certPem),
-          'client-key-data': toBase64(admin.keyPem),
+          'client-certificate-data': encodeSecretText(admin.certPem),
+          'client-key-data': encodeSecretText(admin.keyPem),
         },
       },
     ],
     contexts: [{ name: 'muster', context: { cluster: 'muster', user: 'admin', namespace: 'default' } }],
     'current-context': 'muster',
   });
-}
-
-function toBase64(pem: string): string {
-  return Buffer.from(pem).toString('base64');
 }

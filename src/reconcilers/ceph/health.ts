@@ -2,7 +2,7 @@ import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Draft } from '../draft.ts';
 import { isOnline } from '../member/availability.ts';
-import { blocked, type Outcome, type Step } from '../step.ts';
+import { blocked, settledFalse, type Step } from '../step.ts';
 import { findReport, type CephDeps } from './ceph-view.ts';
 
 type CephStep = Step<Draft<CephCluster>, CephDeps>;
@@ -15,12 +15,12 @@ export const redundant: CephStep = {
   run({ status: { report: { copies = 0, failureDomain, monitors = [] } = {} } }) {
     if (copies < 3 || failureDomain !== 'Member') {
       const message = `it keeps ${copies} of the 3 copies on different members that are needed to survive the loss of one`;
-      return no(
+      return settledFalse(
         'FewCopies',
         failureDomain === 'Member' ? message : 'all copies of some data may be on one member',
       );
     }
-    if (monitors.length < 3) return no('FewMonitors', `it has ${monitors.length} of 3 monitors`);
+    if (monitors.length < 3) return settledFalse('FewMonitors', `it has ${monitors.length} of 3 monitors`);
     return { kind: 'settled', message: `${copies} copies on different members, and 3 monitors` };
   },
 };
@@ -29,7 +29,7 @@ export const healthy: CephStep = {
   condition: 'Healthy',
   run(draft, { listDisks, listMembers }) {
     const report = findReport(draft);
-    if (report === undefined) return no('NoAnswer', explainSilence(draft, listMembers()));
+    if (report === undefined) return settledFalse('NoAnswer', explainSilence(draft, listMembers()));
     const { data, refusal, warnings = [], osds = [] } = report;
     const known = new Set(listDisks().map(({ metadata }) => metadata.uid));
     const all = [
@@ -40,16 +40,17 @@ export const healthy: CephStep = {
       ...osds.filter(({ uid }) => !known.has(uid)).map(({ id }) => `osd.${id} has no CephDisk`),
       ...listMembers().filter(isOnline).flatMap(listTroubles),
     ];
-    if (all.length > 0) return no('Warning', all.slice(0, warningsShown).join('; '));
-    if (data !== 'Clean') return no('Moving', 'data is moving between disks');
+    if (all.length > 0) return settledFalse('Warning', all.slice(0, warningsShown).join('; '));
+    if (data !== 'Clean') return settledFalse('Moving', 'data is moving between disks');
     // Ceph notices only after some seconds that one is away.
     const daemons = listMembers()
       .filter(isOnline)
       .flatMap(({ status }) => status?.ceph?.daemons ?? []);
     const starting = draft.status.restart ?? daemons.find(({ state }) => state === 'Starting')?.name;
-    if (starting !== undefined) return no('Starting', `${starting} is being started`);
+    if (starting !== undefined) return settledFalse('Starting', `${starting} is being started`);
     const waiting = draft.status.monitors?.find(({ outSince }) => outSince !== undefined);
-    if (waiting !== undefined) return no('MonitorJoins', `monitor ${waiting.name} is not in the quorum yet`);
+    if (waiting !== undefined)
+      return settledFalse('MonitorJoins', `monitor ${waiting.name} is not in the quorum yet`);
     return { kind: 'settled', message: '' };
   },
 };
@@ -68,10 +69,6 @@ export const ready: CephStep = {
     return { kind: 'settled', message: `monitors: ${quorum.length}, disks: ${up}` };
   },
 };
-
-function no(reason: string, message: string): Outcome {
-  return { kind: 'settled', status: 'False', reason, message };
-}
 
 function listTroubles({ metadata: { name }, status }: Member): readonly string[] {
   const { message, daemons = [] } = status?.ceph ?? {};

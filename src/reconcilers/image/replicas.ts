@@ -2,7 +2,7 @@ import type { Image } from '../../api/generated/image.ts';
 import { importerOf } from '../../api/image/image-source.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
-import type { Step } from '../step.ts';
+import { blocked, type Step } from '../step.ts';
 import { rankMembers } from './rank-members.ts';
 
 export interface ReplicasDeps {
@@ -42,11 +42,7 @@ export const replicas: Step<Draft<Image>, ReplicasDeps> = {
     const message = `${ready.size} of ${target} members have it`;
     if (ready.size >= target) return { kind: 'settled', message };
     const waitingFor = draft.status.wantedMembers.filter((name) => isOnline(name) && !ready.has(name));
-    return {
-      kind: 'blocked',
-      reason: 'Replicating',
-      message: `${message}; being copied to ${enumerate(waitingFor)}`,
-    };
+    return blocked('Replicating', `${message}; being copied to ${enumerate(waitingFor)}`);
   },
 };
 

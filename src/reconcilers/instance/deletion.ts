@@ -3,7 +3,7 @@ import type { Member } from '../../api/generated/member.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 import type { Draft } from '../draft.ts';
 import { isOnline } from '../member/availability.ts';
-import type { Outcome, Step } from '../step.ts';
+import { settledFalse, type Step } from '../step.ts';
 
 export interface DeletionDeps {
   readonly getMember: (name: string) => Member | undefined;
@@ -26,23 +26,19 @@ export function findQuietMs(
 export const deletion: Step<Draft<Instance>, DeletionDeps> = {
   condition: 'Deleted',
   run({ status }, { getMember }) {
+    // It is never True: the object is gone before it could say so.
     const { member: name, move } = status;
     const member = name === undefined ? undefined : getMember(name);
     if (member === undefined) {
-      return underWay('Forgetting', 'the instance has no data on any member');
+      return settledFalse('Forgetting', 'the instance has no data on any member');
     }
     const source = isHandedOver(move) && move?.from !== name ? getMember(move?.from ?? '') : undefined;
     // No source is left that could end it.
     if (isHandedOver(move) && source === undefined) delete status.move;
     const away = [member, source].find((one) => one !== undefined && !isOnline(one));
     if (away === undefined)
-      return underWay('CleaningUp', `member ${member.metadata.name} is removing the instance`);
+      return settledFalse('CleaningUp', `member ${member.metadata.name} is removing the instance`);
     const message = `member ${away.metadata.name} is offline; it removes the instance when it is back`;
     return { kind: 'blocked', reason: 'MemberOffline', message };
   },
 };
-
-/** Nothing stands in the way: the object is gone before it could say that it is. */
-function underWay(reason: string, message: string): Outcome {
-  return { kind: 'settled', status: 'False', reason, message };
-}

@@ -1,7 +1,8 @@
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { findSource, nameSource } from '../../api/storage/snapshot-source.ts';
 import type { Draft } from '../draft.ts';
-import { blocked, settled, type Outcome, type Step } from '../step.ts';
+import { blocked, settled, type Step } from '../step.ts';
+import { placedOn } from '../storagevolume/moving.ts';
 
 export interface PlacementDeps {
   /** Looks in the snapshot's namespace. */
@@ -31,7 +32,7 @@ export const placement: Step<Draft<Snapshot>, PlacementDeps> = {
   condition: 'Placed',
   run(draft, { getSource }) {
     const { spec, status } = draft;
-    if (status.member !== undefined) return placed(status.member);
+    if (status.member !== undefined) return placedOn(status.member);
     const { of } = spec;
     const source = getSource(of);
     if (source === undefined) {
@@ -46,10 +47,6 @@ export const placement: Step<Draft<Snapshot>, PlacementDeps> = {
     const member = source.status?.member;
     if (member === undefined) return blocked('NoDisk', `${nameSource(of)} has no disk yet`);
     status.member = member;
-    return placed(member);
+    return placedOn(member);
   },
 };
-
-function placed(member: string): Outcome {
-  return { kind: 'settled', reason: 'Placed', message: `on member ${member}` };
-}

@@ -1,7 +1,7 @@
 import type { StoragePoolStatusMember } from '../../api/generated/storage-pool.ts';
 import type { ReadyDeps } from '../created-on-members.ts';
 import { enumerate } from '../in-use.ts';
-import { settled, type Step } from '../step.ts';
+import { settled, settledFalse, type Step } from '../step.ts';
 
 interface Parted {
   readonly status: { readonly members?: readonly StoragePoolStatusMember[] | undefined };
@@ -25,11 +25,6 @@ export const healthy: Step<Parted, ReadyDeps> = {
     const [first, ...others] = troubles;
     if (first === undefined) return settled;
     const more = others.length === 0 ? '' : ` (see also ${enumerate(others.map(({ name }) => name))})`;
-    return {
-      kind: 'settled',
-      status: 'False',
-      reason: first.reason,
-      message: `${first.name}: ${first.message}${more}`,
-    };
+    return settledFalse(first.reason, `${first.name}: ${first.message}${more}`);
   },
 };

@@ -1,5 +1,5 @@
 import { apiError } from '../../../api/api-error.ts';
-import { isJsonObject } from '../../../base/json-object.ts';
+import { isJsonObject, parseJson } from '../../../base/json-object.ts';
 
 /** The position of a paged list: its last key and its revision. */
 export interface ContinueToken {
@@ -16,7 +16,7 @@ export function formatContinueToken({ revision, after }: ContinueToken): string 
 }
 
 export function parseContinueToken(text: string): ContinueToken {
-  const token = decode(text);
+  const token = parseJson(Buffer.from(text, 'base64url').toString('utf8'));
   if (!isJsonObject(token) || token['v'] !== tokenVersion)
     throw invalidToken('it was not issued by this server');
   const { rv, after } = token;
@@ -27,15 +27,6 @@ export function parseContinueToken(text: string): ContinueToken {
   if (after === '' || after.split('/').some((segment) => segment === '..'))
     throw invalidToken('the key is invalid');
   return { revision: rv, after };
-}
-
-function decode(text: string): unknown {
-  try {
-    return JSON.parse(Buffer.from(text, 'base64url').toString('utf8'));
-  } catch {
-    // Whatever the parser found wrong, to the client it is only a token that we did not make.
-    return undefined;
-  }
 }
 
 function invalidToken(problem: string): Error {

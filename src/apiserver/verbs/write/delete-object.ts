@@ -1,4 +1,4 @@
-import { isApiError } from '../../../api/api-error.ts';
+import { ignoreReasons } from '../../../api/api-error.ts';
 import type { WriteDeps } from '../../admission/admission-rule.ts';
 import { metadataOf } from '../../registry/metadata-of.ts';
 import { resourceDetails } from '../../registry/refusals.ts';
@@ -37,12 +37,8 @@ export async function deleteCollection(deps: WriteDeps, context: ResourceContext
   const list = await listObjects(deps, context);
   for (const entry of list.entries) {
     const { name, namespace } = metadataOf(context.kind.codec.decode(entry));
-    try {
-      const removal = { ...context, place: { name, namespace }, options };
-      await removeObject(deps, removal, context.exchange.signal);
-    } catch (error) {
-      if (!isApiError(error, 'NotFound')) throw error;
-    }
+    const removal = { ...context, place: { name, namespace }, options };
+    await removeObject(deps, removal, context.exchange.signal).catch(ignoreReasons('NotFound'));
   }
   return list;
 }

@@ -3,6 +3,7 @@ import { isApiError } from '../../../api/api-error.ts';
 import { clientAddressOf, memberAddressOf } from '../../../api/cluster/client-address.ts';
 import { virtualAddressOf } from '../../../api/cluster/virtual-address-of.ts';
 import { addDuration, DurationError } from '../../../api/formats/duration.ts';
+import { encodeSecretText } from '../../../api/formats/secret-text.ts';
 import type { Identity } from '../../../api/generated/identity.ts';
 import { clusters, identities, members } from '../../../api/generated/resources.ts';
 import { clusterName } from '../../../api/names.ts';
@@ -10,8 +11,9 @@ import { resourcePath } from '../../../api/resource.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { fetchTrusted } from '../../../membership/client/fetch-authorities.ts';
 import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
-import { formatObjects, type Column } from '../../output.ts';
-import type { GlobalFlags, OutputFlags } from '../../program/flags.ts';
+import { createListCommand } from '../../list-command.ts';
+import type { Column } from '../../output.ts';
+import type { GlobalFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
 import { formatYaml } from '../../yaml.ts';
 import { requestOnce } from '../../../runtime/request.ts';
@@ -58,13 +60,7 @@ const identityColumns: readonly Column<Identity>[] = [
   { title: 'CREATED AT', cell: ({ metadata }) => metadata.creationTimestamp },
 ];
 
-export async function listIdentities(
-  { clusterApi, signal }: ClusterConnection,
-  flags: OutputFlags,
-): Promise<void> {
-  const { items } = await clusterApi.list(identities, {}, signal);
-  process.stdout.write(formatObjects(items, identityColumns, flags.output));
-}
+export const listIdentities = createListCommand(identities, identityColumns);
 
 export async function revokeIdentity(connection: ClusterConnection, name: string): Promise<void> {
   await requireIdentity(connection, name);
@@ -160,18 +156,17 @@ function formatPersonKubeconfig(given: PersonKubeconfig): string {
     'current-context': first.name,
     clusters: all.map((one) => ({
       name: one.name,
-      cluster: { server: one.server, 'certificate-authority-data': toBase64(caPem) },
+      cluster: { server: one.server, 'certificate-authority-data': encodeSecretText(caPem) },
     })),
     contexts: all.map(({ name }) => ({ name, context: { cluster: name, user, namespace: 'default' } })),
     users: [
       {
         name: user,
-        user: { 'client-certificate-data': toBase64(certPem), 'client-key-data': toBase64(keyPem) },
+        user: {
+          'client-certificate-data': encodeSecretText(certPem),
+          'client-key-data': encodeSecretText(keyPem),
+        },
       },
     ],
   });
-}
-
-function toBase64(pem: string): string {
-  return Buffer.from(pem).toString('base64');
 }

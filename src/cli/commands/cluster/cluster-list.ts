@@ -1,7 +1,8 @@
 import { clusters, members } from '../../../api/generated/resources.ts';
 import { clusterName } from '../../../api/names.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
-import { formatObject, formatObjects, type Column } from '../../output.ts';
+import { createListCommand } from '../../list-command.ts';
+import { formatObject, type Column } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
 import { getMember } from '../../members/member-access.ts';
 import { rotationCondition } from '../../../api/cluster/authority.ts';
@@ -10,14 +11,6 @@ import { needsRebootCondition } from '../../../api/cluster/upgrade.ts';
 import type { Cluster } from '../../../api/generated/cluster.ts';
 import type { Member } from '../../../api/generated/member.ts';
 import { memberSettings } from '../../../api/defaults.ts';
-
-export async function listMembers(
-  { clusterApi, signal }: ClusterConnection,
-  flags: OutputFlags,
-): Promise<void> {
-  const { items } = await clusterApi.list(members, {}, signal);
-  process.stdout.write(formatObjects(items, memberColumns, flags.output));
-}
 
 /** Without a name, the cluster as a whole: above all its conditions, what is missing and what goes on. */
 export async function showMember(
@@ -50,6 +43,8 @@ export const memberColumns: readonly Column<Member>[] = [
       `${status?.message ?? ''}${isTrue(status, needsRebootCondition) ? '; needs a reboot' : ''}`,
   },
 ];
+
+export const listMembers = createListCommand(members, memberColumns);
 
 const clusterColumns: readonly Column<Cluster>[] = [
   { title: 'LEADER', cell: ({ status }) => status?.leader },

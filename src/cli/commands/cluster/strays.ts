@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isApiError } from '../../../api/api-error.ts';
+import { ignoreReasons, isApiError } from '../../../api/api-error.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances, members } from '../../../api/generated/resources.ts';
 import { isUnheard } from '../../../api/healing/is-unheard.ts';
@@ -96,12 +96,8 @@ async function makeWay({ clusterApi, signal }: ClusterConnection, name: ObjectNa
       `instance ${what} already exists in the cluster; delete that instance before adopting the stray. The stray's disk is kept`,
     );
   }
-  try {
-    await clusterApi.delete(instances, name, { uid, resourceVersion }, signal);
-  } catch (error) {
-    // It has changed since: it may just have been placed.
-    if (!isApiError(error, 'Conflict')) throw error;
-  }
+  // It has changed since: it may just have been placed.
+  await clusterApi.delete(instances, name, { uid, resourceVersion }, signal).catch(ignoreReasons('Conflict'));
   await sleep(lookEveryMs / 10, undefined, { signal });
 }
 

@@ -3,8 +3,8 @@ import type { ImageRemote } from '../../../api/generated/image-remote.ts';
 import { imageRemotes } from '../../../api/generated/resources.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { requireExisting } from '../../instances/require-existing.ts';
-import { formatObjects, type Column } from '../../output.ts';
-import type { OutputFlags } from '../../program/flags.ts';
+import { createListCommand } from '../../list-command.ts';
+import type { Column } from '../../output.ts';
 import { UsageError } from '../../usage-error.ts';
 
 const columns: readonly Column<ImageRemote>[] = [
@@ -14,13 +14,7 @@ const columns: readonly Column<ImageRemote>[] = [
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
 ];
 
-export async function listRemotes(
-  { clusterApi, signal }: ClusterConnection,
-  flags: OutputFlags,
-): Promise<void> {
-  const { items } = await clusterApi.list(imageRemotes, {}, signal);
-  process.stdout.write(formatObjects(items, columns, flags.output));
-}
+export const listRemotes = createListCommand(imageRemotes, columns);
 
 export async function addRemote(
   { clusterApi, signal }: ClusterConnection,

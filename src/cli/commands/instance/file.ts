@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { buffer, json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { instances } from '../../../api/generated/resources.ts';
-import { isApiError } from '../../../api/api-error.ts';
+import { ignoreReasons, isApiError } from '../../../api/api-error.ts';
 import { resourcePath } from '../../../api/resource.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import { makeDirectory } from '../../../base/make-directory.ts';
@@ -86,11 +86,9 @@ async function findExisting(
   connection: ClusterConnection,
   remote: RemotePath,
 ): Promise<{ readonly mode: number; readonly uid: number; readonly gid: number } | undefined> {
-  const answer = await ask(connection, remote, 'GET', {}).catch((error: unknown) => {
-    // The push reports these itself. A user who may write files but not read them can still push.
-    if (isApiError(error, 'NotFound', 'BadRequest', 'Conflict', 'Forbidden')) return undefined;
-    throw error;
-  });
+  // The push reports these itself. A user who may write files but not read them can still push.
+  const ignored = ignoreReasons('NotFound', 'BadRequest', 'Conflict', 'Forbidden');
+  const answer = await ask(connection, remote, 'GET', {}).catch(ignored);
   answer?.destroy();
   if (answer?.headers['muster-file-type'] !== 'file') return undefined;
   const [uid = 0, gid = 0] = String(answer.headers['muster-file-owner']).split(':').map(Number);

@@ -11,10 +11,10 @@ import { expandSpec } from '../../instances/expand-spec.ts';
 import { findHindrance } from '../../instances/find-hindrance.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { requireExisting } from '../../instances/require-existing.ts';
+import { createListCommand } from '../../list-command.ts';
 import { readKeyValues } from '../../words/key-values.ts';
 import { nameKnown } from '../../../base/name-known.ts';
-import { formatObject, formatObjects, type Column } from '../../output.ts';
-import type { OutputFlags } from '../../program/flags.ts';
+import { formatObject, type Column } from '../../output.ts';
 import { retryOnConflict } from '../../retry-on-conflict.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntilReady } from '../../wait-until-ready.ts';
@@ -36,12 +36,7 @@ const columns: readonly Column<Network>[] = [
 ];
 const usersShown = 5;
 
-export async function listNetworks(
-  { clusterApi, signal }: ClusterConnection,
-  { output }: OutputFlags,
-): Promise<void> {
-  process.stdout.write(formatObjects((await clusterApi.list(networks, {}, signal)).items, columns, output));
-}
+export const listNetworks = createListCommand(networks, columns);
 
 export async function showNetwork(connection: ClusterConnection, name: string): Promise<void> {
   process.stdout.write(formatObject(await getNetwork(connection, name), columns, 'yaml'));

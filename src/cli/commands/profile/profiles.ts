@@ -11,8 +11,8 @@ import {
   requireProfileKeys,
 } from '../../instances/instance-config.ts';
 import { requireExisting } from '../../instances/require-existing.ts';
-import { formatObjects, type Column } from '../../output.ts';
-import type { OutputFlags } from '../../program/flags.ts';
+import { createListCommand } from '../../list-command.ts';
+import type { Column } from '../../output.ts';
 import { UsageError } from '../../usage-error.ts';
 import { readKeyValues } from '../../words/key-values.ts';
 import { formatYaml } from '../../yaml.ts';
@@ -23,13 +23,7 @@ const columns: readonly Column<Profile>[] = [
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
 ];
 
-export async function listProfiles(
-  { clusterApi, namespace, signal }: ClusterConnection,
-  { output }: OutputFlags,
-): Promise<void> {
-  const { items } = await clusterApi.list(profiles, { namespace }, signal);
-  process.stdout.write(formatObjects(items, columns, output));
-}
+export const listProfiles = createListCommand(profiles, columns);
 
 export function showProfile({ spec }: Configured): void {
   process.stdout.write(formatYaml(spec));

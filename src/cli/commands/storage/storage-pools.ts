@@ -5,8 +5,8 @@ import { formatTable } from '../../../base/format-table.ts';
 import { gibibyte } from '../../../base/sizes.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { expandSpec } from '../../instances/expand-spec.ts';
-import { formatObjects, type Column } from '../../output.ts';
-import type { OutputFlags } from '../../program/flags.ts';
+import { createListCommand } from '../../list-command.ts';
+import type { Column } from '../../output.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntilMade } from '../../wait-until-ready.ts';
 import { readKeyValues } from '../../words/key-values.ts';
@@ -22,13 +22,7 @@ const columns: readonly Column<StoragePool>[] = [
 ];
 const usersShown = 5;
 
-export async function listPools(
-  { clusterApi, signal }: ClusterConnection,
-  { output }: OutputFlags,
-): Promise<void> {
-  const { items } = await clusterApi.list(storagePools, {}, signal);
-  process.stdout.write(formatObjects(items, columns, output));
-}
+export const listPools = createListCommand(storagePools, columns);
 
 async function getPool({ clusterApi, signal }: ClusterConnection, name: string): Promise<StoragePool> {
   const pool = await clusterApi.get(storagePools, { name }, signal);
