@@ -67,17 +67,6 @@ export function toMergePatch(changes: readonly Change[]): JsonObject {
   return changes.reduce<JsonObject>((patch, { path, after }) => withValue(patch, path, after ?? null), {});
 }
 
-/** RFC 7386. */
-export function applyMergePatch(target: unknown, patch: unknown): unknown {
-  if (!isJsonObject(patch)) return patch ?? undefined;
-  return Object.entries(patch)
-    .filter(([, value]) => value !== undefined)
-    .reduce<JsonObject>(
-      (merged, [key, value]) => withValue(merged, [key], applyMergePatch(ownProperty(merged, key), value)),
-      isJsonObject(target) ? target : {},
-    );
-}
-
 /** Those that find neither what they started from nor what they want: somebody else has been there. */
 export function findOvertaken(current: unknown, changes: readonly Change[]): readonly Change[] {
   return changes.filter(({ path, before, after }) => {

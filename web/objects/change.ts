@@ -2,10 +2,11 @@ import { signal } from '@preact/signals';
 
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import type { Resource } from '../../src/api/resource.ts';
+import { applyMergePatch } from '../../src/base/merge-patch.ts';
 import { nameClearly } from '../api/namespace.ts';
 import { describeError } from '../api/request.ts';
 import { mergePatch, writeChanges } from '../api/write.ts';
-import { applyMergePatch, invert, listChanges, type Change } from '../model/changes.ts';
+import { invert, listChanges, type Change } from '../model/changes.ts';
 import { count, spellWithin } from '../model/words.ts';
 import { report } from '../widgets/toasts.tsx';
 import type { Some } from './view.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
+import { applyMergePatch } from '../../../src/base/merge-patch.ts';
 
 import fc from 'fast-check';
 
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import {
   applyChanges,
-  applyMergePatch,
   editablePart,
   findOvertaken,
   formatPath,

@@ -2,7 +2,7 @@ import { apiError } from '../../../api/api-error.ts';
 import { unsupportedMediaType } from '../../decode/decode-body.ts';
 import { parseMediaType } from '../../http/accept.ts';
 import { applyJsonPatch } from '../../patch/json-patch.ts';
-import { applyMergePatch } from '../../patch/merge-patch.ts';
+import { applyMergePatch } from '../../../base/merge-patch.ts';
 import { applyStrategicMergePatch } from '../../patch/strategic-merge-patch.ts';
 import { type JsonObject, isJsonObject } from '../../../base/json-object.ts';
 import { applyPatchType } from './apply-object.ts';

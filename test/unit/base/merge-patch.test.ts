@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { applyMergePatch } from '../../../../src/apiserver/patch/merge-patch.ts';
+import { applyMergePatch } from '../../../src/base/merge-patch.ts';
 
 describe('apiserver/patch/merge-patch', () => {
   // The examples of RFC 7386, appendix A.
