@@ -7,7 +7,8 @@ const table = {
   apiserver: ['api', 'base', 'consensus', 'lxd'],
   runtime: ['api', 'base'],
   reconcilers: ['api', 'base'],
-  controllers: ['reconcilers', 'runtime', 'api', 'base'],
+  operations: ['api', 'base', 'runtime'],
+  controllers: ['operations', 'reconcilers', 'runtime', 'api', 'base'],
   hostagent: ['api', 'base', 'runtime'],
   subresources: ['api', 'apiserver', 'base', 'consensus', 'export', 'hostagent', 'lxd', 'runtime'],
   manifests: ['api', 'base', 'runtime'],
@@ -17,7 +18,7 @@ const table = {
   // What the command line takes along.
   'membership/client': ['api', 'base', 'membership/pki', 'runtime'],
   'membership/pki': ['api', 'base'],
-  cli: ['api', 'backup', 'base', 'export', 'lxd', 'membership/client', 'runtime'],
+  cli: ['api', 'backup', 'base', 'export', 'lxd', 'membership/client', 'operations', 'runtime'],
   daemon: [
     ...['api', 'apiserver', 'base', 'consensus', 'controllers', 'hostagent', 'manifests', 'membership'],
     ...['backup', 'lxd', 'reconcilers', 'runtime', 'subresources'],

@@ -79,12 +79,12 @@ spec:
           x-kubernetes-validations:
             - rule: >-
                 self.spec.?image.orValue('') == oldSelf.spec.?image.orValue('') || !oldSelf.?status.imageDigest.hasValue() ||
-                self.spec.?rebuildOnImageUpdate.orValue(false) ||
+                self.spec.?rebuildOnImageUpdate.orValue(false) || oldSelf.?status.operation.action.orValue('') == 'Rebuild' ||
                 (has(self.spec.rebuild) && self.spec.rebuild != oldSelf.?status.rebuilt.orValue(''))
               fieldPath: .spec.image
               message: >-
-                the image cannot be changed once the instance is created from it; create a new instance, or also change
-                spec.rebuild
+                the image cannot be changed once the instance is created from it; create a new instance, or rebuild this one
+                with "muster rebuild", an Operation or spec.rebuild
             - rule: >-
                 has(self.spec.renamedFrom) ? self.spec.renamedFrom == oldSelf.spec.?renamedFrom.orValue('') :
                 !has(oldSelf.spec.renamedFrom) || !oldSelf.?status.member.hasValue() || oldSelf.?status.imageDigest.hasValue()
@@ -244,7 +244,7 @@ spec:
                   description: >-
                     Any string, such as the time. Each change stops the instance, recreates its root disk from the image, and
                     starts it again if it should run. The root disk's data is lost; snapshots and volumes are kept. Removing the
-                    field has no effect. LXD: lxc rebuild.
+                    field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc rebuild.
                   type: string
                   minLength: 1
                   maxLength: 64
@@ -304,7 +304,8 @@ spec:
                   description: >-
                     Restores a Snapshot of this instance, once for each change of this field: the instance is stopped, its root
                     disk is replaced by the snapshot, and it is started again if it should run. Later changes to the disk are
-                    lost. Keeping or removing the field has no effect. LXD: lxc restore.
+                    lost. Keeping or removing the field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc
+                    restore.
                   type: object
                   required: [snapshot]
                   properties:
@@ -1625,7 +1626,7 @@ spec:
                       description: Its uid.
                       type: string
                 rebuilt:
-                  description: The value of spec.rebuild when the root disk was last created.
+                  description: The value of spec.rebuild, or else the diskID of an Operation, at the last rebuild.
                   type: string
                 state:
                   description: >-
@@ -1918,10 +1919,61 @@ spec:
                   description: >-
                     The digest of the image that the instance was actually created from; "none" for a VM that started empty.
                   type: string
+                diskID:
+                  description: >-
+                    Identifies the current content of the root disk. It changes with each restore or rebuild. An Operation that
+                    erases the disk must name it.
+                  type: string
+                operation:
+                  description: Internal. The Operation that the member has to carry out now. The member sets phase.
+                  type: object
+                  required: [name, uid, action]
+                  properties:
+                    name:
+                      description: Its name.
+                      type: string
+                    uid:
+                      description: Its uid.
+                      type: string
+                    action:
+                      description: Its action.
+                      type: string
+                      enum: [Restart, Restore, Rebuild]
+                    diskID:
+                      description: The disk to replace.
+                      type: string
+                    snapshot:
+                      description: The snapshot to restore.
+                      type: string
+                    image:
+                      description: The image to rebuild from.
+                      type: string
+                    formerImage:
+                      description: The value that spec.image gets back if the rebuild does not happen.
+                      type: string
+                    run:
+                      description: The run to end, as PID@STARTED.
+                      type: string
+                    force:
+                      description: Whether to kill that run.
+                      type: boolean
+                    phase:
+                      description: The progress of a disk replacement. The member reports Started before it changes anything.
+                      type: string
+                      enum: [Waiting, Blocked, Started, Done]
+                pastRequests:
+                  description: >-
+                    Internal. Hashes of the last 100 former values of spec.restore and spec.rebuild, which the API server does
+                    not accept again.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: One hash.
+                    type: string
                 restored:
                   description: >-
                     The value of spec.restore at the last restore, or when the root disk was created. While the two differ, a
-                    restore is in progress.
+                    restore is in progress. Without spec.restore, it shows the last restore by an Operation.
                   type: object
                   required: [snapshot]
                   properties:

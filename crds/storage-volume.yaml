@@ -164,7 +164,8 @@ spec:
                 restore:
                   description: >-
                     Restores a Snapshot of this volume, once for each change of this field, when no running instance uses the
-                    volume. Later changes are lost. Keeping or removing the field has no effect. LXD: lxc storage volume restore.
+                    volume. Later changes are lost. Keeping or removing the field has no effect, and a former value is refused.
+                    Prefer an Operation. LXD: lxc storage volume restore.
                   type: object
                   required: [snapshot]
                   properties:
@@ -282,8 +283,47 @@ spec:
                   description: The actual size of a block volume.
                   type: integer
                   format: int64
+                diskID:
+                  description: >-
+                    Identifies the current content of the volume. It changes with each restore. An Operation that
+                    erases the disk must name it.
+                  type: string
+                operation:
+                  description: Internal. The Operation that the member has to carry out now. The member sets phase.
+                  type: object
+                  required: [name, uid, action]
+                  properties:
+                    name:
+                      description: Its name.
+                      type: string
+                    uid:
+                      description: Its uid.
+                      type: string
+                    action:
+                      description: Its action.
+                      type: string
+                      enum: [Restore]
+                    diskID:
+                      description: The disk to replace.
+                      type: string
+                    snapshot:
+                      description: The snapshot to restore.
+                      type: string
+                    phase:
+                      description: The progress of a disk replacement. The member reports Started before it changes anything.
+                      type: string
+                      enum: [Waiting, Blocked, Started, Done]
+                pastRequests:
+                  description: >-
+                    Internal. Hashes of the last 100 former values of spec.restore, which the API server does
+                    not accept again.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: One hash.
+                    type: string
                 restored:
-                  description: The value of spec.restore at the last restore.
+                  description: The value of spec.restore, or else the snapshot and diskID of an Operation, at the last restore.
                   type: object
                   required: [snapshot]
                   properties:

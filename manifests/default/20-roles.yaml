@@ -104,7 +104,7 @@ rules:
     resources: [networkacls, networkaddresssets, networkforwards]
     verbs: [get, list, watch, create, update, patch, delete, deletecollection]
   - apiGroups: [muster.dev]
-    resources: [replicators, transfers]
+    resources: [operations, replicators, transfers]
     verbs: [get, list, watch, create, update, patch, delete, deletecollection]
   - apiGroups: [muster.dev]
     resources: [images/content]
@@ -184,6 +184,7 @@ rules:
       - networkports
       - networks
       - networkzones
+      - operations
       - placementgroups
       - profiles
       - replicators

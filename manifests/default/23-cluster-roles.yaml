@@ -84,6 +84,7 @@ rules:
       - networkacls
       - networkaddresssets
       - networkforwards
+      - operations
       - placementgroups
       - profiles
       - replicators

@@ -6,6 +6,8 @@ export const snapshotFinalizer = 'muster.dev/snapshot';
 export const volumeFinalizer = 'muster.dev/volume';
 /** Keeps a Transfer until what it holds is let go. */
 export const transferFinalizer = 'muster.dev/transfer';
+/** On an Operation, until it has been cancelled and cleaned up. */
+export const operationFinalizer = 'muster.dev/operation';
 /** Keeps a Member until it is out of the database. */
 export const memberFinalizer = 'muster.dev/member';
 /** Keeps a deleted BackupRestore until it has withdrawn the disks that it offered. */

@@ -19,7 +19,7 @@ import { admitLinks, createLinks, type Links, serverNameOf } from './authn/links
 import { createOidcIssuer } from './authn/oidc.ts';
 import { createOidcSettings } from './authn/oidc-settings.ts';
 import { createServiceAccountTokens, type TokenKeys } from './authn/service-account-tokens.ts';
-import { anonymousUser } from './authn/user.ts';
+import { anonymousUser, type User } from './authn/user.ts';
 import { createAuthorizer } from './authz/authorizer.ts';
 import { createPolicyCache } from './authz/policy-cache.ts';
 import { createDiscovery } from './discovery/answer-discovery.ts';
@@ -109,8 +109,8 @@ export interface RemoteAddress {
 export interface ApiServer {
   /** Takes over a connection before its TLS handshake. */
   handleConnection(socket: Socket, remote: RemoteAddress): void;
-  /** Opens an in-process connection that is authenticated as the certificate's holder. */
-  connectInside(certPem: string): Duplex;
+  /** Opens an in-process connection that is authenticated as the holder of the PEM certificate, or as that user. */
+  connectInside(sender: User | string): Duplex;
   /** Opens a listener and returns its port, for tests that pass 0. */
   listen(port: number, host: string): Promise<number>;
   /** Replaces the member's certificate for new connections. Clients get `outward`, if it is given. */
@@ -167,7 +167,8 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
       });
       addresses.remember(address, () => server.emit('connection', socket));
     },
-    connectInside: (certPem) => inside.connect(new X509Certificate(certPem)),
+    connectInside: (sender) =>
+      inside.connect(typeof sender === 'string' ? new X509Certificate(sender) : sender),
     replaceCertificate: shown.replaceMember,
     showCustom: shown.showCustom,
     showIssued: shown.showIssued,

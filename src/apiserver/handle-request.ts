@@ -1,7 +1,7 @@
 import { webPaths } from '../api/access/web-session.ts';
 import { apiError } from '../api/api-error.ts';
 import { musterGroup, musterVersion } from '../api/meta.ts';
-import { asOperation } from './admission/operation.ts';
+import { asStateChange } from './admission/state-change.ts';
 import type { AuditLog } from './audit/audit-log.ts';
 import { isMoreThanMetadata } from './audit/audit-policy.ts';
 import { impersonate } from './authn/impersonation.ts';
@@ -117,7 +117,7 @@ function authorizeRequest({ url, log }: Exchange, { info, user, deps }: Checked<
   log.decision = deps.authorizer.decide(user, attributes);
   const lesser = log.decision.isAllowed
     ? undefined
-    : (asOperation(attributes) ?? asContentAccess(attributes));
+    : (asStateChange(attributes) ?? asContentAccess(attributes));
   if (lesser !== undefined) log.decision = deps.authorizer.decide(user, lesser);
   if (!log.decision.isAllowed) throw forbidden(user, attributes);
 }

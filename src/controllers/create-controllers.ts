@@ -49,6 +49,8 @@ import { createUnknownInstancesController } from './unknown-instances.ts';
 import { createUpgradeController } from './upgrade.ts';
 import { createDatabaseView, type DatabaseControl } from './views/database-view.ts';
 import { createWorld } from './views/world.ts';
+import { createOperationController, type OperationTools } from './operation.ts';
+import { createSpecRequestController } from './spec-requests.ts';
 
 export interface ControllersDeps {
   /** Its writes must fail once another member leads: see `leaderHeaders`. */
@@ -56,6 +58,7 @@ export interface ControllersDeps {
   /** Started by the caller. */
   readonly informers: ControllerInformers;
   readonly clusters: Clusters;
+  readonly connectAsRequester: OperationTools['connectAsRequester'];
   readonly database: DatabaseControl;
   /** Ensures that a join token exists for this name, and returns its Secret. */
   readonly offerJoinToken: (memberName: string, signal: AbortSignal) => Promise<string>;
@@ -116,6 +119,8 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createInstanceController(world, tools),
     createInstanceSetController(world, clusterApi, tools),
     createRenameController(world, clusterApi, tools),
+    createOperationController(informers, { ...deps, events }),
+    createSpecRequestController(informers, { ...deps, events }),
     createMaintenanceController(world, tools),
     createMaintenanceReviewController(world, tools),
     createUpgradeController(informers.clusters, { ...tools, clusterApi }),

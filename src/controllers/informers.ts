@@ -38,6 +38,7 @@ import {
   networkPorts,
   networks,
   networkZones,
+  operations,
   placementGroups,
   profiles,
   restrictions,
@@ -57,6 +58,7 @@ import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import type { Transfer } from '../api/generated/transfer.ts';
 import { createInformer, type InformerOptions } from '../runtime/create-informer.ts';
 import type { Informer } from '../runtime/informer.ts';
+import type { Operation } from '../api/generated/operation.ts';
 
 /** The controllers' caches, which other readers of the same kinds may share. */
 export interface ControllerInformers {
@@ -74,6 +76,7 @@ export interface ControllerInformers {
   readonly maintenanceReviews: Informer<MaintenanceReview>;
   readonly disruptionBudgets: Informer<DisruptionBudget>;
   readonly images: Informer<Image>;
+  readonly operations: Informer<Operation>;
   readonly profiles: Informer<Profile>;
   readonly replicators: Informer<Replicator>;
   readonly transfers: Informer<Transfer>;
@@ -106,6 +109,7 @@ export function createControllerInformers(options: InformerOptions): ControllerI
     maintenanceReviews: createInformer(maintenanceReviews, options),
     disruptionBudgets: createInformer(disruptionBudgets, options),
     images: createInformer(images, options),
+    operations: createInformer(operations, options),
     profiles: createInformer(profiles, options),
     replicators: createInformer(replicators, options),
     transfers: createInformer(transfers, options),

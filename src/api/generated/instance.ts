@@ -56,7 +56,7 @@ export interface InstanceSpec {
    */
   moveToPool?: string | undefined;
   /**
-   * Any string, such as the time. Each change stops the instance, recreates its root disk from the image, and starts it again if it should run. The root disk's data is lost; snapshots and volumes are kept. Removing the field has no effect. LXD: lxc rebuild.
+   * Any string, such as the time. Each change stops the instance, recreates its root disk from the image, and starts it again if it should run. The root disk's data is lost; snapshots and volumes are kept. Removing the field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc rebuild.
    */
   rebuild?: string | undefined;
   /**
@@ -190,7 +190,7 @@ export interface InstanceApplication {
   stopSignal?: string | undefined;
 }
 /**
- * Restores a Snapshot of this instance, once for each change of this field: the instance is stopped, its root disk is replaced by the snapshot, and it is started again if it should run. Later changes to the disk are lost. Keeping or removing the field has no effect. LXD: lxc restore.
+ * Restores a Snapshot of this instance, once for each change of this field: the instance is stopped, its root disk is replaced by the snapshot, and it is started again if it should run. Later changes to the disk are lost. Keeping or removing the field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc restore.
  */
 export interface InstanceRestore {
   /**
@@ -981,7 +981,7 @@ export interface InstanceStatus {
   heldAddresses?: string[] | undefined;
   renamedTo?: InstanceStatusRenamedTo | undefined;
   /**
-   * The value of spec.rebuild when the root disk was last created.
+   * The value of spec.rebuild, or else the diskID of an Operation, at the last rebuild.
    */
   rebuilt?: string | undefined;
   /**
@@ -1031,6 +1031,15 @@ export interface InstanceStatus {
    * The digest of the image that the instance was actually created from; "none" for a VM that started empty.
    */
   imageDigest?: string | undefined;
+  /**
+   * Identifies the current content of the root disk. It changes with each restore or rebuild. An Operation that erases the disk must name it.
+   */
+  diskID?: string | undefined;
+  operation?: InstanceStatusOperation | undefined;
+  /**
+   * Internal. Hashes of the last 100 former values of spec.restore and spec.rebuild, which the API server does not accept again.
+   */
+  pastRequests?: string[] | undefined;
   restored?: InstanceStatusRestored | undefined;
   /**
    * The controller sets Resolved (everything that the instance refers to exists) and Placed (it has a member). The member sets Prepared (its disk exists), Running, and Ready (it matches its spec: stopped, or running with an address on every network). While the instance has no member, Ready explains why. While its member is offline, Running and Ready are Unknown.
@@ -1469,7 +1478,52 @@ export interface InstanceStatusRecovery {
   digest: string;
 }
 /**
- * The value of spec.restore at the last restore, or when the root disk was created. While the two differ, a restore is in progress.
+ * Internal. The Operation that the member has to carry out now. The member sets phase.
+ */
+export interface InstanceStatusOperation {
+  /**
+   * Its name.
+   */
+  name: string;
+  /**
+   * Its uid.
+   */
+  uid: string;
+  /**
+   * Its action.
+   */
+  action: 'Restart' | 'Restore' | 'Rebuild';
+  /**
+   * The disk to replace.
+   */
+  diskID?: string | undefined;
+  /**
+   * The snapshot to restore.
+   */
+  snapshot?: string | undefined;
+  /**
+   * The image to rebuild from.
+   */
+  image?: string | undefined;
+  /**
+   * The value that spec.image gets back if the rebuild does not happen.
+   */
+  formerImage?: string | undefined;
+  /**
+   * The run to end, as PID@STARTED.
+   */
+  run?: string | undefined;
+  /**
+   * Whether to kill that run.
+   */
+  force?: boolean | undefined;
+  /**
+   * The progress of a disk replacement. The member reports Started before it changes anything.
+   */
+  phase?: ('Waiting' | 'Blocked' | 'Started' | 'Done') | undefined;
+}
+/**
+ * The value of spec.restore at the last restore, or when the root disk was created. While the two differ, a restore is in progress. Without spec.restore, it shows the last restore by an Operation.
  */
 export interface InstanceStatusRestored {
   /**

@@ -23,6 +23,7 @@ import type { NetworkForward } from './network-forward.ts';
 import type { NetworkPort } from './network-port.ts';
 import type { NetworkZone } from './network-zone.ts';
 import type { Network } from './network.ts';
+import type { Operation } from './operation.ts';
 import type { PlacementGroup } from './placement-group.ts';
 import type { Profile } from './profile.ts';
 import type { Replicator } from './replicator.ts';
@@ -192,6 +193,13 @@ export const networks: Resource<Network> = {
   kind: 'Network',
   plural: 'networks',
   namespaced: false,
+};
+
+export const operations: Resource<Operation> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'Operation',
+  plural: 'operations',
+  namespaced: true,
 };
 
 export const placementGroups: Resource<PlacementGroup> = {

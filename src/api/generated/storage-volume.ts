@@ -65,7 +65,7 @@ export interface StorageVolumeFrom {
   name: string;
 }
 /**
- * Restores a Snapshot of this volume, once for each change of this field, when no running instance uses the volume. Later changes are lost. Keeping or removing the field has no effect. LXD: lxc storage volume restore.
+ * Restores a Snapshot of this volume, once for each change of this field, when no running instance uses the volume. Later changes are lost. Keeping or removing the field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc storage volume restore.
  */
 export interface StorageVolumeRestore {
   /**
@@ -124,6 +124,15 @@ export interface StorageVolumeStatus {
    * The actual size of a block volume.
    */
   diskBytes?: number | undefined;
+  /**
+   * Identifies the current content of the volume. It changes with each restore. An Operation that erases the disk must name it.
+   */
+  diskID?: string | undefined;
+  operation?: StorageVolumeStatusOperation | undefined;
+  /**
+   * Internal. Hashes of the last 100 former values of spec.restore, which the API server does not accept again.
+   */
+  pastRequests?: string[] | undefined;
   restored?: StorageVolumeStatusRestored | undefined;
   recovery?: StorageVolumeStatusRecovery | undefined;
   /**
@@ -178,7 +187,36 @@ export interface StorageVolumeStatusHealed {
   epoch: number;
 }
 /**
- * The value of spec.restore at the last restore.
+ * Internal. The Operation that the member has to carry out now. The member sets phase.
+ */
+export interface StorageVolumeStatusOperation {
+  /**
+   * Its name.
+   */
+  name: string;
+  /**
+   * Its uid.
+   */
+  uid: string;
+  /**
+   * Its action.
+   */
+  action: 'Restore';
+  /**
+   * The disk to replace.
+   */
+  diskID?: string | undefined;
+  /**
+   * The snapshot to restore.
+   */
+  snapshot?: string | undefined;
+  /**
+   * The progress of a disk replacement. The member reports Started before it changes anything.
+   */
+  phase?: ('Waiting' | 'Blocked' | 'Started' | 'Done') | undefined;
+}
+/**
+ * The value of spec.restore, or else the snapshot and diskID of an Operation, at the last restore.
  */
 export interface StorageVolumeStatusRestored {
   /**

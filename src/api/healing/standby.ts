@@ -39,11 +39,18 @@ export function locateCopy(standby: Standby | undefined): Standby | undefined {
 }
 
 /** Changes when the contents of a disk are replaced. */
-export function readLineage({ rebuilt, restored }: Pick<InstanceStatus, 'rebuilt' | 'restored'> = {}):
-  string | undefined {
-  return (rebuilt ?? restored) === undefined
-    ? undefined
-    : sha256Hex(JSON.stringify([rebuilt, restored?.snapshot, restored?.request])).slice(0, 16);
+export function readLineage({
+  rebuilt,
+  restored,
+  diskID,
+}: Pick<InstanceStatus, 'diskID' | 'rebuilt' | 'restored'> = {}): string | undefined {
+  if ((rebuilt ?? restored) === undefined) return undefined;
+  // The first ID is left out, so that copies from releases without IDs stay valid.
+  const replaced = diskID?.endsWith('-0') === false ? [diskID] : [];
+  return sha256Hex(JSON.stringify([rebuilt, restored?.snapshot, restored?.request, ...replaced])).slice(
+    0,
+    16,
+  );
 }
 
 /** Whether it holds what a restore or a rebuild has thrown away since, of the root disk or of one of these volumes. */

@@ -1,6 +1,7 @@
 import type { Image } from '../generated/image.ts';
 import type { Instance } from '../generated/instance.ts';
 import type { ExpandedInstance } from '../instance/expand-instance.ts';
+import { readDiskRequests } from '../storage/disk-requests.ts';
 
 type Properties = Readonly<Record<string, string>>;
 
@@ -22,7 +23,8 @@ export function findUnmetRequirement(
   hostCgroup?: 'v1' | 'v2',
 ): string | undefined {
   // An existing disk may be of an older version, or have run under a release that ignored requirements.
-  const isRebuilding = spec.rebuild !== undefined && spec.rebuild !== status?.rebuilt;
+  const { rebuild } = readDiskRequests({ spec, status });
+  const isRebuilding = rebuild !== undefined && rebuild !== status?.rebuilt;
   if (status?.imageDigest !== undefined && !isRebuilding) return undefined;
   const { properties = {} } = image.status ?? {};
   const read = (name: string): string => properties[`${requirementPrefix}${name}`]?.toLowerCase() ?? '';

@@ -14,6 +14,7 @@ export function isStopForced({ metadata, status }: Instance): boolean {
   return status?.pid !== undefined && metadata.annotations?.[forceStopAnnotation] === nameRun(status);
 }
 
-function nameRun({ pid = 0, startedAt = '' }: InstanceStatus = {}): string {
+/** Identifies one run of an instance, from a start to the next stop. */
+export function nameRun({ pid = 0, startedAt = '' }: InstanceStatus = {}): string {
   return `${pid}@${startedAt}`;
 }

@@ -1,5 +1,6 @@
 import { findCondition, isTrue } from '../conditions.ts';
 import type { Instance } from '../generated/instance.ts';
+import type { StorageVolume } from '../generated/storage-volume.ts';
 import { heldReason } from '../link/replica.ts';
 import type { Condition } from '../meta.ts';
 import { evacuatedReason } from '../placement/evacuation.ts';
@@ -20,7 +21,7 @@ export type Progress =
   | { readonly kind: 'done'; readonly lacks?: string };
 
 /** Whether an instance is as its spec wants it. What is said of an earlier spec does not count. */
-export function classifyProgress({ metadata, status }: Instance): Progress {
+export function classifyProgress({ metadata, status }: Instance | StorageVolume): Progress {
   if (metadata.deletionTimestamp !== undefined) return wait(findDeletionTrouble({ metadata, status }));
   if ((status?.observedGeneration ?? -1) < (metadata.generation ?? 0)) {
     const member = status?.member;
@@ -82,6 +83,13 @@ export function evaluateStopBegun(instance: Instance): Progress {
   return isBegun || hasStopped(instance) ? { kind: 'done' } : classifyProgress(instance);
 }
 
+/** Why no member can take the instance. Unlike a pool or network that was just created, this does not resolve by itself. */
+export function findUnplaced({ status }: Instance): string | undefined {
+  const { reason = '', message } = findCondition(status, 'Placed') ?? {};
+  const reasons = ['MembersNotReported', 'MemberUnavailable', 'NameTaken', 'NoSuitableMember'];
+  return status?.member === undefined && reasons.includes(reason) ? message : undefined;
+}
+
 function isUp(instance: Instance): boolean {
   const said = findCurrent(instance, 'Running');
   // Its addresses come within moments.
@@ -98,13 +106,15 @@ function hasStopped(instance: Instance): boolean {
 }
 
 /** `Ready` has failures of the removal, and `Deleted` how far it is. */
-function findDeletionTrouble(instance: Pick<Instance, 'metadata' | 'status'>): Condition | undefined {
+function findDeletionTrouble(
+  instance: Pick<Instance | StorageVolume, 'metadata' | 'status'>,
+): Condition | undefined {
   const ready = findCurrent(instance, readyCondition);
   return ready === undefined || ready.status === 'True' ? findCurrent(instance, 'Deleted') : ready;
 }
 
 function findCurrent(
-  { metadata, status }: Pick<Instance, 'metadata' | 'status'>,
+  { metadata, status }: Pick<Instance | StorageVolume, 'metadata' | 'status'>,
   type: string,
 ): Condition | undefined {
   const said = findCondition(status, type);

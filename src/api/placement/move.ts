@@ -56,3 +56,9 @@ export function describeMove({ to, phase = 'Pending', message, live }: Move): st
       : movePhases[phase].doing;
   return [`moving to ${to}`, doing, ...(message === undefined ? [] : [message])].join(': ');
 }
+
+/** Cancels a requested move, or reverses it if the handover comes first. A group that it never reached would bind its next move. */
+export function buildCancelPatch({ spec, status: { member, clusterGroup } = {} }: Instance): object {
+  const isToGroup = spec.placement?.member === undefined && spec.placement?.clusterGroup !== undefined;
+  return { spec: { placement: { member, ...(isToGroup ? { clusterGroup: clusterGroup ?? null } : {}) } } };
+}

@@ -19,6 +19,7 @@ import { admitIdentity, admitLink, admitSession, admitTokenSecret } from './logi
 import { admitMemberScope } from './member-scope.ts';
 import { admitMemberChange } from './member.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
+import { admitStateChange } from './state-change.ts';
 import { admitOperation } from './operation.ts';
 import { admitOwnership } from './ownership.ts';
 import { admitPlacementProgram } from './placement-program.ts';
@@ -30,7 +31,7 @@ import { admitHeir, admitReplica, admitReplicaMode } from './replica.ts';
 import { admitReports } from './reports.ts';
 import { admitRestriction } from './restriction.ts';
 import { admitCapacity } from './capacity.ts';
-import { admitStaleRequest } from './stale-request.ts';
+import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 
 /** The settings of the cluster are one object, and without it nobody knows how many voters there should be. */
@@ -44,7 +45,7 @@ const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
 const rules: readonly AdmissionRule[] = [
   admitMemberScope,
   admitReports,
-  admitOperation,
+  admitStateChange,
   admitSettings,
   admitFeatureLevel,
   admitPlacementProgram,
@@ -58,6 +59,8 @@ const rules: readonly AdmissionRule[] = [
   admitProtection,
   admitRename,
   admitStaleRequest,
+  admitRepeatedRequest,
+  admitOperation,
   admitDefinition,
   admitPolicy,
   admitIdentity,

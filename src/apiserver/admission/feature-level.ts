@@ -10,6 +10,7 @@ import {
   fenceDevices,
   instances,
   members,
+  operations,
   profiles,
   replicators,
   restrictions,
@@ -65,6 +66,7 @@ const novelties: readonly Novelty[] = [
   [4, instances, 'spec', 'moveToPool'],
   [4, snapshots, 'spec', 'from', 'namespace'],
   [4, transfers, 'spec', 'targetNamespace'],
+  [4, operations],
 ];
 
 /** Refuses what not all members understand yet. What is there already may stay, and be taken away. */

@@ -1,50 +1,133 @@
 import { isDeepStrictEqual } from 'node:util';
-import { forceStopAnnotation } from '../../api/instance/force-stop.ts';
-import { instances } from '../../api/generated/resources.ts';
+import type { Operation, OperationSpec } from '../../api/generated/operation.ts';
+import { images, operations } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { isPathAttributes, type Attributes } from '../authz/policy-rule.ts';
-import { instancePrefix } from '../quota/prefixes.ts';
-import { metadataOf } from '../registry/metadata-of.ts';
-import { forbiddenWrite } from '../registry/refusals.ts';
-import { asObject, type JsonObject } from '../../base/json-object.ts';
-import type { AdmissionRule } from './admission-rule.ts';
+import { controllersGroup, operationFinalizer } from '../../api/names.ts';
+import { readDiskID } from '../../api/storage/disk-requests.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
+import type { StatusCause } from '../../api/api-error.ts';
+import { valueAt } from '../../base/json-object.ts';
+import { checkRight } from '../authz/authorizer.ts';
+import { fieldCause, invalidObject } from '../schema/field-cause.ts';
+import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
+import { viewStore } from './store-view.ts';
 
-const stateFields = ['running', 'frozen', 'statefulStop'];
+/** The fields of each action. Any other would be ignored, so it is refused. */
+const actionFields: Readonly<Record<OperationSpec['action'], { required?: string[]; optional?: string[] }>> =
+  {
+    Restart: { optional: ['force'] },
+    ForceStop: {},
+    Restore: { required: ['snapshot', 'diskID'], optional: ['request'] },
+    Rebuild: { required: ['diskID'], optional: ['image', 'request'] },
+    Copy: { required: ['to'], optional: ['snapshot', 'to.patch'] },
+    Publish: { required: ['to'], optional: ['snapshot', 'to.replace'] },
+  };
+const allFields = new Set(Object.values(actionFields).flatMap((fields) => Object.values(fields).flat()));
 
-/**
- * Starting and stopping are changes of the spec, and RBAC knows no fields. So the right to patch `instances/state` lets a
- * patch of the Instance in, and `admitOperation` holds it to those. Undefined for every other request.
- */
-export function asOperation(attributes: Attributes): Attributes | undefined {
-  if (isPathAttributes(attributes)) return undefined;
-  const { verb, group, resource, subresource } = attributes;
-  const isPatch = verb === 'patch' && group === musterGroup && resource === instances.plural;
-  return isPatch && subresource === undefined ? { ...attributes, subresource: 'state' } : undefined;
-}
-
-export const admitOperation: AdmissionRule = (request, { authorizer }) => {
-  const { kind, place, subresource, user, object, stored } = request;
-  if (kind.prefix !== instancePrefix || subresource !== undefined) return undefined;
-  if (object === undefined || stored === undefined) return undefined;
-  const { name, namespace = '' } = place;
-  const may = (verb: string): boolean =>
-    authorizer.decide(user, { verb, group: musterGroup, resource: instances.plural, namespace, name })
-      .isAllowed;
-  if (may('patch') || may('update') || isDeepStrictEqual(withoutState(object), withoutState(stored)))
+/** Creating, changing or deleting an Operation requires the right to do the same to its instance or volume directly. */
+export const admitOperation: AdmissionRule = (request, deps) => {
+  const {
+    kind: { served },
+    place,
+    user,
+    subresource,
+  } = request;
+  if (served.group !== musterGroup || served.plural !== operations.plural || subresource !== undefined)
     return undefined;
-  const fields = stateFields.map((field) => `spec.${field}`).join(', ');
-  throw forbiddenWrite(kind, name, `User "${user.name}" may only start and stop it (${fields})`);
+  const [before, after] = [request.stored, request.object] as unknown as (Operation | undefined)[]; // validated before admission
+  const spec = (before ?? after)?.spec;
+  if (spec !== undefined) checkRights(request, deps, spec);
+  if (after === undefined) return undefined;
+  const target = viewStore(deps.store).get<Instance | StorageVolume>(snapshotSources[after.spec.of.kind], {
+    ...place,
+    name: after.spec.of.name,
+  });
+  const isController = user.groups.includes(controllersGroup);
+  const causes =
+    before === undefined
+      ? [...checkFields(after.spec, isController), ...checkTarget(after.spec, target)]
+      : checkUpdate(before.spec, after.spec);
+  if (causes.length > 0) throw invalidObject(served, place.name, causes);
+  if (before !== undefined) return undefined;
+  const finalizers = [...new Set([...(after.metadata.finalizers ?? []), operationFinalizer])];
+  const status = {
+    phase: 'Pending',
+    requester: { name: user.name, groups: user.groups },
+    targetUID: target?.metadata.uid,
+  };
+  return { object: { ...after, metadata: { ...after.metadata, finalizers }, status } };
 };
 
-function withoutState(object: JsonObject): object {
-  const { annotations, labels, finalizers, ownerReferences } = metadataOf(object);
-  return {
-    ...{ labels, finalizers, ownerReferences },
-    annotations: omit(annotations ?? {}, [forceStopAnnotation]),
-    spec: omit(asObject(object['spec']), stateFields),
-  };
+/** The controller acts as the requester, so this is only an early refusal, except for the hand-over to the member. */
+function checkRights(
+  { user, place }: AdmissionRequest,
+  { authorizer }: WriteDeps,
+  { action, of }: OperationSpec,
+): void {
+  const common = { group: musterGroup, namespace: place.namespace ?? '' };
+  const target = { ...common, resource: snapshotSources[of.kind].plural, name: of.name };
+  if (action === 'Copy' || action === 'Publish') {
+    checkRight(authorizer, user, { ...target, verb: 'get' });
+    checkRight(authorizer, user, {
+      ...common,
+      verb: 'create',
+      resource: action === 'Copy' ? target.resource : images.plural,
+    });
+    return;
+  }
+  const isPower = action === 'Restart' || action === 'ForceStop';
+  const alternative = isPower ? { verb: 'patch', subresource: 'state' } : { verb: 'update' };
+  if (!authorizer.decide(user, { ...target, ...alternative }).isAllowed)
+    checkRight(authorizer, user, { ...target, verb: 'patch' });
 }
 
-function omit(object: object, keys: readonly string[]): object {
-  return Object.fromEntries(Object.entries(object).filter(([key]) => !keys.includes(key)));
+function checkFields(spec: OperationSpec, isController: boolean): readonly StatusCause[] {
+  const { action, of } = spec;
+  const { required = [], optional = [] } = actionFields[action];
+  const causes = [...allFields].flatMap((field) => {
+    const isSet = valueAt(spec, field.split('.')) !== undefined;
+    if (required.includes(field))
+      return isSet ? [] : [fieldCause.required(`spec.${field}`, `${action} needs it`)];
+    const isAllowed = optional.includes(field) && (field !== 'request' || isController);
+    return isSet && !isAllowed ? [fieldCause.forbidden(`spec.${field}`, `${action} does not use it`)] : [];
+  });
+  if (of.kind === 'StorageVolume' && action !== 'Restore' && action !== 'Copy')
+    causes.push(fieldCause.invalid('spec.action', action, 'volumes support only Restore and Copy'));
+  return causes;
+}
+
+function checkTarget(
+  { of, diskID }: OperationSpec,
+  target: Instance | StorageVolume | undefined,
+): readonly StatusCause[] {
+  if (target === undefined)
+    return [fieldCause.invalid('spec.of.name', of.name, `${nameSource(of)} not found`)];
+  if (diskID === undefined || diskID === readDiskID(target)) return [];
+  const problem = `it is not the current disk of ${nameSource(of)}, so this would erase newer data; to erase that, use its status.diskID`;
+  return [fieldCause.invalid('spec.diskID', diskID, problem)];
+}
+
+function checkUpdate(before: OperationSpec, after: OperationSpec): readonly StatusCause[] {
+  const [old, next] = [before, after].map(
+    ({ cancel: _cancel, ttlSecondsAfterFinished: _ttl, ...fixed }) => fixed,
+  );
+  if (!isDeepStrictEqual(old, next))
+    return [
+      fieldCause.forbidden(
+        'spec',
+        'only cancel and ttlSecondsAfterFinished can be changed; create another Operation',
+      ),
+    ];
+  if (before.cancel === true && after.cancel !== true)
+    return [fieldCause.forbidden('spec.cancel', 'a cancellation cannot be undone')];
+  if (after.cancel === true && after.request !== undefined)
+    return [
+      fieldCause.forbidden(
+        'spec.cancel',
+        `remove spec.${after.action.toLowerCase()} from ${nameSource(after.of)} instead`,
+      ),
+    ];
+  return [];
 }

@@ -1,6 +1,8 @@
 import { instances, storageVolumes } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { valueAt } from '../../base/json-object.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { asObject, valueAt } from '../../base/json-object.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 
@@ -9,7 +11,7 @@ const requests = [
   { name: 'rebuild', asked: ['spec', 'rebuild'], done: ['status', 'rebuilt'] },
   { name: 'restore', asked: ['spec', 'restore', 'request'], done: ['status', 'restored', 'request'] },
 ];
-/** A time that is further ahead comes from a wrong clock, and must not hold up all later wishes. */
+/** A time that is further ahead comes from a wrong clock, and must not block all later requests. */
 const mostAheadMs = 60_000;
 /** The clock of a client against that of the member. */
 const mostBehindMs = 5_000;
@@ -34,6 +36,45 @@ export const admitStaleRequest: AdmissionRule = ({ kind: { served }, object, sto
   if (causes.length > 0) throw invalidObject(served, place.name, causes);
   return undefined;
 };
+
+const mostRemembered = 100;
+
+/** A Git revert brings back a former value, which need not be a time. So each value is remembered when it is replaced. */
+export const admitRepeatedRequest: AdmissionRule = ({ kind: { served }, object, stored, place }) => {
+  if (
+    served.group !== musterGroup ||
+    !plurals.has(served.plural) ||
+    object === undefined ||
+    stored === undefined
+  )
+    return undefined;
+  const [before, after] = [stored, object] as unknown as [Instance, Instance]; // a volume has a subset of these fields
+  // A Transfer holds the object, and writes a new request for each pass.
+  if ((before.spec.hold ?? after.spec.hold) !== undefined) return undefined;
+  const past = before.status?.pastRequests ?? [];
+  const replaced: string[] = [];
+  for (const [name, done] of [
+    ['rebuild', 'rebuilt'],
+    ['restore', 'restored'],
+  ] as const) {
+    const [old, next, last] = [before.spec[name], after.spec[name], before.status?.[done]].map(hashRequest);
+    if (old === next) continue;
+    if (old !== undefined) replaced.push(old);
+    if (next === undefined || next === last || !past.includes(next)) continue;
+    const problem =
+      `it had this value before, as after a Git revert, and would erase newer data; remove spec.${name} to keep ` +
+      `the disk, or use a new ${name === 'restore' ? 'spec.restore.request' : 'value'} to ${name} it again`;
+    throw invalidObject(served, place.name, [fieldCause.forbidden(`spec.${name}`, problem)]);
+  }
+  if (replaced.length === 0) return undefined;
+  const pastRequests = [...new Set([...past, ...replaced])].slice(-mostRemembered);
+  return { object: { ...object, status: { ...asObject(object['status']), pastRequests } } };
+};
+
+function hashRequest(value: Instance['spec']['rebuild' | 'restore']): string | undefined {
+  const parts = typeof value === 'object' ? [value.snapshot, value.request] : value;
+  return parts && sha256Hex(JSON.stringify(parts)).slice(0, 10);
+}
 
 /** What a rename, a copy or an import has made knows of no last one, but people keep the manifest of what it was before. */
 function findBeginning(name: string, last: unknown, created: unknown): { what: string; sinceMs: number } {

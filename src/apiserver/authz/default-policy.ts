@@ -47,6 +47,7 @@ const viewing: readonly Partial<PolicyRule>[] = [
         'networkzones',
         'placementgroups',
         'instancesets',
+        'operations',
         'disruptionbudgets',
         'gitrepositories',
         'profiles',
@@ -75,7 +76,7 @@ const editing: readonly Partial<PolicyRule>[] = [
     resources: ['disruptionbudgets', 'gitrepositories', 'instancesets', 'instancesets/scale'],
   },
   { verbs: allVerbs, apiGroups: ['muster.dev'], resources: networkPolicies },
-  { verbs: allVerbs, apiGroups: ['muster.dev'], resources: ['replicators', 'transfers'] },
+  { verbs: allVerbs, apiGroups: ['muster.dev'], resources: ['operations', 'replicators', 'transfers'] },
   { verbs: ['get', 'update'], apiGroups: ['muster.dev'], resources: ['images/content'] },
   { verbs: ['get'], apiGroups: ['muster.dev'], resources: ['snapshots/content'] },
   {

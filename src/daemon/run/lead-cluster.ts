@@ -30,10 +30,12 @@ import type { MemberContext } from './member-context.ts';
 import { openClusters } from './open-clusters.ts';
 import { runTogether } from './run-together.ts';
 import type { Run } from './supervise.ts';
+import type { ApiServer } from '../../apiserver/api-server.ts';
 
 export interface LeadDeps {
   readonly context: MemberContext;
   readonly endpoint: ApiEndpoint;
+  readonly connectInside: ApiServer['connectInside'];
   readonly membership: Membership;
   readonly store: Store;
   readonly record: StoredRotation;
@@ -56,7 +58,10 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
   using clusters = openClusters(endpoint, term);
   const common = { clusterApi, store, peers, clock, random, logger: context.logger };
   const connectAs = (user: string): ClusterApiConnection =>
-    createClusterApi({ ...endpoint, extraHeaders: { ...leaderHeaders(term), 'Impersonate-User': user } });
+    createClusterApi({
+      ...endpoint,
+      extraHeaders: { ...leaderHeaders(term), 'Impersonate-User': user },
+    });
   try {
     const syncCrds = createCrdSync({ ...common, featureLevel: featureLevels.newest });
     const syncDefinitions = async (until: AbortSignal): Promise<void> =>
@@ -81,6 +86,12 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
           ensureJoinToken({ ...common, caPem: authority.certPem }, name, either),
         revokeJoinTokens: (name, either) => revokeJoinTokens(common, name, either),
         clusters,
+        connectAsRequester: (user) =>
+          createClusterApi({
+            ...endpoint,
+            connectInside: () => deps.connectInside(user),
+            extraHeaders: leaderHeaders(term),
+          }),
         ovnSigner,
         runHook: deps.runHook,
         authority: createAuthorityControl(record, { peers, term, clock }),

@@ -1,4 +1,3 @@
-import type { Duplex } from 'node:stream';
 import { members } from '../../api/generated/resources.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
@@ -66,9 +65,9 @@ export async function startMember(context: MemberContext): Promise<RunningMember
 
   // The API server needs clients of itself, for routes that ask on behalf of the cluster.
   const served: { apiServer?: ApiServer } = {};
-  const connectInside = (certPem: string): Duplex => {
+  const connectInside: ApiServer['connectInside'] = (sender) => {
     if (served.apiServer === undefined) throw new Error("this member's API server has not started yet");
-    return served.apiServer.connectInside(certPem);
+    return served.apiServer.connectInside(sender);
   };
   const isKnownKey = (sha256: string): boolean =>
     sha256 === identity.publicKeySha256 || peers.findByPublicKey(sha256) !== undefined;
@@ -147,6 +146,7 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
   const lead = {
     context,
     endpoint,
+    connectInside: deps.apiServer.connectInside.bind(deps.apiServer),
     membership,
     store,
     record,

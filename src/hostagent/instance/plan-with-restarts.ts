@@ -1,7 +1,7 @@
 import { wantsFrozen, wantsRunning } from '../../api/defaults.ts';
 import { isHeld, isStopStateful } from '../../api/placement/evacuation.ts';
-import { isStopForced } from '../../api/instance/force-stop.ts';
-import type { Instance } from '../../api/generated/instance.ts';
+import { isStopForced, nameRun } from '../../api/instance/force-stop.ts';
+import type { Instance, InstanceStatusOperation } from '../../api/generated/instance.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { InstanceObservation, InstanceSpec } from './driver.ts';
@@ -39,15 +39,29 @@ export function planWithRestarts(
       ? buildSpec({ stored, hostName, rootfs, parts: resolution.parts })
       : (isUp && buildMeanwhile({ stored, hostName }, resolution, observed)) || observed?.spec;
   if (spec === undefined) return { steps: [] };
+  const restart = isUp ? findRestart(stored, observed) : undefined;
   const desired: DesiredInstance = {
     spec: isUp && !mayRefuseStop(stored) ? withoutTiedMemory(spec, observed.runsWith) : spec,
     // Nothing is started whose parts are not there; what runs goes on.
-    isRunning: isWantedUp({ stored, hold }) && (isUp || resolution.kind === 'resolved'),
+    isRunning:
+      restart === undefined && isWantedUp({ stored, hold }) && (isUp || resolution.kind === 'resolved'),
     isFrozen: wantsFrozen(stored.spec),
-    stopGraceMs: isStopForced(stored) ? 0 : stopGraceOf(resolution),
+    stopGraceMs: isStopForced(stored) || restart?.force === true ? 0 : stopGraceOf(resolution),
     startNotBeforeMs: noteExit({ clock, restarts }, observed)?.notBeforeMs ?? 0,
   };
   return planInstance(desired, observed, clock.now());
+}
+
+/** The Operation that asks to end this run. The next run has another name, so it is carried out once. */
+function findRestart(
+  { status }: Instance,
+  { pid, startedAtMs }: InstanceObservation,
+): InstanceStatusOperation | undefined {
+  const run = nameRun({
+    pid,
+    startedAt: startedAtMs === undefined ? undefined : formatTimestamp(startedAtMs),
+  });
+  return status?.operation?.run === run ? status.operation : undefined;
 }
 
 export function isWantedUp({ stored, hold }: Pick<Looked, 'hold' | 'stored'>): boolean {

@@ -15,6 +15,7 @@ import { isVolumeHeld, type HeldVolumeDeps } from './is-volume-held.ts';
 import { isVolumeStillOwn } from './take-up-volume.ts';
 import type { VolumeRecord } from './volume-record.ts';
 import { listUsersEverywhere, listVolumeUsers } from './volume-users.ts';
+import { awaitsStart, isSameRestore, readDiskRequests } from '../../api/storage/disk-requests.ts';
 
 export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clusterApi' | 'events'> {
   /** The snapshots on this member. */
@@ -26,14 +27,14 @@ export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clu
 
 /** The snapshot to which a volume has yet to go back. */
 export function findVolumeRestore(
-  { spec: { restore }, status }: Pick<StorageVolume, 'spec' | 'status'>,
+  stored: Pick<StorageVolume, 'spec' | 'status'>,
   record: VolumeRecord | undefined,
 ): StorageVolumeRestore | undefined {
+  const { restore } = readDiskRequests(stored);
   if (restore === undefined || record?.isMade !== true) return undefined;
-  const isDone = [record.restored, status?.restored].some(
-    (done) => done?.snapshot === restore.snapshot && done.request === restore.request,
-  );
-  return isDone ? undefined : restore;
+  return [record.restored, stored.status?.restored].some((done) => isSameRestore(done, restore))
+    ? undefined
+    : restore;
 }
 
 /**
@@ -78,7 +79,7 @@ export async function restoreVolume(
     return { status: 'False', reason: 'InUse', message: `${doing}: waiting until ${names} is stopped` };
   }
   // From then on no start with it is planned. Those that were planned before meet the gate.
-  if (findCondition(stored.status, readyCondition)?.status !== 'False')
+  if (findCondition(stored.status, readyCondition)?.status !== 'False' || awaitsStart(stored))
     return { status: 'False', reason: 'Restoring', message: doing };
   if (!(await isVolumeStillOwn(deps, stored, signal)) || isVolumeHeld(deps, keyOf(stored)))
     return { status: 'False', reason: 'Restoring', message: `${doing}: waiting until it has moved` };

@@ -27,6 +27,7 @@ import { contentSizeOf, diskBytesOf, sizeVolume, volumeSizeOf } from './size-vol
 import { isHostError } from '../exec/host-error.ts';
 import { movesAlone } from '../../api/placement/move.ts';
 import { fetchVolume, releaseVolume, type MoveVolumeDeps } from './move-volume.ts';
+import { findErasing, reportReplacement } from '../../api/storage/disk-requests.ts';
 
 export interface VolumeAgentDeps
   extends
@@ -138,13 +139,20 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   // A restore that was taken back goes on to its end. Called ready before that, the volume would be used or handed over.
   if (disks.findReplacement(id) !== undefined) return { recheckMs: workRecheckMs };
   if (path !== undefined) {
-    const { restored } = await ensureRecord(deps, stored, record, signal);
-    await report(deps, stored, describeMade(stored), signal, {
-      path,
-      restored,
-      diskBytes: diskBytesOf(stored.spec),
-      recovery: undefined,
-    });
+    const ensured = await ensureRecord(deps, stored, record, signal);
+    await report(
+      deps,
+      stored,
+      describeMade(stored),
+      signal,
+      {
+        path,
+        restored: lastRestoreOf(stored, ensured),
+        diskBytes: diskBytesOf(stored.spec),
+        recovery: undefined,
+      },
+      record ?? ensured,
+    );
     return { recheckMs: resyncMs };
   }
   if (wasMade && stored.status?.recovery === undefined) {
@@ -192,7 +200,8 @@ async function ensureRecord(
     pool,
     isMade: true,
     sizeBytes,
-    restored: lastRestoreOf(stored, known),
+    // Until an Operation is reported as done, only this record shows that it is.
+    restored: findErasing(stored) === undefined ? lastRestoreOf(stored, known) : known?.restored,
     epoch: status?.epoch,
   };
   const isNews = !isMade || before.sizeBytes !== sizeBytes;
@@ -284,11 +293,14 @@ async function report(
   ready: ConditionText,
   signal: AbortSignal,
   made?: Pick<NonNullable<StorageVolume['status']>, 'diskBytes' | 'path' | 'recovery' | 'restored'>,
+  record?: VolumeRecord,
 ): Promise<void> {
   const { clock, events } = deps;
   const draft = structuredClone(stored);
   const status = (draft.status ??= {});
   Object.assign(status, made);
+  const waiting = ready.isStalled === true ? 'Blocked' : 'Waiting';
+  reportReplacement(stored, status, record, ready.reason === 'Restoring' ? 'Started' : waiting);
   say(draft, status, readyCondition, ready, clock.now());
   await commitDraft(deps, resource, stored, draft, signal);
   if (

@@ -7,7 +7,7 @@ const merge = { 'content-type': 'application/merge-patch+json' };
 const [monday, tuesday] = ['2024-01-01T00:00:00.000Z', '2024-01-02T00:00:00.000Z'];
 const toRestore = (request: string) => ({ snapshot: 'good', request });
 
-describe('apiserver: a wish that erases a disk, from a manifest that was saved earlier', () => {
+describe('apiserver: a request that erases a disk, from a manifest that was saved earlier', () => {
   let server: TestApiServer;
   let admin: TestClient;
   before(async () => {
@@ -55,5 +55,25 @@ describe('apiserver: a wish that erases a disk, from a manifest that was saved e
         assert.equal(code, want, text);
       });
     }
+
+    it(`refuses a former value that is no time, as after a Git revert: ${kind}, ${desired}`, async () => {
+      const name = `${desired}-reverted`;
+      const path = `/apis/${apiVersion}/namespaces/default/${kind.toLowerCase()}s/${name}`;
+      const apply = (request?: string) =>
+        admin.send(
+          'PATCH',
+          `${path}?fieldManager=git`,
+          { apiVersion, kind, metadata: { name }, spec: { ...spec, [desired]: request && build(request) } },
+          { 'content-type': 'application/apply-patch+yaml' },
+        );
+      for (const request of ['a', 'b']) {
+        await apply(request);
+        await admin.send('PATCH', `${path}/status`, { status: { [done]: build(request) } }, merge);
+      }
+      const codes = [];
+      for (const request of ['a', undefined, 'a', 'b', 'c']) codes.push((await apply(request)).code);
+      assert.deepEqual(codes, [422, 200, 422, 200, 200]);
+      assert.doesNotMatch((await admin.send('GET', path)).text, /f:pastRequests/);
+    });
   }
 });

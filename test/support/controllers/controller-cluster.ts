@@ -77,6 +77,12 @@ export async function startControllerCluster(): Promise<ControllerCluster> {
     ...options,
     ...buildSurroundings(),
     clusters: { own: options.clusterApi, linked: () => options.clusterApi },
+    connectAsRequester: (user) =>
+      createClusterApi({
+        server: api.url,
+        ...api.adminTls,
+        connectInside: () => api.server.connectInside(user),
+      }),
     informers,
     memberName: 'a',
     database: createDatabase(nodes, () => heard),

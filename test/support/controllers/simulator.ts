@@ -82,6 +82,7 @@ export async function startSimulator(
     ...options,
     ...buildSurroundings(),
     clusters: { own: options.clusterApi, linked: () => options.clusterApi },
+    connectAsRequester: () => Object.assign(api, { close: () => Promise.resolve() }),
     informers,
     database,
     memberName: leader,

@@ -56,6 +56,7 @@ function createInformers() {
     maintenanceReviews: new InformerCache<MaintenanceReview>(),
     disruptionBudgets: new InformerCache<DisruptionBudget>(),
     replicators: new InformerCache<Replicator>(),
+    operations: new InformerCache<never>(),
     transfers: new InformerCache<Transfer>(),
     profiles: new InformerCache<Profile>(),
     snapshots: new InformerCache<Snapshot>(),

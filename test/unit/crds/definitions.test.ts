@@ -34,6 +34,7 @@ describe('crds', () => {
       'NetworkForward',
       'NetworkPort',
       'NetworkZone',
+      'Operation',
       'PlacementGroup',
       'Profile',
       'Replicator',

@@ -5,6 +5,7 @@ import type { Blocked, InstanceParts } from '../spec/resolve-instance.ts';
 import type { InstanceDisks } from './instance-disks.ts';
 import { killFor, type RestoreDeps } from './restore-disk.ts';
 import { explicitSizeOf } from './root-size.ts';
+import { readDiskRequests } from '../../../api/storage/disk-requests.ts';
 
 interface RebuildDeps extends RestoreDeps {
   readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'findImage'>;
@@ -21,8 +22,11 @@ interface RebuildOrder {
 }
 
 /** Either witness is enough to say that it was done: the database may have been restored from an older backup. */
-export function isRebuildDue({ spec: { rebuild }, status }: Instance, disk: DiskRecord): boolean {
-  return rebuild !== undefined && disk.isMade && rebuild !== disk.rebuilt && rebuild !== status?.rebuilt;
+export function isRebuildDue(stored: Instance, disk: DiskRecord): boolean {
+  const { rebuild } = readDiskRequests(stored);
+  return (
+    rebuild !== undefined && disk.isMade && rebuild !== disk.rebuilt && rebuild !== stored.status?.rebuilt
+  );
 }
 
 /** Gives the instance a new root disk from its image. It runs on with the old one until the image is here. */
@@ -33,9 +37,11 @@ export async function rebuildDisk(
 ): Promise<Blocked | { readonly kind: 'preparing'; readonly progress: string }> {
   const { disks, events, wake } = deps;
   const { stored, hostName, volume, known, parts, remember } = order;
-  const { image: name = '', rebuild } = stored.spec;
+  const { image: name = '' } = stored.spec;
+  const { rebuild } = readDiskRequests(stored);
   if (parts.isProtectedFromDeletion === true) {
-    const message = 'security.protectedFromDeletion blocks the rebuild: unset it, or remove spec.rebuild';
+    const wayOut = rebuild === stored.spec.rebuild ? ', or remove spec.rebuild' : '';
+    const message = `security.protectedFromDeletion blocks the rebuild: unset it${wayOut}`;
     return { kind: 'blocked', reason: 'ProtectedFromDeletion', message };
   }
   const image = parts.imageDigest === undefined ? undefined : await disks.findImage(parts.imageDigest);

@@ -7,6 +7,7 @@ import type { InstanceDriver } from '../driver.ts';
 import type { DiskRecord } from '../instance-records.ts';
 import type { Resolution } from '../spec/resolve-instance.ts';
 import type { InstanceDisks } from './instance-disks.ts';
+import { awaitsStart, isSameRestore, readDiskRequests } from '../../../api/storage/disk-requests.ts';
 
 export interface RestoreDeps extends Pick<AgentTools, 'events'> {
   readonly disks: Pick<InstanceDisks, 'changeSnapshot'>;
@@ -18,15 +19,14 @@ export interface RestoreDeps extends Pick<AgentTools, 'events'> {
 
 /** The snapshot to which the disk has yet to go back; only what is written down here as made is ever thrown away. */
 export function findRestore(
-  { spec: { restore }, status }: Pick<Instance, 'spec' | 'status'>,
+  stored: Pick<Instance, 'spec' | 'status'>,
   disk: DiskRecord | undefined,
 ): InstanceRestore | undefined {
+  const { restore } = readDiskRequests(stored);
   if (restore === undefined || disk?.isMade !== true) return undefined;
-  const { snapshot, request } = restore;
-  const isDone = [disk.restored, status?.restored].some(
-    (done) => done?.snapshot === snapshot && done.request === request,
-  );
-  return isDone ? undefined : restore;
+  return [disk.restored, stored.status?.restored].some((done) => isSameRestore(done, restore))
+    ? undefined
+    : restore;
 }
 
 export interface RestoreOrder {
@@ -86,6 +86,7 @@ export async function killFor(
   doing: string,
   signal: AbortSignal,
 ): Promise<boolean> {
+  if (awaitsStart(stored)) return false;
   const observed = await driver.observe(hostName, signal);
   if (observed?.state === 'Running') {
     events.record(stored, 'Normal', reason, `stopped before ${doing}`);

@@ -23,7 +23,8 @@ export async function commitReport(
   signal: AbortSignal,
 ): Promise<Instance> {
   if (isUnheard(deps.informers.members.get(deps.memberName))) return stored;
-  deps.ownReports.expect(draft);
+  // A disk replacement waits until its "Started" has come back, so that report must trigger another pass.
+  if (draft.status?.operation?.phase === stored.status?.operation?.phase) deps.ownReports.expect(draft);
   const written = await commitDraft(deps, resource, stored, draft, signal);
   if (written === stored) deps.ownReports.forget(keyOf(stored));
   return written;

@@ -23,6 +23,7 @@ import {
   explainHold,
 } from './instance-status.ts';
 import { describeCarriedOut } from './describe-carried-out.ts';
+import { awaitsStart, reportReplacement } from '../../../api/storage/disk-requests.ts';
 
 export type ReportStatusDeps = CommitReportDeps & PlanDeps & UnreadyDeps & Uses<'disks' | 'events'>;
 
@@ -47,7 +48,11 @@ export async function reportStatus(
   // A clone is there sooner than it could be told that it is being made.
   if (pass.isDiskJustBegun === true) return firstProgressMs;
   // A further try does not hide why the last one failed.
-  if (pass.progress !== undefined && findCondition(stored.status, 'Prepared')?.reason === 'Failed')
+  if (
+    pass.progress !== undefined &&
+    findCondition(stored.status, 'Prepared')?.reason === 'Failed' &&
+    !awaitsStart(stored)
+  )
     return progressRecheckMs;
   const message = failure === undefined ? undefined : describeError(failure);
   const refusal = verdict?.status === 'False' ? verdict : undefined;
@@ -69,6 +74,8 @@ export async function reportStatus(
     Object.assign(status, describeCarriedOut(stored, pass.disk), { recovery: undefined });
   if (pass.disk !== undefined && (await deps.disks.isShared(pass.disk.pool)))
     status.sharedPool = pass.disk.pool;
+  const waiting = facts.prepared.isStalled === true ? 'Blocked' : 'Waiting';
+  reportReplacement(stored, status, pass.disk, pass.progress === undefined ? waiting : 'Started');
   say(draft, status, 'Prepared', facts.prepared, clock.now());
   say(draft, status, 'Running', report.running, clock.now());
   say(draft, status, 'Ready', ready, clock.now());

@@ -1,0 +1,151 @@
+// generated from crds/operation.yaml; do not edit
+import type { Condition, ObjectMeta } from '../meta.ts';
+
+/**
+ * A one-off action on an instance or volume. The cluster carries it out once, with the permissions of the user who created it, whether or not that client stays connected. Only spec.cancel and spec.ttlSecondsAfterFinished can be changed. Requires feature level 4. LXD: operations.
+ */
+export interface Operation {
+  apiVersion: string;
+  kind: string;
+  metadata: ObjectMeta;
+  spec: OperationSpec;
+  status?: OperationStatus | undefined;
+}
+/**
+ * The requested action.
+ */
+export interface OperationSpec {
+  /**
+   * Restart: shut the instance down and start it again. ForceStop: kill it, and set its spec.running to false. Restore: replace the disk with a snapshot. Rebuild: recreate the root disk from an image. Copy: create a stopped instance or a volume from it. Publish: create an Image from it. Volumes support Restore and Copy.
+   */
+  action: 'Restart' | 'ForceStop' | 'Restore' | 'Rebuild' | 'Copy' | 'Publish';
+  of: OperationOf;
+  /**
+   * For Restart: kill the instance instead of waiting for its shutdown, even if its spec is not resolved. Default false.
+   */
+  force?: boolean | undefined;
+  /**
+   * Required for Restore and Rebuild: the status.diskID of the instance or volume. The ID changes whenever the disk is replaced, so the same manifest cannot erase a disk twice.
+   */
+  diskID?: string | undefined;
+  /**
+   * The name of a Snapshot of the instance or volume, such as web.before. Required for Restore. Copy and Publish use a temporary snapshot of the current disk by default.
+   */
+  snapshot?: string | undefined;
+  /**
+   * For Rebuild: the Image to use, which becomes spec.image of the instance. The default is its current image.
+   */
+  image?: string | undefined;
+  to?: OperationTo | undefined;
+  /**
+   * Set to true to cancel the operation; deleting the object does the same. A shutdown or a disk replacement that has begun runs to its end. Default false.
+   */
+  cancel?: boolean | undefined;
+  /**
+   * The operation fails if it has not finished this long after its creation. Default 86400 (one day).
+   */
+  timeoutSeconds?: number | undefined;
+  /**
+   * The object is deleted this long after it has finished. Default 3600. An Operation that was applied rather than created has no default, because a GitOps tool would apply it again.
+   */
+  ttlSecondsAfterFinished?: number | undefined;
+  /**
+   * Internal. The value of spec.rebuild or spec.restore.request that this operation reports on. It has no timeout, and is cancelled by removing that field.
+   */
+  request?: string | undefined;
+}
+/**
+ * The instance or volume. It must exist.
+ */
+export interface OperationOf {
+  /**
+   * The kind of that object.
+   */
+  kind: 'Instance' | 'StorageVolume';
+  /**
+   * Its name, in the same namespace.
+   */
+  name: string;
+}
+/**
+ * Required for Copy and Publish: the object to create in the same namespace. It is deleted if the operation fails or is cancelled.
+ */
+export interface OperationTo {
+  /**
+   * Its name.
+   */
+  name: string;
+  /**
+   * For Copy: a JSON merge patch for the spec of the copy. An instance starts from the spec of the original without its addresses and placement, and a volume from its pool, size and content type.
+   */
+  patch?: object | undefined;
+  /**
+   * For Publish: if the Image exists, give it the new content. It keeps its old content on failure. Default false.
+   */
+  replace?: boolean | undefined;
+}
+/**
+ * What the controller reports.
+ */
+export interface OperationStatus {
+  /**
+   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
+   */
+  observedGeneration?: number | undefined;
+  /**
+   * Pending until the controller has seen it, then Running. Succeeded, Failed and Cancelled are final, and are set after temporary objects have been deleted.
+   */
+  phase?: ('Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Cancelled') | undefined;
+  /**
+   * What the running operation is doing or waiting for.
+   */
+  progress?: string | undefined;
+  /**
+   * When its outcome was decided.
+   */
+  finishedAt?: string | undefined;
+  requester?: OperationStatusRequester | undefined;
+  /**
+   * Internal. The uid of the instance or volume. A later object with the same name is left alone.
+   */
+  targetUID?: string | undefined;
+  /**
+   * True once the action has taken effect: the instance has stopped, the disk was replaced, or the copy or Image exists. The operation then waits until the result is ready.
+   */
+  applied?: boolean | undefined;
+  outcome?: OperationStatusOutcome | undefined;
+  /**
+   * As on a Job, Complete is true once it has succeeded, and Failed once it has failed or was cancelled. Ready has its progress, and is true once it has succeeded.
+   */
+  conditions?: Condition[] | undefined;
+}
+/**
+ * The user who created it, and whose permissions it uses. Set by the API server.
+ */
+export interface OperationStatusRequester {
+  /**
+   * The user name.
+   */
+  name: string;
+  /**
+   * The user's groups at that time.
+   */
+  groups: string[];
+}
+/**
+ * Internal. The final phase, recorded before the cleanup.
+ */
+export interface OperationStatusOutcome {
+  /**
+   * The phase.
+   */
+  phase: 'Succeeded' | 'Failed' | 'Cancelled';
+  /**
+   * The reason of its conditions.
+   */
+  reason: string;
+  /**
+   * The message of its conditions.
+   */
+  message: string;
+}

@@ -1,0 +1,27 @@
+import type { Instance } from './generated/instance.ts';
+import type { Operation, OperationSpec } from './generated/operation.ts';
+import { operations } from './generated/resources.ts';
+import type { StorageVolume } from './generated/storage-volume.ts';
+import { readDiskID } from './storage/disk-requests.ts';
+
+export type OperationRequest = Omit<OperationSpec, 'diskID' | 'of'>;
+
+export function referToTarget({ spec, metadata: { name } }: Instance | StorageVolume): OperationSpec['of'] {
+  return { kind: 'pool' in spec ? 'StorageVolume' : 'Instance', name };
+}
+
+/** An Operation on the object as the client has seen it, to be created with a generated name. */
+export function buildOperation(
+  target: Instance | StorageVolume,
+  request: OperationRequest,
+): Omit<Operation, 'metadata'> & { readonly metadata: { namespace: string; generateName: string } } {
+  const { name, namespace = '' } = target.metadata;
+  const { action } = request;
+  const diskID = action === 'Restore' || action === 'Rebuild' ? readDiskID(target) : undefined;
+  return {
+    apiVersion: operations.apiVersion,
+    kind: operations.kind,
+    metadata: { namespace, generateName: `${name.slice(0, 40)}-${action.toLowerCase()}-` },
+    spec: { ...request, of: referToTarget(target), diskID },
+  };
+}

@@ -1,0 +1,98 @@
+import type { Operation, OperationStatusRequester } from '../api/generated/operation.ts';
+import { operations as resource } from '../api/generated/resources.ts';
+import type { KubernetesObject } from '../api/meta.ts';
+import { controllerComponent, operationFinalizer } from '../api/names.ts';
+import { keyOf, parseKey } from '../api/resource.ts';
+import { advanceOperation, hasFinished } from '../operations/advance-operation.ts';
+import { findExpiryMs } from '../operations/find-expiry.ts';
+import { nameSnapshotFor } from '../operations/plan-snapshot.ts';
+import { isDeleting, removeFinalizer } from '../reconcilers/finalizers.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
+import { commit } from '../runtime/commit.ts';
+import type { ClusterApiConnection } from '../runtime/create-cluster-api.ts';
+import type { Informer } from '../runtime/informer.ts';
+import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
+import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
+import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import type { ControllerInformers } from './informers.ts';
+
+export interface OperationTools extends ControllerTools {
+  readonly clusterApi: ClusterApi;
+  /** Returns a client with the permissions of this user. The caller closes it. */
+  readonly connectAsRequester: (requester: OperationStatusRequester) => ClusterApiConnection;
+}
+
+/** Watches wake a running operation. This is for its timeout, and for what is not watched. */
+const recheckMs = 2_000;
+const longestTimerMs = 3_600_000;
+
+/** Runs each Operation through the steps in `src/operations`, and deletes it when it expires. */
+export function createOperationController(informers: ControllerInformers, tools: OperationTools): Controller {
+  const { clock, random, logger } = tools;
+  const { operations } = informers;
+  const queue = createWorkQueue({
+    ...{ name: resource.plural, workers: 8, deadlineMs: 60_000, clock, random, logger },
+    handle: (key, signal) => reconcile(tools, key, signal),
+  });
+  const onChangeOf = <T extends KubernetesObject>(informer: Informer<T>): KeyStream =>
+    relatedKeys(informer, ({ key }) => {
+      const { namespace, name } = parseKey(key);
+      const isConcerned = (one: Operation): boolean =>
+        !hasFinished(one) &&
+        one.metadata.namespace === namespace &&
+        [one.spec.of.name, one.spec.to?.name, nameSnapshotFor(one)].includes(name);
+      return operations.list().filter(isConcerned).map(keyOf);
+    });
+  const { images, instances, snapshots, storageVolumes } = informers;
+  const keys = mergeKeys(
+    ownKeys(operations),
+    onChangeOf(instances),
+    onChangeOf(storageVolumes),
+    onChangeOf(snapshots),
+    onChangeOf(images),
+  );
+  return createQueueController(resource.plural, queue, keys);
+}
+
+async function reconcile(
+  tools: OperationTools,
+  key: string,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { clusterApi, clock, events } = tools;
+  // Not from the cache: a step that is over must not be repeated.
+  const stored = await clusterApi.get(resource, parseKey(key), signal);
+  if (stored === undefined) return undefined;
+  if (hasFinished(stored)) return expire(tools, stored, signal);
+  const requester = tools.connectAsRequester(
+    stored.status?.requester ?? { name: 'system:anonymous', groups: [] },
+  );
+  const status = await advanceOperation({ own: clusterApi, requester }, stored, clock.now(), signal).finally(
+    () => requester.close(),
+  );
+  const written = await commit(
+    clusterApi,
+    { resource, stored, draft: { ...stored, status }, fieldManager: controllerComponent },
+    signal,
+  );
+  if (status.phase === 'Failed') events.record(written, 'Warning', 'Failed', status.outcome?.message ?? '');
+  return { recheckMs };
+}
+
+async function expire(
+  { clusterApi, clock }: OperationTools,
+  stored: Operation,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { metadata } = stored;
+  if (isDeleting(metadata)) {
+    const draft = structuredClone(stored);
+    removeFinalizer(draft.metadata, operationFinalizer);
+    await commit(clusterApi, { resource, stored, draft, fieldManager: controllerComponent }, signal);
+    return undefined;
+  }
+  const leftMs = findExpiryMs(stored) - clock.now();
+  if (leftMs > 0) return { recheckMs: Math.min(leftMs, longestTimerMs) };
+  await clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal);
+  return undefined;
+}

@@ -1,0 +1,39 @@
+import { isApiError } from '../api/api-error.ts';
+import { operations } from '../api/generated/resources.ts';
+import { keyOf } from '../api/resource.ts';
+import { listSpecOperations } from '../operations/spec-requests.ts';
+import type { Target } from '../operations/step.ts';
+import type { Informer } from '../runtime/informer.ts';
+import { mergeKeys, ownKeys, type KeyStream } from '../runtime/key-stream.ts';
+import { createWorkQueue } from '../runtime/work-queue.ts';
+import { createQueueController, type Controller } from './controller.ts';
+import type { ControllerInformers } from './informers.ts';
+import type { OperationTools } from './operation.ts';
+
+const name = 'spec-requests';
+
+/** Creates an Operation for each pending `spec.restore` and `spec.rebuild`. */
+export function createSpecRequestController(
+  informers: ControllerInformers,
+  { clusterApi, clock, random, logger }: OperationTools,
+): Controller {
+  const { instances, storageVolumes } = informers;
+  const queue = createWorkQueue({
+    ...{ name, workers: 2, deadlineMs: 60_000, clock, random, logger },
+    async handle(key, signal) {
+      const wanted = [instances.get(key), storageVolumes.get(key)].flatMap((target) =>
+        target === undefined ? [] : listSpecOperations(target),
+      );
+      for (const operation of wanted.filter((one) => informers.operations.get(keyOf(one)) === undefined)) {
+        await clusterApi.create(operations, operation, signal).catch((error: unknown) => {
+          // Below feature level 4, or beyond a quota, the member still carries the request out. Invalid: it has done so already.
+          if (!isApiError(error, 'AlreadyExists', 'Forbidden', 'Invalid')) throw error;
+        });
+      }
+      return undefined;
+    },
+  });
+  const withRequests = <T extends Target>(informer: Informer<T>): KeyStream =>
+    ownKeys(informer, ({ after }) => after !== undefined && listSpecOperations(after).length > 0);
+  return createQueueController(name, queue, mergeKeys(withRequests(instances), withRequests(storageVolumes)));
+}

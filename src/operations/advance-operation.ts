@@ -1,0 +1,156 @@
+import { isApiError } from '../api/api-error.ts';
+import { formatTimestamp } from '../api/formats/timestamp.ts';
+import type { Operation, OperationStatus, OperationStatusOutcome } from '../api/generated/operation.ts';
+import { images, snapshots } from '../api/generated/resources.ts';
+import type { KubernetesObject } from '../api/meta.ts';
+import { readyCondition, reportCondition } from '../api/report-condition.ts';
+import type { Resource } from '../api/resource.ts';
+import { snapshotSources } from '../api/storage/snapshot-source.ts';
+import { briefLine } from '../base/plain-line.ts';
+import type { ClusterReader, ClusterWriter } from '../runtime/cluster-api.ts';
+import { planOperation } from './plan-operation.ts';
+import { nameSnapshotFor } from './plan-snapshot.ts';
+import { fail, type Facts, type Step, type Target, type Write } from './step.ts';
+
+export interface OperationClients {
+  /** Reads, hands requests to members, and cleans up. */
+  readonly own: ClusterReader & ClusterWriter;
+  /** Makes all other writes, so that RBAC, restrictions and quotas apply as they do to the requester. */
+  readonly requester: ClusterWriter;
+}
+
+const resources = { ...snapshotSources, Image: images, Snapshot: snapshots } as Readonly<
+  Record<string, Resource<KubernetesObject>>
+>;
+const longestMessage = 2_000;
+/** After this many, a conflict is left to the caller's backoff. */
+const mostWrites = 20;
+
+/**
+ * Takes the writes that are due, and returns the operation's next status. The caller stores that before it calls again. Each
+ * write can be recognized afterwards, so a call may be repeated after a crash.
+ */
+export async function advanceOperation(
+  clients: OperationClients,
+  operation: Operation,
+  nowMs: number,
+  signal: AbortSignal,
+): Promise<OperationStatus> {
+  const writer = operation.status?.outcome === undefined ? clients.requester : clients.own;
+  for (let writes = 1; ; writes += 1) {
+    const step = planOperation(await readFacts(clients.own, operation, nowMs, signal));
+    if (step === undefined || !('object' in step)) return report(operation, step, nowMs);
+    try {
+      await write(step.kind === 'handOver' ? clients.own : writer, step, signal);
+    } catch (error) {
+      if (isApiError(error, 'Conflict', 'AlreadyExists') && writes < mostWrites) continue;
+      if (operation.status?.outcome !== undefined) throw error;
+      if (!isApiError(error, 'Forbidden', 'Invalid', 'BadRequest', 'RequestEntityTooLarge')) throw error;
+      return report(operation, fail(error.status.reason ?? 'Refused', error.message), nowMs);
+    }
+  }
+}
+
+export function hasFinished({ status }: Operation): boolean {
+  return status?.outcome !== undefined && status.phase === status.outcome.phase;
+}
+
+/** Not from a cache: a stale object would repeat a step. */
+async function readFacts(
+  api: ClusterReader,
+  operation: Operation,
+  nowMs: number,
+  signal: AbortSignal,
+): Promise<Facts<Target | undefined>> {
+  const {
+    metadata: { namespace = '' },
+    spec: { action, of, to },
+    status,
+  } = operation;
+  const get = async <T extends KubernetesObject>(
+    resource: Resource<T>,
+    name: string | undefined,
+  ): Promise<T | undefined> =>
+    name === undefined ? undefined : api.get(resource, { namespace, name }, signal);
+  const [found, snapshot, result] = await Promise.all([
+    get<Target>(snapshotSources[of.kind], of.name),
+    get(snapshots, nameSnapshotFor(operation)),
+    get<NonNullable<Facts['result']>>(action === 'Publish' ? images : snapshotSources[of.kind], to?.name),
+  ]);
+  const isThere =
+    found?.metadata.uid === status?.targetUID && found?.metadata.deletionTimestamp === undefined;
+  return { operation, target: isThere ? found : undefined, snapshot, result, nowMs };
+}
+
+/** A change is conditional on the version that was planned with. */
+async function write(api: ClusterWriter, step: Write, signal: AbortSignal): Promise<unknown> {
+  const resourceOf = ({ kind }: KubernetesObject): Resource<KubernetesObject> => resources[kind] ?? snapshots;
+  const { object } = step;
+  const { uid = '', resourceVersion } = object.metadata;
+  switch (step.kind) {
+    case 'create':
+      if (step.dryRunFirst !== undefined)
+        await api.create(resourceOf(step.dryRunFirst), step.dryRunFirst, signal, { isDryRun: true });
+      return api.create(resourceOf(object), object, signal);
+    case 'delete':
+      return api.delete(resourceOf(object), object.metadata, { uid }, signal);
+    case 'patch': {
+      const metadata = { ...(step.patch as Partial<KubernetesObject>).metadata, resourceVersion }; // a merge patch of an object
+      return api.mergePatch(resourceOf(object), object.metadata, { ...step.patch, metadata }, {}, signal);
+    }
+    case 'handOver': {
+      const patch = { metadata: { resourceVersion }, status: { operation: step.request ?? null } };
+      return api.mergePatch(resourceOf(object), object.metadata, patch, { subresource: 'status' }, signal);
+    }
+  }
+}
+
+function report(
+  { metadata, status: before }: Operation,
+  step: Exclude<Step, Write> | undefined,
+  nowMs: number,
+): OperationStatus {
+  const status: OperationStatus = { ...structuredClone(before), phase: 'Running' };
+  switch (step?.kind) {
+    case 'applied':
+      return { ...status, applied: true };
+    case 'resume':
+      return { ...status, outcome: undefined, finishedAt: undefined };
+    case 'end': {
+      const { phase, reason, message } = step;
+      return {
+        ...status,
+        outcome: { phase, reason, message: briefLine(message, longestMessage) },
+        finishedAt: formatTimestamp(nowMs),
+      };
+    }
+    case 'wait': {
+      const message = briefLine(step.message, longestMessage);
+      reportCondition(
+        metadata,
+        status,
+        readyCondition,
+        { status: 'False', reason: step.reason ?? 'Running', message },
+        nowMs,
+      );
+      return { ...status, progress: message };
+    }
+    case undefined:
+      return status.outcome === undefined ? status : reportEnd(metadata, status, status.outcome, nowMs);
+  }
+}
+
+function reportEnd(
+  metadata: Operation['metadata'],
+  status: OperationStatus,
+  { phase, ...text }: OperationStatusOutcome,
+  nowMs: number,
+): OperationStatus {
+  const isSuccess = phase === 'Succeeded';
+  reportCondition(metadata, status, readyCondition, { ...text, status: isSuccess ? 'True' : 'False' }, nowMs);
+  status.conditions = status.conditions?.filter(({ type }) => type === readyCondition);
+  // The failure is final, so clients such as Flux need not wait out the usual patience.
+  for (const type of isSuccess ? ['Complete'] : ['Failed', 'Stalled'])
+    reportCondition(metadata, status, type, { ...text, status: 'True' }, nowMs);
+  return { ...status, phase, progress: undefined };
+}

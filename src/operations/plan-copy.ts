@@ -1,0 +1,111 @@
+import { findCondition, isTrue } from '../api/conditions.ts';
+import { formatTimestamp } from '../api/formats/timestamp.ts';
+import type { Image } from '../api/generated/image.ts';
+import type { Instance } from '../api/generated/instance.ts';
+import type { OperationTo } from '../api/generated/operation.ts';
+import { images, snapshots } from '../api/generated/resources.ts';
+import { classifyProgress, findUnplaced } from '../api/instance/instance-progress.ts';
+import { withoutIdentity } from '../api/instance/without-history.ts';
+import type { KubernetesObject } from '../api/meta.ts';
+import { patienceMs } from '../api/report-condition.ts';
+import { asObject } from '../base/json-object.ts';
+import { applyMergePatch } from '../base/merge-patch.ts';
+import { mergeDiff } from '../runtime/commit.ts';
+import { nameSnapshotFor, planSnapshotWait } from './plan-snapshot.ts';
+import { fail, follow, hasDisk, isInstance, succeed, type Facts, type Step, type Target } from './step.ts';
+
+/** On the object that an Operation has created: the uid of that Operation. */
+const createdByAnnotation = 'muster.dev/created-by-operation';
+/** Longer than any operation. The snapshot is normally deleted when the operation ends. */
+const snapshotLifeMs = 8 * 86_400_000;
+
+/** Copy and Publish: takes a snapshot, creates the result from it, and waits until that is ready. */
+export function planCopy(facts: Facts): Step {
+  const { operation, target, snapshot, result, nowMs } = facts;
+  const { of, to } = operation.spec;
+  if (
+    result !== undefined &&
+    (isCreatedBy(facts) || (isImage(result) && result.spec.refresh === operation.metadata.uid))
+  )
+    return operation.status?.applied === true ? followResult(facts, result) : { kind: 'applied' };
+  if (operation.status?.applied === true) return fail('Deleted', `${to?.name ?? ''} was deleted or replaced`);
+  if (result !== undefined && to?.replace !== true)
+    return fail('AlreadyExists', `${result.kind} "${result.metadata.name}" already exists`);
+  const object = buildResult(facts);
+  if (snapshot === undefined && operation.spec.snapshot === undefined) {
+    // The snapshot would capture some later moment.
+    if (isInstance(target) ? !hasDisk(target) : target.status?.member === undefined)
+      return fail('NoDisk', 'it has no disk yet');
+    const metadata = { name: nameSnapshotFor(operation) ?? '', namespace: target.metadata.namespace ?? '' };
+    const spec = { of, expiresAt: formatTimestamp(nowMs + snapshotLifeMs) };
+    const created = { apiVersion: snapshots.apiVersion, kind: snapshots.kind, metadata, spec };
+    return { kind: 'create', object: created, ...(result === undefined && { dryRunFirst: object }) };
+  }
+  if (result === undefined) return planSnapshotWait(facts) ?? { kind: 'create', object };
+  const spec = mergeDiff(result.spec, {
+    ...object.spec,
+    refresh: operation.metadata.uid,
+    description: result.spec.description,
+  });
+  return planSnapshotWait(facts) ?? { kind: 'patch', object: result, patch: { spec } };
+}
+
+export function isCreatedBy({ operation, result }: Facts<Target | undefined>): boolean {
+  return (
+    result !== undefined && result.metadata.annotations?.[createdByAnnotation] === operation.metadata.uid
+  );
+}
+
+/** Returns the `spec.to` that gives the copy this spec. */
+export function buildCopyTarget(target: Target, name: string, spec: object): OperationTo {
+  return { name, patch: asObject(mergeDiff(buildCopySpec(target), spec)) };
+}
+
+/** The spec of a copy, before `spec.to.patch`. */
+function buildCopySpec({ spec }: Target): object {
+  if ('pool' in spec) return { pool: spec.pool, size: spec.size, contentType: spec.contentType };
+  return { ...withoutIdentity(spec), placement: undefined, running: false };
+}
+
+function buildResult({ operation, target }: Facts): KubernetesObject & { readonly spec: object } {
+  const {
+    metadata: { uid = '', namespace = '' },
+    spec: { action, to },
+  } = operation;
+  const metadata = { name: to?.name ?? '', namespace, annotations: { [createdByAnnotation]: uid } };
+  const snapshot = nameSnapshotFor(operation);
+  const { apiVersion, kind } = target;
+  if (action === 'Publish')
+    return {
+      apiVersion,
+      kind: images.kind,
+      metadata,
+      spec: { source: { snapshot }, type: (target as Instance).spec.type },
+    }; // admission allows no volume
+  const spec = asObject(applyMergePatch(buildCopySpec(target), to?.patch ?? {}));
+  return { apiVersion, kind, metadata, spec: { ...spec, from: { kind: 'Snapshot', name: snapshot } } };
+}
+
+function isImage(object: KubernetesObject): object is Image {
+  return object.kind === images.kind;
+}
+
+function followResult(facts: Facts, result: Image | Target): Step {
+  if (isImage(result)) return followImage(facts, result);
+  // A stopped copy does not wait for a member with free capacity.
+  const isOld = facts.nowMs - Date.parse(result.metadata.creationTimestamp ?? '') > patienceMs;
+  const unplaced = isInstance(result) && isOld ? findUnplaced(result) : undefined;
+  return unplaced === undefined ? follow(classifyProgress(result)) : fail('Unplaced', unplaced);
+}
+
+function followImage(facts: Facts, { metadata: { name }, status }: Image): Step {
+  const isNew = isCreatedBy(facts);
+  const { status: state, message = '' } = findCondition(status, isNew ? 'Ready' : 'UpToDate') ?? {};
+  const hasResult = isNew
+    ? state === 'True' || isTrue(status, 'Stalled')
+    : status?.refreshed === facts.operation.metadata.uid;
+  if (!hasResult) return { kind: 'wait', message: `image ${name}: ${message || 'being created'}` };
+  return state === 'True'
+    ? succeed()
+    : fail('Stalled', isNew ? message : `image "${name}" keeps its old content: ${message}`);
+}

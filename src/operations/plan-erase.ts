@@ -1,0 +1,89 @@
+import { findCondition, isTrue } from '../api/conditions.ts';
+import type { InstanceStatusOperation } from '../api/generated/instance.ts';
+import { classifyProgress } from '../api/instance/instance-progress.ts';
+import { findDueRequests, readDiskID, type DiskOwner } from '../api/storage/disk-requests.ts';
+import { planSnapshotWait } from './plan-snapshot.ts';
+import {
+  fail,
+  findHandedOver,
+  follow,
+  handOver,
+  hasDisk,
+  readImage,
+  waitForMember,
+  type Facts,
+  type Step,
+  type Target,
+} from './step.ts';
+
+/** Restore and Rebuild. */
+export function planErase(facts: Facts): Step {
+  const {
+    operation: { spec, status },
+    target,
+  } = facts;
+  if (status?.applied === true) return follow(classifyProgress(target), 'the disk was replaced, but: ');
+  if (spec.request !== undefined) return followSpecRequest(facts);
+  const request = findHandedOver(facts);
+  if (request?.phase === 'Done') return { kind: 'applied' };
+  if (spec.diskID !== readDiskID(target)) return fail('DiskChanged', 'another request has replaced the disk');
+  const [due] = hasDisk(target) ? Object.keys(findDueRequests(target)) : [];
+  if (due !== undefined)
+    return fail('RequestPending', `spec.${due} is pending; wait for it, or remove that field`);
+  if (request !== undefined) return followMember(target, request);
+  return spec.action === 'Rebuild'
+    ? beginRebuild(facts)
+    : (planSnapshotWait(facts) ??
+        handOver(facts, { action: 'Restore', diskID: spec.diskID, snapshot: spec.snapshot }));
+}
+
+function beginRebuild(facts: Facts): Step {
+  const {
+    operation: { spec },
+    target,
+  } = facts;
+  const formerImage = readImage(target);
+  const image = spec.image ?? formerImage;
+  if (image === undefined)
+    return fail('NoImage', 'it was created without an image; set spec.image of the Operation');
+  if (hasDisk(target)) return handOver(facts, { action: 'Rebuild', diskID: spec.diskID, image, formerImage });
+  // There is nothing to erase: its first disk is created from that image.
+  return image === formerImage
+    ? { kind: 'applied' }
+    : { kind: 'patch', object: target, patch: { spec: { image } } };
+}
+
+function followMember(target: Target, { image, phase }: InstanceStatusOperation): Step {
+  if (image !== undefined && image !== readImage(target))
+    return { kind: 'patch', object: target, patch: { spec: { image } } };
+  const { message = '' } =
+    findCondition(target.status, target.kind === 'Instance' ? 'Prepared' : 'Ready') ?? {};
+  if (phase === 'Blocked') return fail('Blocked', message);
+  const progress = classifyProgress(target);
+  // Until the member has seen the request, a stall may be one that the request fixes.
+  if (phase !== undefined && isTrue(target.status, 'Stalled') && progress.kind === 'waiting')
+    return follow(progress);
+  return waitForMember(target, progress);
+}
+
+/** The member acts on the field itself, as it must below feature level 4. The request stays until the user removes it. */
+function followSpecRequest({ operation: { spec }, target }: Facts): Step {
+  const { rebuild, restore } = findDueRequests(target);
+  const { rebuilt, restored }: NonNullable<DiskOwner['status']> = target.status ?? {};
+  const matches = (text: string | undefined, snapshot: typeof restore): boolean =>
+    spec.action === 'Rebuild'
+      ? text === spec.request
+      : snapshot?.snapshot === spec.snapshot && (snapshot?.request ?? '') === spec.request;
+  if (matches(rebuilt, restored)) return { kind: 'applied' };
+  if (!matches(rebuild, restore))
+    return {
+      kind: 'end',
+      phase: 'Cancelled',
+      reason: 'Cancelled',
+      message: `spec.${spec.action.toLowerCase()} was changed or removed`,
+    };
+  const progress = classifyProgress(target);
+  return progress.kind === 'waiting' && progress.isStalled
+    ? { kind: 'wait', reason: 'Blocked', message: progress.message }
+    : waitForMember(target, progress);
+}

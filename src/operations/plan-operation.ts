@@ -1,0 +1,114 @@
+import { findCondition } from '../api/conditions.ts';
+import type { Instance } from '../api/generated/instance.ts';
+import type { Operation } from '../api/generated/operation.ts';
+import { nameSource } from '../api/storage/snapshot-source.ts';
+import { isCreatedBy, planCopy } from './plan-copy.ts';
+import { planErase } from './plan-erase.ts';
+import { planForceStop, planRestart } from './plan-power.ts';
+import {
+  fail,
+  findHandedOver,
+  isInstance,
+  readImage,
+  succeed,
+  type Facts,
+  type Step,
+  type Target,
+} from './step.ts';
+
+type AnyFacts = Facts<Target | undefined>;
+
+const defaultTimeoutSeconds = 86_400;
+/** A cleanup that is refused, or waits for an offline member, must not keep the operation running. */
+const cleanupMs = 60_000;
+
+/** Returns the next step, or undefined when the operation has ended and nothing is left to clean up. */
+export function planOperation(facts: AnyFacts): Step | undefined {
+  const { operation, target, nowMs } = facts;
+  const { spec, status } = operation;
+  if (status?.outcome !== undefined) return planCleanup(facts);
+  if (target === undefined) return fail('Deleted', `${nameSource(spec.of)} was deleted`);
+  // The member's part is over, so the next operation need not wait until the instance is ready.
+  if (status?.applied === true && findHandedOver(facts) !== undefined)
+    return { kind: 'handOver', object: target, request: undefined };
+  const step = planAction({ ...facts, target });
+  if (step.kind === 'applied' || step.kind === 'end') return step;
+  if ((spec.cancel === true || operation.metadata.deletionTimestamp !== undefined) && !hasBegun(facts)) {
+    const isTooLate = status?.applied === true && spec.to === undefined;
+    return isTooLate
+      ? succeed('it took effect before it was cancelled')
+      : { kind: 'end', phase: 'Cancelled', reason: 'Cancelled', message: 'it was cancelled' };
+  }
+  if (nowMs < findDeadlineMs(operation)) return step;
+  return fail('TimedOut', `timed out${step.kind === 'wait' ? `: ${step.message}` : ''}`);
+}
+
+function findDeadlineMs({ metadata, spec }: Operation): number {
+  if (spec.request !== undefined) return Infinity;
+  return (
+    Date.parse(metadata.creationTimestamp ?? '') + (spec.timeoutSeconds ?? defaultTimeoutSeconds) * 1_000
+  );
+}
+
+function planAction(facts: Facts): Step {
+  const ofInstance = facts as Facts<Instance>; // admission allows no volume for these actions
+  switch (facts.operation.spec.action) {
+    case 'Restart':
+      return planRestart(ofInstance);
+    case 'ForceStop':
+      return planForceStop(ofInstance);
+    case 'Restore':
+    case 'Rebuild':
+      return planErase(facts);
+    case 'Copy':
+    case 'Publish':
+      return planCopy(facts);
+  }
+}
+
+/** Whether the member is at a step that it cannot take back. One that keeps failing may be given up. */
+function hasBegun(facts: AnyFacts): boolean {
+  const { action, phase } = findHandedOver(facts) ?? {};
+  const reasonOf = (type: string): string | undefined => findCondition(facts.target?.status, type)?.reason;
+  if (action === 'Restart') return reasonOf('Running') === 'Stopping';
+  return phase === 'Done' || (phase === 'Started' && reasonOf('Ready') !== 'Failed');
+}
+
+function planCleanup(facts: AnyFacts): Step | undefined {
+  const {
+    operation: { spec, status },
+    target,
+    snapshot,
+    nowMs,
+  } = facts;
+  const isLate = nowMs - Date.parse(status?.finishedAt ?? '') > cleanupMs;
+  const request = findHandedOver(facts);
+  if (target !== undefined && request !== undefined) {
+    if (status?.outcome?.phase === 'Cancelled' && hasBegun(facts)) return { kind: 'resume' };
+    const image = readImage(target);
+    const { formerImage = image, phase } = request;
+    if (formerImage !== image && phase !== 'Done' && !isLate)
+      return { kind: 'patch', object: target, patch: { spec: { image: formerImage } } };
+    return { kind: 'handOver', object: target, request: undefined };
+  }
+  if (isLate) return undefined;
+  if (
+    spec.snapshot === undefined &&
+    snapshot !== undefined &&
+    snapshot.metadata.deletionTimestamp === undefined
+  )
+    return { kind: 'delete', object: snapshot };
+  return status?.outcome?.phase === 'Succeeded' ? undefined : planRemoval(facts);
+}
+
+/** Waits until the incomplete result is gone, so that a retry can use its name. */
+function planRemoval(facts: AnyFacts): Step | undefined {
+  const { result: object } = facts;
+  if (object === undefined || !isCreatedBy(facts)) return undefined;
+  if (object.metadata.deletionTimestamp !== undefined)
+    return { kind: 'wait', message: `deleting ${object.metadata.name}` };
+  // A copy inherits the protection of its original or of a profile.
+  if (isInstance(object) && object.spec.security?.protectedFromDeletion !== false)
+    return { kind: 'patch', object, patch: { spec: { security: { protectedFromDeletion: false } } } };
+  return { kind: 'delete', object };
+}

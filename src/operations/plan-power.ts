@@ -1,0 +1,39 @@
+import { wantsRunning } from '../api/defaults.ts';
+import type { Instance } from '../api/generated/instance.ts';
+import { isStopForced, nameRun } from '../api/instance/force-stop.ts';
+import { classifyProgress, evaluateRunning, findUnresolved } from '../api/instance/instance-progress.ts';
+import { buildRunPatch } from '../api/instance/run-patch.ts';
+import { fail, findHandedOver, follow, handOver, waitForMember, type Facts, type Step } from './step.ts';
+
+/** The member ends the named run, and then starts the instance as usual: its spec says that it runs throughout. */
+export function planRestart(facts: Facts<Instance>): Step {
+  const { operation, target } = facts;
+  const { force = false } = operation.spec;
+  if (!wantsRunning(target.spec)) return fail('NotRunning', 'its spec.running is false');
+  if (operation.status?.applied === true) return follow(evaluateRunning(target, true));
+  const run = nameRun(target.status);
+  const request = findHandedOver(facts);
+  if (request !== undefined) {
+    const hasEnded = request.run !== run || target.status?.pid === undefined;
+    return hasEnded ? { kind: 'applied' } : waitForMember(target, classifyProgress(target));
+  }
+  const problem = force ? undefined : findUnresolved(target);
+  if (problem !== undefined)
+    return fail('Unresolved', `it was not restarted, because it might not start again: ${problem}`);
+  // With either setting, the instance would not boot again.
+  if (target.spec.frozen === true || target.spec.statefulStop === true)
+    return { kind: 'patch', object: target, patch: { spec: { frozen: null, statefulStop: null } } };
+  return handOver(facts, { action: 'Restart', run, force });
+}
+
+export function planForceStop({ operation, target }: Facts<Instance>): Step {
+  if (operation.status?.applied === true)
+    return wantsRunning(target.spec)
+      ? fail('Started', 'it was started again')
+      : follow(evaluateRunning(target, false));
+  const isRequested =
+    !wantsRunning(target.spec) && (target.status?.pid === undefined || isStopForced(target));
+  return isRequested
+    ? { kind: 'applied' }
+    : { kind: 'patch', object: target, patch: buildRunPatch(target, false, { force: true }) };
+}

@@ -1,0 +1,101 @@
+import type { Image } from '../api/generated/image.ts';
+import type { Instance, InstanceStatusOperation } from '../api/generated/instance.ts';
+import type { Operation, OperationStatusOutcome } from '../api/generated/operation.ts';
+import type { Snapshot } from '../api/generated/snapshot.ts';
+import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import type { Progress } from '../api/instance/instance-progress.ts';
+import type { KubernetesObject } from '../api/meta.ts';
+
+export type Target = Instance | StorageVolume;
+
+/** The objects that decide an operation's next step, as just read. */
+export interface Facts<T extends Target | undefined = Target> {
+  readonly operation: Operation;
+  readonly target: T;
+  /** The snapshot that the operation names, or its temporary one. */
+  readonly snapshot: Snapshot | undefined;
+  /** The object that has the name in `spec.to`. The operation may not have created it. */
+  readonly result: Image | Target | undefined;
+  readonly nowMs: number;
+}
+
+/** A write has the requester's permissions, except for `handOver` and during the cleanup. */
+export type Write =
+  | { readonly kind: 'create'; readonly object: KubernetesObject; readonly dryRunFirst?: KubernetesObject }
+  | { readonly kind: 'patch'; readonly object: KubernetesObject; readonly patch: object }
+  | { readonly kind: 'delete'; readonly object: KubernetesObject }
+  /** Sets or clears `status.operation` of the target. */
+  | {
+      readonly kind: 'handOver';
+      readonly object: Target;
+      readonly request: InstanceStatusOperation | undefined;
+    };
+
+export type Step =
+  | Write
+  | { readonly kind: 'wait'; readonly message: string; readonly reason?: 'Blocked' | 'MemberOffline' }
+  /** Records `status.applied`, so that the action is never repeated. */
+  | { readonly kind: 'applied' }
+  /** Discards the outcome: the member began the work before the cancellation reached it. */
+  | { readonly kind: 'resume' }
+  | End;
+
+type End = { readonly kind: 'end' } & OperationStatusOutcome;
+
+export function isInstance(object: KubernetesObject): object is Instance {
+  return object.kind === 'Instance';
+}
+
+export function hasDisk(target: Target): boolean {
+  return (isInstance(target) ? target.status?.imageDigest : target.status?.path) !== undefined;
+}
+
+export function readImage(target: Target): string | undefined {
+  return isInstance(target) ? target.spec.image : undefined;
+}
+
+export function succeed(message = ''): Step {
+  return { kind: 'end', phase: 'Succeeded', reason: 'Succeeded', message };
+}
+
+export function fail(reason: string, message: string): End {
+  return { kind: 'end', phase: 'Failed', reason, message };
+}
+
+/** Follows an object until it is ready. `prefix` tells the user what has already happened if it stalls. */
+export function follow(progress: Progress, prefix = ''): Step {
+  if (progress.kind === 'done') return succeed(progress.lacks);
+  const { isMemberOffline, isStalled, message } = progress;
+  if (isMemberOffline) return { kind: 'wait', reason: 'MemberOffline', message };
+  return isStalled ? fail('Stalled', prefix + message) : { kind: 'wait', message };
+}
+
+/** The request that this operation has handed to the member, if any. */
+export function findHandedOver({
+  operation,
+  target,
+}: Facts<Target | undefined>): InstanceStatusOperation | undefined {
+  const request = target?.status?.operation;
+  return request?.uid === operation.metadata.uid ? request : undefined;
+}
+
+/** A member carries out one request per instance or volume at a time. */
+export function handOver(
+  { operation: { metadata }, target }: Facts,
+  request: Omit<InstanceStatusOperation, 'name' | 'uid'>,
+): Step {
+  const other = target.status?.operation;
+  if (other !== undefined) return { kind: 'wait', message: `waiting for operation ${other.name}` };
+  return {
+    kind: 'handOver',
+    object: target,
+    request: { ...request, name: metadata.name, uid: metadata.uid ?? '' },
+  };
+}
+
+export function waitForMember(target: Target, progress: Progress): Step {
+  const step = follow(progress);
+  return step.kind === 'wait'
+    ? step
+    : { kind: 'wait', message: `waiting for member ${target.status?.member ?? ''}` };
+}

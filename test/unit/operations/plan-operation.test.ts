@@ -1,0 +1,168 @@
+import assert from 'node:assert/strict';
+import type { Instance, InstanceStatusOperation } from '../../../src/api/generated/instance.ts';
+import type { Operation } from '../../../src/api/generated/operation.ts';
+import { findExpiryMs } from '../../../src/operations/find-expiry.ts';
+import { planOperation } from '../../../src/operations/plan-operation.ts';
+import { buildCondition, buildInstance } from '../../support/build-objects.ts';
+
+const createdAt = '2030-01-01T00:00:00Z';
+const nowMs = Date.parse(createdAt) + 5_000;
+const rebuild = { action: 'Rebuild', diskID: 'd-0' } as const;
+const cancelled = { phase: 'Cancelled', reason: 'Cancelled', message: '' } as const;
+
+function buildOperation(spec: Partial<Operation['spec']>, status: Operation['status'] = {}): Operation {
+  const metadata = { name: 'op', uid: 'own', creationTimestamp: createdAt };
+  return {
+    apiVersion: '',
+    kind: 'Operation',
+    metadata,
+    spec: { action: 'Restart', of: { kind: 'Instance', name: 'web' }, ...spec },
+    status,
+  };
+}
+
+function build(
+  request?: Partial<InstanceStatusOperation>,
+  { spec, status }: Partial<Instance> = {},
+): Instance {
+  const operation = request && { name: 'op', uid: 'own', action: 'Restart' as const, ...request };
+  return buildInstance('web', {
+    spec: { image: 'a', ...spec },
+    status: {
+      member: 'n1',
+      pid: 7,
+      startedAt: createdAt,
+      imageDigest: 'sha256:1',
+      diskID: 'd-0',
+      operation,
+      ...status,
+    },
+  });
+}
+
+describe('operations/plan-operation', () => {
+  const run = `7@${createdAt}`;
+  const stopping = { status: { conditions: [buildCondition('Running', { reason: 'Stopping' })] } };
+  const failing = {
+    status: { conditions: [buildCondition('Ready', { status: 'False', reason: 'Failed' })] },
+  };
+  const ending = { outcome: cancelled, finishedAt: createdAt };
+  const cases = [
+    ['hands a restart to the member', buildOperation({}), build(), 'handOver Restart'],
+    ['waits for another operation', buildOperation({}), build({ uid: 'other' }), 'wait'],
+    ['waits while the run lasts', buildOperation({}), build({ run }), 'wait'],
+    ['records that the run has ended', buildOperation({}), build({ run: '6@' }), 'applied'],
+    [
+      'frees the instance before it is ready',
+      buildOperation({}, { applied: true }),
+      build({ run: '6@' }),
+      'handOver',
+    ],
+    ['does not restart twice', buildOperation({}, { applied: true }), build(), 'wait'],
+    [
+      'does not override a stop',
+      buildOperation({}),
+      build({ run }, { spec: { running: false } }),
+      'end NotRunning',
+    ],
+    ['thaws before a restart', buildOperation({}), build(undefined, { spec: { frozen: true } }), 'patch'],
+    ['does not cancel a shutdown', buildOperation({ cancel: true }), build({ run }, stopping), 'wait'],
+    ['times out', buildOperation({ timeoutSeconds: 1 }), build({ run }), 'end TimedOut'],
+    ['fails without its instance', buildOperation({}), undefined, 'end Deleted'],
+    [
+      'does not stop what was started again',
+      buildOperation({ action: 'ForceStop' }, { applied: true }),
+      build(),
+      'end Started',
+    ],
+    [
+      'erases no other disk',
+      buildOperation(rebuild),
+      build(undefined, { status: { diskID: 'd-1' } }),
+      'end DiskChanged',
+    ],
+    [
+      'gives way to the spec',
+      buildOperation(rebuild),
+      build(undefined, { spec: { rebuild: 'x' } }),
+      'end RequestPending',
+    ],
+    [
+      'cancels an erasure that waits',
+      buildOperation({ ...rebuild, cancel: true }),
+      build({ ...rebuild, phase: 'Waiting' }),
+      'end Cancelled',
+    ],
+    [
+      'finishes an erasure that has begun',
+      buildOperation({ ...rebuild, cancel: true }),
+      build({ ...rebuild, phase: 'Started' }),
+      'wait',
+    ],
+    [
+      'cancels an erasure that keeps failing',
+      buildOperation({ ...rebuild, cancel: true }),
+      build({ ...rebuild, phase: 'Started' }, failing),
+      'end Cancelled',
+    ],
+    [
+      'resumes if the member was quicker than the cancellation',
+      buildOperation(rebuild, ending),
+      build({ ...rebuild, phase: 'Started' }),
+      'resume',
+    ],
+    [
+      'gives back the image before it withdraws',
+      buildOperation(rebuild, ending),
+      build({ ...rebuild, image: 'a', formerImage: 'b' }),
+      'patch',
+    ],
+    [
+      'does not call a finished erasure cancelled',
+      buildOperation({ ...rebuild, cancel: true }, { applied: true }),
+      build(),
+      'end Succeeded',
+    ],
+    [
+      'ends when its spec field is removed',
+      buildOperation({ ...rebuild, request: 'x' }),
+      build(),
+      'end Cancelled',
+    ],
+    [
+      'does not create a copy twice',
+      buildOperation({ action: 'Copy', to: { name: 'b' } }, { applied: true }),
+      build(),
+      'end Deleted',
+    ],
+  ] as const;
+  for (const [title, operation, target, want] of cases) {
+    it(title, () => {
+      const step = planOperation({ operation, target, snapshot: undefined, result: undefined, nowMs });
+      const detail =
+        step?.kind === 'end' ? step.reason : step?.kind === 'handOver' ? step.request?.action : '';
+      assert.equal(`${step?.kind ?? ''} ${detail ?? ''}`.trim(), want);
+    });
+  }
+
+  it('deletes no object that it did not create', () => {
+    const operation = buildOperation({ action: 'Copy', to: { name: 'b' } }, ending);
+    assert.equal(
+      planOperation({ operation, target: build(), snapshot: undefined, result: buildInstance('b'), nowMs }),
+      undefined,
+    );
+  });
+
+  it('expires after an hour, unless it was applied', () => {
+    const created = buildOperation({}, ending);
+    const applied = {
+      ...created,
+      metadata: { ...created.metadata, managedFields: [{ operation: 'Apply' }] },
+    };
+    const limited = { ...applied, spec: { ...applied.spec, ttlSecondsAfterFinished: 1 } };
+    assert.deepEqual(
+      [created, applied, limited].map((one) => findExpiryMs(one) - Date.parse(createdAt)),
+      [3_600_000, Infinity, 1_000],
+    );
+  });
+});
