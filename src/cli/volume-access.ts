@@ -14,6 +14,19 @@ export interface TargetFlags {
 }
 
 export async function makeVolume(
+  connection: ClusterConnection,
+  name: string,
+  spec: StorageVolume['spec'],
+): Promise<StorageVolume> {
+  return connection.clusterApi.create(
+    storageVolumes,
+    await nameVolume(connection, name, spec),
+    connection.signal,
+  );
+}
+
+/** Where another member or pool has a volume of the name, the object gets a name of its own. */
+export async function nameVolume(
   { clusterApi, namespace, signal }: ClusterConnection,
   name: string,
   spec: StorageVolume['spec'],
@@ -22,7 +35,7 @@ export async function makeVolume(
   const { items } = await clusterApi.list(storageVolumes, { namespace }, signal);
   const wanted = buildNewVolume({ name, namespace }, spec, member, items);
   if (typeof wanted === 'string') throw new UsageError(wanted);
-  return clusterApi.create(storageVolumes, wanted, signal);
+  return wanted;
 }
 
 /** In LXD's words: by its pool, its name there, and its member where several have one of that name. */

@@ -1,10 +1,8 @@
 import { apiError, isApiError } from '../../src/api/api-error.ts';
-import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { resourcePath, type ObjectName, type Resource } from '../../src/api/resource.ts';
 import { findOvertaken, formatPath, toMergePatch, withValue, type Change } from '../model/changes.ts';
 import { pageManagerPrefix } from '../model/owners.ts';
-import { listConditions } from '../model/standing.ts';
 import { request, sleep } from './request.ts';
 import { session } from './session.ts';
 
@@ -123,15 +121,4 @@ export async function waitFor<T extends KubernetesObject, R>(
     if (answer !== undefined) return answer;
   }
   throw new Error(`Timed out after ${deadlineMs / 1_000} s waiting for ${resource.kind} ${metadata.name}.`);
-}
-
-/** For as long as a disk may take. Fails with its reason where the cluster has given up. */
-export function waitUntilReady<T extends KubernetesObject>(resource: Resource<T>, object: T): Promise<T> {
-  const evaluate = (current: T): T | undefined => {
-    const status = { conditions: listConditions(current) };
-    if (isTrue(status, 'Stalled'))
-      throw new Error(`${current.metadata.name}: ${findCondition(status, 'Stalled')?.message ?? ''}`);
-    return isTrue(status, 'Ready') ? current : undefined;
-  };
-  return waitFor(resource, object, evaluate, 3_600_000);
 }

@@ -55,6 +55,17 @@ const instanceSetView: View = {
     number('Ready', 'status.readyReplicas'),
   ],
 };
+const operationView: View = {
+  resource: kinds.operations,
+  makers: [],
+  columns: [
+    fieldColumn('Action', 'spec.action', { width: 7 }),
+    fieldColumn('Target', 'spec.of.name'),
+    fieldColumn('Phase', 'status.phase', { width: 7 }),
+    fieldColumn('Progress', 'status.progress'),
+  ],
+};
+
 const placementGroupView: View = {
   resource: kinds.placementGroups,
   columns: [
@@ -152,7 +163,7 @@ export const sections: readonly Section[] = [
     icon: Users,
     places: accessViews.map(list).toSpliced(1, 0, page('Permissions', 'who-may')),
   },
-  { title: 'Events', icon: Activity, places: [list(eventView)] },
+  { title: 'Events', icon: Activity, places: [eventView, operationView].map(list) },
   {
     title: 'Settings',
     icon: Settings,

@@ -25,7 +25,7 @@ const using: Rights = [
   ['instances/files', 'get', 'update', 'delete'],
   ['instances/log', 'get'],
 ];
-const operating: Rights = [...using, ['instances/state', 'patch']];
+const operating: Rights = [...using, ['instances/state', 'patch'], ['operations', 'create', 'get']];
 /** A rule can name an instance, and a binding cannot: each of these becomes a Role of its own. */
 const ofInstance = new Map<string, Rights>([
   ['viewer', viewing],
@@ -48,7 +48,9 @@ export function findRole(word: string, { namespace, instance }: Scope): RoleBind
 
 export function buildInstanceRules(word: string, instance: string): (PolicyRule & Rule)[] {
   return (ofInstance.get(word) ?? []).map(([resource, ...verbs]) => ({
-    ...{ apiGroups: [musterGroup], resources: [resource], resourceNames: [instance], verbs },
+    ...{ apiGroups: [musterGroup], resources: [resource], verbs },
+    // Operations have generated names. Admission checks the right to the instance that one names.
+    ...(resource === 'operations' ? {} : { resourceNames: [instance] }),
   }));
 }
 

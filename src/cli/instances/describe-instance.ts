@@ -8,7 +8,7 @@ import { findDeferred, classifyProgress } from '../../api/instance/instance-prog
 import type { DiskSpace } from '../../api/storage/disk-space.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { describeVolumes } from './attached-volumes.ts';
-import { findDueRequests } from './due-requests.ts';
+import { findDueRequests } from '../../api/storage/disk-requests.ts';
 
 /** The same as `lxc info` in its order, and what is missing when something is. */
 export function describeInstance(instance: Instance, expanded: ExpandedInstance, space?: DiskSpace): string {
@@ -37,6 +37,7 @@ export function describeInstance(instance: Instance, expanded: ExpandedInstance,
           `a ${desired} will replace its disk, unless spec.${desired} is removed before it begins`,
         ] as const,
     ),
+    ['Operation', status?.operation?.name],
     ['Changed', findDeferred(instance)],
     ...describeHealing(instance),
     ['Description', spec.description],

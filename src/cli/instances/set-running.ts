@@ -11,6 +11,7 @@ import {
 } from '../../api/instance/instance-progress.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitForInstance } from './wait-for-instance.ts';
+import { createOperation, deferInterrupt, followOperation } from '../run-operation.ts';
 
 type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
 
@@ -39,27 +40,25 @@ export async function freeze(connection: Connection, instance: Instance, { wait 
     await waitForInstance(connection, instance, { evaluate: evaluateFrozen, done: 'is frozen' });
 }
 
-/**
- * The spec has it stopped only until its member has begun with that: the member carries it to the end, sees that the
- * instance is wanted, and starts it, whatever has become of this program.
- */
-export async function restart(
-  connection: Connection,
-  instance: Instance,
-  interrupted: AbortSignal,
-  flags: StateFlags,
-): Promise<void> {
-  interrupted.throwIfAborted();
+export async function restart(connection: Connection, instance: Instance, flags: StateFlags): Promise<void> {
   if (flags.force !== true) requireResolved(instance);
-  const { clusterApi, signal } = connection;
-  const interruptible = { clusterApi, signal: AbortSignal.any([signal, interrupted]) };
-  try {
+  const created = await createOperation(connection, instance, { action: 'Restart', force: flags.force });
+  if (created === undefined) return stopAndStart(connection, instance, flags);
+  const lacks = await followOperation(connection, created, flags);
+  if (lacks !== '') console.error(`${instance.metadata.name} runs, but: ${lacks}`);
+}
+
+/** For where no Operation can be created. A member finishes a shutdown that it has begun, and then starts the instance. */
+async function stopAndStart(connection: Connection, instance: Instance, flags: StateFlags): Promise<void> {
+  {
+    using _interrupt = deferInterrupt();
     await writeRunning(connection, instance, false, flags);
-    await waitForInstance(interruptible, instance, { evaluate: evaluateStopBegun, done: 'can be restarted' });
-  } finally {
-    await wantAgain(connection, instance);
+    await waitForInstance(connection, instance, {
+      evaluate: evaluateStopBegun,
+      done: 'can be restarted',
+    }).finally(() => writeRunning(connection, instance, true));
   }
-  if (flags.wait !== false) await waitUntilRunning(interruptible, instance, true);
+  if (flags.wait !== false) await waitUntilRunning(connection, instance, true);
 }
 
 function requireResolved(instance: Instance): void {
@@ -68,15 +67,6 @@ function requireResolved(instance: Instance): void {
   throw new UsageError(
     `${instance.metadata.name} was not restarted, because it might not start again: ${problem}; pass --force to kill it and try anyway`,
   );
-}
-
-async function wantAgain(connection: Connection, instance: Instance): Promise<void> {
-  try {
-    await writeRunning(connection, instance, true);
-  } catch (cause) {
-    const { name } = instance.metadata;
-    throw new Error(`${name} may stay stopped; "muster start ${name}" starts it`, { cause });
-  }
 }
 
 async function writeRunning(

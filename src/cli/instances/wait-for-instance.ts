@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { isWorthShowing, openProgressLine } from '../progress-line.ts';
-import type { Progress, Waiting } from '../../api/instance/instance-progress.ts';
+import { findUnplaced, type Progress, type Waiting } from '../../api/instance/instance-progress.ts';
 
 const lookEveryMs = 300;
 const patienceMs = 120_000;
@@ -81,13 +80,10 @@ function refuseToWait(
   }
 }
 
-function refuseUnplaced({ metadata: { name }, status }: Instance): void {
-  const { reason = '', message = '' } = findCondition(status, 'Placed') ?? {};
-  if (
-    status?.member !== undefined ||
-    !['MembersNotReported', 'MemberUnavailable', 'NameTaken', 'NoSuitableMember'].includes(reason)
-  )
-    return;
+function refuseUnplaced(instance: Instance): void {
+  const { name } = instance.metadata;
+  const message = findUnplaced(instance);
+  if (message === undefined) return;
   throw new Error(
     `${name}: ${message}; it continues once a suitable member is available, or cancel with "muster delete ${name}"`,
   );

@@ -1,22 +1,28 @@
 import { ArrowRightLeft, Copy, Layers, Undo2 } from 'lucide';
 
 import type { Instance } from '../../../src/api/generated/instance.ts';
-import { images, instances, members, storagePools } from '../../../src/api/generated/resources.ts';
+import {
+  images,
+  instances,
+  members,
+  operations,
+  storagePools,
+} from '../../../src/api/generated/resources.ts';
 import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
-import { withoutIdentity } from '../../../src/api/instance/without-history.ts';
-import { isHandedOver } from '../../../src/api/placement/move.ts';
+import { buildCancelPatch, isHandedOver } from '../../../src/api/placement/move.ts';
 import { navigate } from '../../api/address.ts';
 import { listNames, findObject } from '../../api/objects.ts';
 import { profilesBeside } from '../../api/relations.ts';
-import { create } from '../../api/write.ts';
-import { referTo, refer, type AnyResource } from '../../model/kinds.ts';
+import { create, waitFor } from '../../api/write.ts';
+import { refer, type AnyResource } from '../../model/kinds.ts';
 import { linkTo } from '../../model/links.ts';
 import { spellWithin } from '../../model/words.ts';
 import { inNamespace } from '../../objects/actions.tsx';
 import { changeAll, nameAll } from '../../objects/change.ts';
 import type { Action } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
-import { takePassingSnapshot } from '../storage/take-snapshot.ts';
+import type { Operation } from '../../../src/api/generated/operation.ts';
+import { buildOperation, type OperationRequest } from '../../../src/api/operation.ts';
 
 /** The API takes any name, and waits for it to come. Who may not list them is taken at their word. */
 function requireKnown(resource: AnyResource, name: string): void {
@@ -33,42 +39,44 @@ function onPool(instance: Instance, pool: string): object {
   return { devices: { [name]: { type: 'disk', disk: { ...root?.disk, path: '/', pool } } } };
 }
 
-/** `snapshot` answers the name of the Snapshot that it is made from. */
-export function askForCopy(instance: Instance, snapshot: () => Promise<string>): void {
-  const { name: source, namespace = '' } = instance.metadata;
+/** Opens the new object as soon as it exists. The cluster does the rest, whether or not this page stays open. */
+async function createFrom(
+  instance: Instance,
+  request: OperationRequest,
+  resource: AnyResource,
+  showProgress: (text: string) => void,
+): Promise<void> {
+  const created = await create(operations, buildOperation(instance, request));
+  const evaluate = ({ status }: Operation): true | undefined => {
+    if (status?.outcome !== undefined && status.outcome.phase !== 'Succeeded')
+      throw new Error(status.outcome.message);
+    showProgress(status?.progress ?? '');
+    return status?.applied === true || undefined;
+  };
+  await waitFor(operations, created, evaluate, 3_600_000);
+  navigate(linkTo(refer(resource, request.to?.name ?? '', instance.metadata.namespace)));
+}
+
+/** Without `snapshot`, the current disk is copied. */
+export function askForCopy(instance: Instance, snapshot?: string): void {
+  const source = instance.metadata.name;
   ask({
     title: `Copy ${source}`,
     text: 'Copies the configuration and the root disk. The copy is not started.',
     prompts: [{ name: 'name', label: 'New instance name', initial: `${source}-copy` }],
     confirm: 'Copy',
-    async run({ values: { name }, showProgress }) {
-      const copy = {
-        metadata: { name, namespace },
-        spec: { ...withoutIdentity(instance.spec), running: false },
-      };
-      // One that was adopted has no image, and is not accepted without an origin.
-      const trial = { ...copy.spec, from: { kind: 'Snapshot', name: 'any' } } as const;
-      await create(instances, { ...copy, spec: trial }, { isDryRun: true });
-      showProgress('Creating a snapshot…');
-      const from = { kind: 'Snapshot', name: await snapshot() } as const;
-      navigate(
-        linkTo(referTo(instances, await create(instances, { ...copy, spec: { ...copy.spec, from } }))),
-      );
-    },
+    run: ({ values: { name }, showProgress }) =>
+      createFrom(instance, { action: 'Copy', snapshot, to: { name } }, instances, showProgress),
   });
 }
 
-export function askForImage({ metadata, spec: { type } }: Instance, snapshot: () => Promise<string>): void {
+export function askForImage(instance: Instance, snapshot?: string): void {
   ask({
-    title: `Publish ${metadata.name} as an image`,
-    prompts: [{ name: 'name', label: 'Image name', initial: metadata.name }],
+    title: `Publish ${instance.metadata.name} as an image`,
+    prompts: [{ name: 'name', label: 'Image name', initial: instance.metadata.name }],
     confirm: 'Publish',
-    async run({ values: { name }, showProgress }) {
-      showProgress('Creating a snapshot…');
-      const spec = { source: { snapshot: await snapshot() }, type };
-      const image = await create(images, { metadata: { name, namespace: metadata.namespace ?? '' }, spec });
-      navigate(linkTo(referTo(images, image)));
-    },
+    run: ({ values: { name }, showProgress }) =>
+      createFrom(instance, { action: 'Publish', snapshot, to: { name } }, images, showProgress),
   });
 }
 
@@ -121,21 +129,18 @@ export const copyActions: readonly Action<Instance>[] = [
     icon: Undo2,
     right: { verb: 'patch' },
     applies: ({ status }) => status?.move?.reason === 'Requested' && !isHandedOver(status.move),
-    run: (all) =>
-      changeAll(instances, all, `Cancelling the move of ${nameAll(all)}.`, ({ status }) => ({
-        spec: { placement: { member: status?.member } },
-      })),
+    run: (all) => changeAll(instances, all, `Cancelling the move of ${nameAll(all)}.`, buildCancelPatch),
   },
   {
     label: 'Copy',
     icon: Copy,
     right: { verb: 'create' },
-    run: ([instance]) => askForCopy(instance, () => takePassingSnapshot(instance, 'copy')),
+    run: ([instance]) => askForCopy(instance),
   },
   {
     label: 'Publish as image',
     icon: Layers,
     right: { verb: 'create', resource: images },
-    run: ([instance]) => askForImage(instance, () => takePassingSnapshot(instance, 'publish')),
+    run: ([instance]) => askForImage(instance),
   },
 ];

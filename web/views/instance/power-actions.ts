@@ -2,15 +2,16 @@ import { CircleStop, OctagonX, Pause, Play, RotateCw } from 'lucide';
 
 import { wantsRunning } from '../../../src/api/defaults.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
-import { instances } from '../../../src/api/generated/resources.ts';
-import { findUnresolved, evaluateStopBegun } from '../../../src/api/instance/instance-progress.ts';
+import { instances, operations } from '../../../src/api/generated/resources.ts';
+import { findUnresolved } from '../../../src/api/instance/instance-progress.ts';
 import { buildRunPatch } from '../../../src/api/instance/run-patch.ts';
-import { mergePatch, waitFor } from '../../api/write.ts';
+import { create } from '../../api/write.ts';
 import { commandFor } from '../../objects/actions.tsx';
 import { changeAll, forEach, nameAll } from '../../objects/change.ts';
 import type { Action } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
 import { report } from '../../widgets/toasts.tsx';
+import { buildOperation } from '../../../src/api/operation.ts';
 
 const usual = { right: { verb: 'patch' }, isForMany: true };
 
@@ -26,27 +27,6 @@ function whyNoRestart(instance: Instance): string | undefined {
 
 function isWantedAwake({ spec }: Instance): boolean {
   return wantsRunning(spec) && spec.frozen !== true;
-}
-
-/** As `muster restart`: it is wished stopped only until its member has begun, which carries that to the end. */
-async function restart(instance: Instance): Promise<void> {
-  // The browser asks before it leaves the page: in between, the instance would stay stopped.
-  const hold = (event: Event): void => event.preventDefault();
-  addEventListener('beforeunload', hold);
-  try {
-    await mergePatch(instances, instance, buildRunPatch(instance, false));
-    await waitFor(instances, instance, (now) => evaluateStopBegun(now).kind === 'done' || undefined);
-  } finally {
-    await wantAgain(instance).finally(() => removeEventListener('beforeunload', hold));
-  }
-}
-
-async function wantAgain(instance: Instance): Promise<void> {
-  try {
-    await mergePatch(instances, instance, buildRunPatch(instance, true));
-  } catch (cause) {
-    throw new Error(`${instance.metadata.name} may still be stopped. Start it manually.`, { cause });
-  }
 }
 
 export const powerActions: readonly Action<Instance>[] = [
@@ -88,7 +68,7 @@ export const powerActions: readonly Action<Instance>[] = [
         confirm: 'Restart',
         ...commandFor(all, 'muster', 'restart'),
         async run() {
-          await forEach(all, restart);
+          await forEach(all, (one) => create(operations, buildOperation(one, { action: 'Restart' })));
           report({ text: `Restarting ${nameAll(all)}.` });
         },
       }),

@@ -2,7 +2,7 @@ import { Camera, Copy, History, Layers } from 'lucide';
 
 import { isTrue } from '../../../src/api/conditions.ts';
 import { wantsRunning } from '../../../src/api/defaults.ts';
-import { images, instances, profiles, snapshots } from '../../../src/api/generated/resources.ts';
+import { images, instances, operations, profiles, snapshots } from '../../../src/api/generated/resources.ts';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
@@ -14,8 +14,8 @@ import { nameClearly } from '../../api/namespace.ts';
 import { getObject, listObjects } from '../../api/objects.ts';
 import { profilesBeside } from '../../api/relations.ts';
 import { findObstacle } from '../../api/rights.ts';
-import { mergePatch, readObject } from '../../api/write.ts';
-import { findKnownResource, refer, referTo, type AnyResource } from '../../model/kinds.ts';
+import { create, readObject } from '../../api/write.ts';
+import { findKnownResource, referTo, type AnyResource } from '../../model/kinds.ts';
 import { linkTo } from '../../model/links.ts';
 import { standingOf } from '../../model/standing.ts';
 import { formatValue } from '../../model/words.ts';
@@ -29,6 +29,9 @@ import { Ago, Badge, Card, ObjectLink, SmallTable } from '../../widgets/parts.ts
 import { report } from '../../widgets/toasts.tsx';
 import { askForCopy, askForImage } from '../instance/copy-actions.ts';
 import { takeSnapshot } from './take-snapshot.ts';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
+import { buildOperation } from '../../../src/api/operation.ts';
 
 /** Oldest first, and without the one that is there just for a standby copy. */
 function listSnapshotsOf({ kind, metadata: { name, namespace } }: KubernetesObject): readonly Snapshot[] {
@@ -94,7 +97,6 @@ function whyInUse({ metadata: { namespace }, spec: { of } }: Snapshot): string |
 
 function askToRestore(snapshot: Snapshot): void {
   const { name, kind } = snapshot.spec.of;
-  const resource: AnyResource = snapshotSources[kind];
   const shown = nameClearly({ ...snapshot.metadata, name });
   ask({
     title: `Restore ${shown} to ${shortNameOf(snapshot)}?`,
@@ -103,10 +105,14 @@ function askToRestore(snapshot: Snapshot): void {
     confirm: 'Restore',
     isDanger: true,
     async run() {
-      const source = await readObject(resource, refer(resource, name, snapshot.metadata.namespace));
-      // The time makes it another request than the last one for the same snapshot.
-      const restore = { snapshot: snapshot.metadata.name, request: new Date().toISOString() };
-      await mergePatch(resource, source, { spec: { restore } });
+      const source = await readObject<Instance | StorageVolume>(snapshotSources[kind], {
+        ...snapshot.metadata,
+        name,
+      });
+      await create(
+        operations,
+        buildOperation(source, { action: 'Restore', snapshot: snapshot.metadata.name }),
+      );
       report({ text: `Restoring ${name}.` });
     },
   });
@@ -122,7 +128,7 @@ function making(label: string, resource: AnyResource, askFor: typeof askForCopy)
     applies: (snapshot) => snapshot.spec.of.kind === 'Instance' && sourceOf(snapshot) !== undefined,
     run([snapshot]) {
       const source = sourceOf(snapshot);
-      if (source !== undefined) askFor(source, () => Promise.resolve(snapshot.metadata.name));
+      if (source !== undefined) askFor(source, snapshot.metadata.name);
     },
   };
 }

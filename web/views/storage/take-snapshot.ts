@@ -4,11 +4,11 @@ import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { nameSnapshot } from '../../../src/api/storage/snapshot-names.ts';
 import { nameVolumeSnapshot } from '../../../src/api/storage/snapshot-source.ts';
-import { create, waitUntilReady } from '../../api/write.ts';
+import { create } from '../../api/write.ts';
 
 const dayMs = 86_400_000;
 
-export function nameSnapshotOf(
+function nameSnapshotOf(
   { kind, name }: { readonly kind: string; readonly name: string },
   snapshot: string,
 ): string {
@@ -35,10 +35,4 @@ export function takeSnapshot(
       expiresAt: days === undefined ? undefined : formatTimestamp(Date.now() + days * dayMs),
     },
   });
-}
-
-/** One that is needed only to make something from it. It expires by itself, whatever becomes of this page. Answers its name. */
-export async function takePassingSnapshot(source: KubernetesObject, purpose: string): Promise<string> {
-  const snapshot = await takeSnapshot(source, `${purpose}-${crypto.randomUUID().slice(0, 6)}`, 1);
-  return (await waitUntilReady(snapshots, snapshot)).metadata.name;
 }

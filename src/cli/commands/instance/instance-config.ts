@@ -2,7 +2,7 @@ import type { Instance, InstanceSpec } from '../../../api/generated/instance.ts'
 import { profiles } from '../../../api/generated/resources.ts';
 import { formatYaml } from '../../yaml.ts';
 import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
-import { findDueRequests } from '../../instances/due-requests.ts';
+import { findDueRequests } from '../../../api/storage/disk-requests.ts';
 import { expandSpec } from '../../instances/expand-spec.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { openConfigured } from '../../instances/configured.ts';

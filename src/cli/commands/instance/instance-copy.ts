@@ -1,19 +1,16 @@
-import { randomBytes } from 'node:crypto';
 import { images, instances } from '../../../api/generated/resources.ts';
 import { gitRepositoryLabel } from '../../../api/cluster/git.ts';
 import { parseRemoteWord } from '../../../api/image/remote-word.ts';
 import { parseSnapshotWord } from '../../../api/storage/snapshot-names.ts';
-import { systemClock } from '../../../base/clock.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { requireRemoteImage } from '../../images/fetch-image.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
 import { reportVolumes } from '../../instances/attached-volumes.ts';
-import { findDueRequests } from '../../instances/due-requests.ts';
+import { findDueRequests } from '../../../api/storage/disk-requests.ts';
 import { findNameReferences } from '../../instances/find-name-references.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import { requireExisting } from '../../instances/require-existing.ts';
-import { getSnapshot } from '../../instances/snapshot-access.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { withoutHistory, withoutIdentity } from '../../../api/instance/without-history.ts';
 import type { WaitFlags } from '../../program/flags.ts';
@@ -25,11 +22,12 @@ import {
 } from '../../replication/transfer.ts';
 import { warnOfGit } from '../../instances/warn-of-git.ts';
 import { UsageError } from '../../usage-error.ts';
-import { removeSnapshot, takeOne } from './instance-snapshots.ts';
+import { chooseSnapshot } from './instance-snapshots.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { describeError } from '../../../base/describe-error.ts';
-import { allOrNothing } from '../../import/all-or-nothing.ts';
 import { applyOverrides, hasOverrides, type OverrideFlags } from '../../instances/override-spec.ts';
+import { buildCopyTarget } from '../../../operations/plan-copy.ts';
+import { runOperation } from '../../run-operation.ts';
 
 const { apiVersion, kind } = instances;
 
@@ -54,7 +52,7 @@ export async function copyInstance(
     return transferToNamespace(connection, 'Copy', [source, name], { ...flags, targetProject });
   if (namesLink(source, name)) return transferInstance(connection, 'Copy', [source, name], flags);
   if (flags.refresh === true) throw new UsageError('--refresh is supported only between clusters');
-  await allOrNothing(connection, (own) => copyBeside(own, source, name, flags));
+  await copyBeside(connection, source, name, flags);
 }
 
 async function copyBeside(
@@ -71,21 +69,10 @@ async function copyBeside(
   const changed = await applyOverrides(connection, withoutIdentity(instance.spec), flags);
   const place = await choosePlace(connection, { ...instance, spec: changed }, flags);
   await reportVolumes(connection, instance, `is not copied: ${name} uses the same one`);
-  const snapshot =
-    word === undefined
-      ? await takeOne(connection, instance, `copy-${randomBytes(3).toString('hex')}`, '1d')
-      : await getSnapshot(connection, instance, word.snapshot);
-  const from = { kind: 'Snapshot', name: snapshot.metadata.name } as const;
-  const spec = { ...changed, ...place, running: false, from };
-  const created = await clusterApi.create(
-    instances,
-    { apiVersion, kind, metadata: { namespace, name }, spec },
-    signal,
-  );
-  // The snapshot expires by itself.
+  const snapshot = await chooseSnapshot(connection, instance, word?.snapshot);
+  const to = buildCopyTarget(instance, name, { ...changed, ...place, running: false });
+  await runOperation(connection, instance, { action: 'Copy', snapshot, to }, flags);
   if (flags.wait === false) return;
-  await waitForInstance(connection, created, { evaluate: classifyProgress, done: 'is created' });
-  if (word === undefined) await removeSnapshot(connection, snapshot);
   console.error(`Instance ${name} copied from ${source}; "muster start ${name}" starts it`);
 }
 
@@ -153,22 +140,20 @@ export async function rebuildInstance(
   connection: ClusterConnection,
   first: string,
   second: string | undefined,
-  { force, wait }: WaitFlags & { readonly force?: boolean },
+  flags: WaitFlags & { readonly force?: boolean },
 ): Promise<void> {
-  const { clusterApi, namespace, signal } = connection;
   const name = second ?? first;
-  const { spec, status } = await getInstance(connection, name);
-  if (status?.pid !== undefined && force !== true)
+  const instance = await getInstance(connection, name);
+  const { spec, status } = instance;
+  if (status?.pid !== undefined && flags.force !== true)
     throw new UsageError(`${name} is running; stop it first, or pass --force`);
   const word = second === undefined ? spec.image : first;
   if (word === undefined)
     throw new UsageError(`${name} was created without an image; specify an image before the instance name`);
   const remote = parseRemoteWord(word);
   const image = remote === undefined ? word : await requireRemoteImage(connection, remote);
-  await requireExisting(connection, namespace, [['image', images, [image]]]);
-  const desired = { spec: { image, rebuild: new Date(systemClock.now()).toISOString() } };
-  const changed = await clusterApi.mergePatch(instances, { namespace, name }, desired, {}, signal);
-  if (wait === false) return;
-  await waitForInstance(connection, changed, { evaluate: classifyProgress, done: 'is rebuilt' });
+  await requireExisting(connection, connection.namespace, [['image', images, [image]]]);
+  await runOperation(connection, instance, { action: 'Rebuild', image }, flags);
+  if (flags.wait === false) return;
   console.error(`Instance ${name} rebuilt from image ${image}`);
 }

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { findCondition } from '../../../api/conditions.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances, members } from '../../../api/generated/resources.ts';
-import { describeMove, isHandedOver } from '../../../api/placement/move.ts';
+import { describeMove, buildCancelPatch, isHandedOver } from '../../../api/placement/move.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
 import { getInstance } from '../../instances/instance-access.ts';
@@ -127,7 +127,7 @@ async function cancelMove(connection: ClusterConnection, instance: Instance): Pr
   const { clusterApi, namespace, signal } = connection;
   const {
     metadata: { name },
-    status: { member, move, clusterGroup = null } = {},
+    status: { member, move } = {},
   } = instance;
   if (isHandedOver(move))
     throw new UsageError(
@@ -135,9 +135,7 @@ async function cancelMove(connection: ClusterConnection, instance: Instance): Pr
     );
   const desired = readDesiredTarget(instance);
   if (desired === undefined || isAt(instance, desired)) throw new UsageError(`${name} is not being moved`);
-  // Should the hand-over come first, this brings it back. A group that it never reached would bind its next move.
-  const placement = { member, ...(desired.startsWith('@') ? { clusterGroup } : {}) };
-  await clusterApi.mergePatch(instances, { namespace, name }, { spec: { placement } }, {}, signal);
+  await clusterApi.mergePatch(instances, { namespace, name }, buildCancelPatch(instance), {}, signal);
   await waitForInstance(connection, instance, { evaluate: classifyProgress, done: 'stays' });
   console.error(`${name} stays on member ${member ?? ''}, which spec.placement.member now names`);
 }

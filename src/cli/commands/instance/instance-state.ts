@@ -71,12 +71,9 @@ export async function restartInstances(
 ): Promise<void> {
   const found = await chooseInstances(connection, names, flags, (one) => wantsRunning(one.spec) && isUp(one));
   refuseStopped(found);
-  await untilInterrupted((interrupted) => {
-    const interruptible = { ...connection, signal: AbortSignal.any([connection.signal, interrupted]) };
-    return inBootOrder(interruptible, found, { ...flags, direction: 'start' }, (one) =>
-      restart(connection, one, interrupted, flags),
-    );
-  });
+  await inBootOrder(connection, found, { ...flags, direction: 'start' }, (one) =>
+    restart(connection, one, flags),
+  );
 }
 
 const gone = { evaluate: classifyProgress, done: 'is deleted' };
@@ -135,19 +132,4 @@ async function chooseInstances(
 /** All of them have to be there before anything happens to one. */
 function getInstances(connection: ClusterConnection, names: readonly string[]): Promise<readonly Instance[]> {
   return Promise.all([...new Set(names)].map((name) => getInstance(connection, name)));
-}
-
-/** Ctrl-C and the like do not end the program before `run` has left things as they should be; the second one does. */
-async function untilInterrupted(run: (interrupted: AbortSignal) => Promise<void>): Promise<void> {
-  const ended = new AbortController();
-  const interrupt = (): void => {
-    ended.abort(new Error('interrupted; any instance that was stopped is started again by its member'));
-  };
-  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-  for (const signal of signals) process.once(signal, interrupt);
-  try {
-    await run(ended.signal);
-  } finally {
-    for (const signal of signals) process.off(signal, interrupt);
-  }
 }

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { findCondition } from '../../../api/conditions.ts';
 import { wantsRunning } from '../../../api/defaults.ts';
 import { instances, profiles, storageVolumes } from '../../../api/generated/resources.ts';
@@ -7,7 +6,6 @@ import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { nameInPool } from '../../../api/storage/name-in-pool.ts';
 import { chooseName } from '../../../api/storage/snapshot-names.ts';
 import { nameVolumeSnapshot } from '../../../api/storage/snapshot-source.ts';
-import { systemClock } from '../../../base/clock.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { expandSpec } from '../../instances/expand-spec.ts';
 import { reportHindrance } from '../../instances/find-hindrance.ts';
@@ -31,6 +29,7 @@ import { removeSnapshot } from '../instance/instance-snapshots.ts';
 import { readVolumePatch, readVolumeSettings } from '../../../lxd/volume-settings.ts';
 import { readKeyValues } from '../../words/key-values.ts';
 import { plainLine } from '../../../base/plain-line.ts';
+import { runOperation } from '../../run-operation.ts';
 
 const columns: readonly Column<StorageVolume>[] = [
   { title: 'POOL', cell: ({ spec }) => spec.pool },
@@ -258,7 +257,6 @@ export async function restoreVolume(
   snapshot: string,
   flags: TargetFlags,
 ): Promise<void> {
-  const { clusterApi, namespace, signal } = connection;
   const stored = await getVolume(connection, pool, volume, flags);
   const found = await getSnapshot(connection, stored, snapshot);
   const users = await listUsers(connection, stored, ({ spec }) => wantsRunning(spec));
@@ -266,18 +264,7 @@ export async function restoreVolume(
     throw new UsageError(
       `volume "${volume}" is in use, and was not changed; run "muster stop ${users.join(' ')}" first`,
     );
-  const restore = { snapshot: found.metadata.name, request: new Date(systemClock.now()).toISOString() };
-  const desired = { spec: { restore } };
-  const changed = await clusterApi.mergePatch(
-    storageVolumes,
-    { namespace, name: found.spec.of.name },
-    desired,
-    {},
-    signal,
-  );
-  await waitUntilReady(connection, storageVolumes, changed, ({ status }) =>
-    isDeepStrictEqual(status?.restored, restore),
-  );
+  await runOperation(connection, stored, { action: 'Restore', snapshot: found.metadata.name });
   console.error(`Volume ${volume} restored from snapshot ${volume}/${snapshot}`);
 }
 

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { apiError } from '../../../../src/api/api-error.ts';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { instances } from '../../../../src/api/generated/resources.ts';
 import { restart, setRunning } from '../../../../src/cli/instances/set-running.ts';
@@ -8,14 +9,13 @@ import { inBootOrder } from '../../../../src/cli/instances/in-boot-order.ts';
 
 type Conditions = NonNullable<NonNullable<Instance['status']>['conditions']>;
 
-const restartEach = (
-  connection: Parameters<typeof restart>[0],
-  found: readonly Instance[],
-  interrupted: AbortSignal,
-) =>
-  inBootOrder({ ...connection, namespace: 'default' }, found, { direction: 'start' }, (one) =>
-    restart(connection, one, interrupted, {}),
+/** As below feature level 4, where no Operation can be created. */
+function restartEach(connection: Parameters<typeof restart>[0], found: readonly Instance[]) {
+  connection.clusterApi.create = () => Promise.reject(apiError('Forbidden', 'needs feature level 4'));
+  return inBootOrder({ ...connection, namespace: 'default' }, found, { direction: 'start' }, (one) =>
+    restart(connection, one, {}),
   );
+}
 
 const build = (name: string, conditions: Conditions): Instance =>
   buildInstance(name, { status: { member: 'n1', observedGeneration: 9, conditions } });
@@ -38,7 +38,7 @@ describe('cli/instances/set-running', () => {
   it('leaves nothing stopped that is restarted, also where one of them is stalled', async () => {
     const found = [build('bad', [running, stalled]), build('good', [ready])];
     const connection = connect(found);
-    await assert.rejects(restartEach(connection, found, neverAborted), /^Error: bad: no such image/);
+    await assert.rejects(restartEach(connection, found), /^Error: bad: no such image/);
     assert.deepEqual(await listWanted(connection), [true, true]);
   });
 
@@ -46,7 +46,7 @@ describe('cli/instances/set-running', () => {
     const found = [build('slow', [stopping]), build('deaf', [running])];
     const connection = connect(found);
     const interrupted = new AbortController();
-    const restarted = restartEach(connection, found, interrupted.signal);
+    const restarted = restartEach({ ...connection, signal: interrupted.signal }, found);
     await new Promise(setImmediate);
     assert.deepEqual(await listWanted(connection), [true, false]);
     interrupted.abort(new Error('interrupted'));

@@ -1,0 +1,152 @@
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isApiError } from '../api/api-error.ts';
+import { findCondition } from '../api/conditions.ts';
+import type { Operation } from '../api/generated/operation.ts';
+import { operations } from '../api/generated/resources.ts';
+import { buildOperation, type OperationRequest } from '../api/operation.ts';
+import { snapshotSources } from '../api/storage/snapshot-source.ts';
+import { systemClock } from '../base/clock.ts';
+import { advanceOperation, hasFinished } from '../operations/advance-operation.ts';
+import type { Target } from '../operations/step.ts';
+import type { ClusterConnection } from './cluster-connection.ts';
+import { outlastElection } from '../runtime/outlast-election.ts';
+import type { WaitFlags } from './program/flags.ts';
+import { isWorthShowing, openProgressLine } from './progress-line.ts';
+
+type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
+
+const firstPauseMs = 25;
+const longestPauseMs = 300;
+/** How long the command follows an operation that reports no progress. A copy reports none while its disk is written. */
+const patienceMs = 120_000;
+
+/** Returns undefined below feature level 4, and for a user whose role was written before Operations existed. */
+export async function createOperation(
+  { clusterApi, signal }: Connection,
+  target: Target,
+  request: OperationRequest,
+): Promise<Operation | undefined> {
+  return clusterApi
+    .create(operations, buildOperation(target, request) as Operation, signal)
+    .catch((error: unknown) => {
+      // the server generates its name
+      if (isApiError(error, 'Forbidden', 'NotFound')) return undefined;
+      throw error;
+    });
+}
+
+/** Creates an Operation and follows it. Without one, the same steps run in this process. */
+export async function runOperation(
+  connection: Connection,
+  target: Target,
+  request: OperationRequest,
+  flags: WaitFlags = {},
+): Promise<void> {
+  const created = await createOperation(connection, target, request);
+  await followOperation(connection, created ?? (await beginLocally(connection, target, request)), flags);
+}
+
+/** Returns the message of its success. Ctrl-C cancels a copy; any other operation continues. */
+export async function followOperation(
+  connection: Connection,
+  created: Operation,
+  { wait }: WaitFlags,
+): Promise<string> {
+  const { to, of } = created.spec;
+  // The commands after "copy --no-wait" may use the copy.
+  if (wait === false && to === undefined) return '';
+  using interrupt = to === undefined ? undefined : deferInterrupt();
+  using line = openProgressLine();
+  let operation = created;
+  let last = { progress: '', sinceMs: performance.now() };
+  for (let pauseMs = firstPauseMs; !hasFinished(operation); pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
+    await sleep(pauseMs, undefined, { signal: connection.signal });
+    operation = await outlastElection(() =>
+      refresh(connection, operation, interrupt?.isRequested() === true),
+    );
+    const { progress = '', applied } = operation.status ?? {};
+    if (wait === false && applied === true) return '';
+    if (progress !== last.progress) last = { progress, sinceMs: performance.now() };
+    const stoodMs = performance.now() - last.sinceMs;
+    if (isStuck(operation, stoodMs)) throw new Error(`${of.name}: ${progress}; ${describeRest(operation)}`);
+    if (progress !== '' && isWorthShowing(stoodMs)) line.show(`${of.name}: ${progress}`);
+  }
+  const { phase, message = '' } = operation.status?.outcome ?? {};
+  if (phase !== 'Succeeded')
+    throw new Error(
+      `${of.name}: ${message}${to === undefined ? '' : '; everything that was created has been removed'}`,
+    );
+  return message;
+}
+
+function isStuck({ spec, status }: Operation, stoodMs: number): boolean {
+  const { reason = 'Running' } = findCondition(status, 'Ready') ?? {};
+  return (
+    status?.outcome === undefined && (reason !== 'Running' || (spec.to === undefined && stoodMs > patienceMs))
+  );
+}
+
+function describeRest({ metadata: { name, namespace = '', resourceVersion } }: Operation): string {
+  if (resourceVersion === undefined) return 'it continues once that is fixed';
+  return `it continues in the background, or cancel with "kubectl delete operation -n ${namespace} ${name}"`;
+}
+
+async function refresh(
+  { clusterApi, signal }: Connection,
+  operation: Operation,
+  cancel: boolean,
+): Promise<Operation> {
+  const { metadata } = operation;
+  if (metadata.resourceVersion === undefined) {
+    const next = { ...operation, spec: { ...operation.spec, cancel } };
+    return {
+      ...next,
+      status: await advanceOperation(
+        { own: clusterApi, requester: clusterApi },
+        next,
+        systemClock.now(),
+        signal,
+      ),
+    };
+  }
+  if (cancel) return clusterApi.mergePatch(operations, metadata, { spec: { cancel } }, {}, signal);
+  const found = await clusterApi.get(operations, metadata, signal);
+  if (found === undefined)
+    throw new Error(`operation ${metadata.name} was deleted while this command waited for it`);
+  return found;
+}
+
+/** An Operation that exists only in this process. A restore or rebuild is requested in the spec, which every member understands. */
+async function beginLocally(
+  { clusterApi, signal }: Connection,
+  target: Target,
+  given: OperationRequest,
+): Promise<Operation> {
+  const now = new Date(systemClock.now()).toISOString();
+  const { metadata, spec, ...head } = buildOperation(target, given);
+  const { action, image, snapshot, to } = spec;
+  const request = action === 'Rebuild' ? { image, rebuild: now } : { restore: { snapshot, request: now } };
+  if (to === undefined)
+    await clusterApi.mergePatch<Target>(
+      snapshotSources[spec.of.kind],
+      target.metadata,
+      { spec: request },
+      {},
+      signal,
+    );
+  return {
+    ...head,
+    metadata: { ...metadata, name: '', uid: randomUUID(), creationTimestamp: now },
+    spec: to === undefined ? { ...spec, request: now } : spec,
+    status: { targetUID: target.metadata.uid },
+  };
+}
+
+/** Records a Ctrl-C instead of exiting. A second one ends the program. */
+export function deferInterrupt(): Disposable & { readonly isRequested: () => boolean } {
+  let isRequested = false;
+  const note = (): void => void (isRequested = true);
+  process.once('SIGINT', note);
+  return { isRequested: () => isRequested, [Symbol.dispose]: () => void process.off('SIGINT', note) };
+}
