@@ -4,14 +4,15 @@ import ts from 'typescript';
 
 import { type KindDefinition, moduleFileName } from './kind-definition.ts';
 import { nameTypes } from './name-types.ts';
+import { shareTypes, type KnownTypes } from './share-types.ts';
 
 const sharedTypes = ['Condition', 'ObjectMeta'];
 
 /** The TypeScript types of one kind, as `src/api/generated/<kind>.ts`. */
-export async function buildKindModule({
-  file,
-  crd,
-}: KindDefinition): Promise<{ fileName: string; text: string }> {
+export async function buildKindModule(
+  { file, crd }: KindDefinition,
+  known: KnownTypes,
+): Promise<{ fileName: string; text: string }> {
   const { kind } = crd.spec.names;
   const [version] = crd.spec.versions;
   if (version === undefined) throw new Error(`${file} has no version`);
@@ -23,10 +24,12 @@ export async function buildKindModule({
     ignoreMinAndMaxItems: true,
     strictIndexSignatures: false,
   });
-  const used = sharedTypes.filter((name) => new RegExp(`\\b${name}\\b`).test(types));
+  const fileName = moduleFileName(kind);
+  const shared = shareTypes(types, fileName, known);
+  const used = sharedTypes.filter((name) => new RegExp(`\\b${name}\\b`).test(shared.text));
   const header = `// generated from ${file}; do not edit\n`;
-  const imports = `import type { ${used.join(', ')} } from '../meta.ts';\n\n`;
-  return { fileName: moduleFileName(kind), text: await prettify(header + imports + allowUndefined(types)) };
+  const imports = `import type { ${used.join(', ')} } from '../meta.ts';\n${shared.imports.join('')}\n`;
+  return { fileName, text: await prettify(header + imports + allowUndefined(shared.text)) };
 }
 
 export async function prettify(text: string): Promise<string> {

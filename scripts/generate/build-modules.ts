@@ -6,6 +6,7 @@ import { load } from 'js-yaml';
 import { buildKindModule } from './build-kind-module.ts';
 import { buildResourcesModule } from './build-resources-module.ts';
 import type { KindDefinition } from './kind-definition.ts';
+import type { KnownTypes } from './share-types.ts';
 
 /** The CRDs of a directory, by file name, so that the result does not depend on the file system. */
 export async function readKinds(directory: string): Promise<KindDefinition[]> {
@@ -22,8 +23,9 @@ export async function readKinds(directory: string): Promise<KindDefinition[]> {
 /** File name in `src/api/generated` → its text. */
 export async function buildModules(kinds: readonly KindDefinition[]): Promise<Map<string, string>> {
   const modules = new Map<string, string>();
+  const known: KnownTypes = new Map();
   for (const kind of kinds) {
-    const { fileName, text } = await buildKindModule(kind);
+    const { fileName, text } = await buildKindModule(kind, known);
     modules.set(fileName, text);
   }
   modules.set('resources.ts', await buildResourcesModule(kinds));

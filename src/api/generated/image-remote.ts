@@ -1,5 +1,6 @@
 // generated from crds/image-remote.yaml; do not edit
-import type { Condition, ObjectMeta } from '../meta.ts';
+import type { ObjectMeta } from '../meta.ts';
+import type { IdentityStatus } from './identity.ts';
 
 /**
  * An image server for all namespaces. Members may reach it at any address, including private ones, which an Image's own URL may not use. LXD: a remote with the protocol simplestreams or oci.
@@ -32,12 +33,4 @@ export interface ImageRemoteSpec {
    */
   description?: string | undefined;
 }
-/**
- * Nothing is reported yet.
- */
-export interface ImageRemoteStatus {
-  /**
-   * The conditions that controllers report for this object.
-   */
-  conditions?: Condition[] | undefined;
-}
+export type ImageRemoteStatus = IdentityStatus;

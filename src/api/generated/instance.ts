@@ -326,96 +326,13 @@ export interface InstancePlacementAffinity {
    */
   weight?: number | undefined;
 }
-/**
- * A Kubernetes label selector. An empty one selects everything.
- */
-export interface InstancePlacementAffinityLabelSelector {
-  /**
-   * Labels that must have these values.
-   */
-  matchLabels?:
-    | {
-        [k: string]: string;
-      }
-    | undefined;
-  /**
-   * Requirements that must all match.
-   *
-   * @maxItems 8
-   */
-  matchExpressions?: InstancePlacementAffinityLabelSelectorMatchExpression[] | undefined;
-}
-/**
- * One requirement.
- */
-export interface InstancePlacementAffinityLabelSelectorMatchExpression {
-  /**
-   * The name of the label.
-   */
-  key: string;
-  /**
-   * The operator.
-   */
-  operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
-  /**
-   * For In and NotIn.
-   *
-   * @maxItems 32
-   */
-  values?: string[] | undefined;
-}
-/**
- * A set of instances, and the topology that defines co-location.
- */
-export interface InstancePlacementAntiAffinity {
-  labelSelector: InstancePlacementAntiAffinityLabelSelector;
-  /**
-   * A member label; members with the same value form one topology domain. Every member has kubernetes.io/hostname, and its failure domain as topology.kubernetes.io/zone.
-   */
-  topologyKey: string;
-  /**
-   * With a weight, 1 to 100, it is a preference; without, a requirement.
-   */
-  weight?: number | undefined;
-}
-/**
- * A Kubernetes label selector. An empty one selects everything.
- */
-export interface InstancePlacementAntiAffinityLabelSelector {
-  /**
-   * Labels that must have these values.
-   */
-  matchLabels?:
-    | {
-        [k: string]: string;
-      }
-    | undefined;
-  /**
-   * Requirements that must all match.
-   *
-   * @maxItems 8
-   */
-  matchExpressions?: InstancePlacementAntiAffinityLabelSelectorMatchExpression[] | undefined;
-}
-/**
- * One requirement.
- */
-export interface InstancePlacementAntiAffinityLabelSelectorMatchExpression {
-  /**
-   * The name of the label.
-   */
-  key: string;
-  /**
-   * The operator.
-   */
-  operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
-  /**
-   * For In and NotIn.
-   *
-   * @maxItems 32
-   */
-  values?: string[] | undefined;
-}
+export type InstancePlacementAffinityLabelSelector = InstancePlacementMemberAffinityLabelSelector;
+export type InstancePlacementAffinityLabelSelectorMatchExpression =
+  InstancePlacementMemberAffinityLabelSelectorMatchExpression;
+export type InstancePlacementAntiAffinity = InstancePlacementAffinity;
+export type InstancePlacementAntiAffinityLabelSelector = InstancePlacementMemberAffinityLabelSelector;
+export type InstancePlacementAntiAffinityLabelSelectorMatchExpression =
+  InstancePlacementMemberAffinityLabelSelectorMatchExpression;
 /**
  * A set of instances, and the topology to spread them over.
  */
@@ -434,44 +351,10 @@ export interface InstancePlacementTopologySpreadConstraint {
    */
   whenUnsatisfiable?: ('DoNotSchedule' | 'ScheduleAnyway') | undefined;
 }
-/**
- * A Kubernetes label selector. An empty one selects everything.
- */
-export interface InstancePlacementTopologySpreadConstraintLabelSelector {
-  /**
-   * Labels that must have these values.
-   */
-  matchLabels?:
-    | {
-        [k: string]: string;
-      }
-    | undefined;
-  /**
-   * Requirements that must all match.
-   *
-   * @maxItems 8
-   */
-  matchExpressions?: InstancePlacementTopologySpreadConstraintLabelSelectorMatchExpression[] | undefined;
-}
-/**
- * One requirement.
- */
-export interface InstancePlacementTopologySpreadConstraintLabelSelectorMatchExpression {
-  /**
-   * The name of the label.
-   */
-  key: string;
-  /**
-   * The operator.
-   */
-  operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
-  /**
-   * For In and NotIn.
-   *
-   * @maxItems 32
-   */
-  values?: string[] | undefined;
-}
+export type InstancePlacementTopologySpreadConstraintLabelSelector =
+  InstancePlacementMemberAffinityLabelSelector;
+export type InstancePlacementTopologySpreadConstraintLabelSelectorMatchExpression =
+  InstancePlacementMemberAffinityLabelSelectorMatchExpression;
 /**
  * Keeps a standby copy of the root disk, and of the volumes that only this instance uses, on another member for healing. Not supported for a root disk in a shared pool.
  */
@@ -1346,48 +1229,8 @@ export interface InstanceStatusStandbyCopyVolume {
    */
   lineage?: string | undefined;
 }
-/**
- * Internal. The copy in progress.
- */
-export interface InstanceStatusStandbyNext {
-  /**
-   * The sequence number of the copy.
-   */
-  serial: number;
-  /**
-   * The copy contains all writes up to this time.
-   */
-  at: string;
-  /**
-   * Internal. Identifies the last restore and rebuild of the root disk before the copy. Absent if there was none.
-   */
-  lineage?: string | undefined;
-  /**
-   * The StorageVolumes in the copy, in addition to the root disk.
-   */
-  volumes?: InstanceStatusStandbyNextVolume[] | undefined;
-}
-/**
- * One entry.
- */
-export interface InstanceStatusStandbyNextVolume {
-  /**
-   * Its name, in the same namespace.
-   */
-  name: string;
-  /**
-   * Its metadata.uid.
-   */
-  uid: string;
-  /**
-   * Its spec.pool.
-   */
-  pool: string;
-  /**
-   * Internal. Identifies the volume's last restore before the copy. Absent if there was none.
-   */
-  lineage?: string | undefined;
-}
+export type InstanceStatusStandbyNext = InstanceStatusStandbyCopy;
+export type InstanceStatusStandbyNextVolume = InstanceStatusStandbyCopyVolume;
 /**
  * The limits of the running instance. If they are higher than those in its spec, quotas and placement count these. Absent while it is not running.
  */

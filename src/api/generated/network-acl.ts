@@ -1,5 +1,9 @@
 // generated from crds/network-acl.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type {
+  DisruptionBudgetSelector,
+  DisruptionBudgetSelectorMatchExpression,
+} from './disruption-budget.ts';
 
 /**
  * Controls ingress to and egress from instances in its namespace. It applies to the instances that it selects, and to the NICs that list it. An ACL in muster-system applies to all NICs on the Networks that list it; a connection must pass those first, and then the namespace's ACLs.
@@ -27,44 +31,8 @@ export interface NetworkACLSpec {
   ingress?: NetworkACLIngress | undefined;
   egress?: NetworkACLEgress | undefined;
 }
-/**
- * Selects instances in the same namespace; the ACL applies to each of their NICs on a bridge or OVN network. Empty selects all. If omitted, the ACL applies only where it is listed.
- */
-export interface NetworkACLInstanceSelector {
-  /**
-   * Labels that the instances must have.
-   */
-  matchLabels?:
-    | {
-        [k: string]: string;
-      }
-    | undefined;
-  /**
-   * Further requirements, all of which must match.
-   *
-   * @maxItems 20
-   */
-  matchExpressions?: NetworkACLInstanceSelectorMatchExpression[] | undefined;
-}
-/**
- * One requirement.
- */
-export interface NetworkACLInstanceSelectorMatchExpression {
-  /**
-   * The label.
-   */
-  key: string;
-  /**
-   * How the label relates to the values.
-   */
-  operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
-  /**
-   * For In and NotIn.
-   *
-   * @maxItems 50
-   */
-  values?: string[] | undefined;
-}
+export type NetworkACLInstanceSelector = DisruptionBudgetSelector;
+export type NetworkACLInstanceSelectorMatchExpression = DisruptionBudgetSelectorMatchExpression;
 /**
  * Connections to the instance. If omitted, this ACL does not affect them. Replies to allowed connections always pass.
  */
@@ -127,82 +95,12 @@ export interface NetworkACLIngressRuleFrom {
    */
   addressSet?: string | undefined;
 }
-/**
- * Instances on the same network with these labels; empty selects all. Without namespaceSelector, only those in the namespace of the protected instance.
- */
-export interface NetworkACLIngressRuleFromInstanceSelector {
-  /**
-   * Labels that the instances must have.
-   */
-  matchLabels?:
-    | {
-        [k: string]: string;
-      }
-    | undefined;
-  /**
-   * Further requirements, all of which must match.
-   *
-   * @maxItems 20
-   */
-  matchExpressions?: NetworkACLIngressRuleFromInstanceSelectorMatchExpression[] | undefined;
-}
-/**
- * One requirement.
- */
-export interface NetworkACLIngressRuleFromInstanceSelectorMatchExpression {
-  /**
-   * The label.
-   */
-  key: string;
-  /**
-   * How the label relates to the values.
-   */
-  operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
-  /**
-   * For In and NotIn.
-   *
-   * @maxItems 50
-   */
-  values?: string[] | undefined;
-}
-/**
- * Instances on the same network whose namespaces have these labels; empty selects all.
- */
-export interface NetworkACLIngressRuleFromNamespaceSelector {
-  /**
-   * Labels that the instances must have.
-   */
-  matchLabels?:
-    | {
-        [k: string]: string;
-      }
-    | undefined;
-  /**
-   * Further requirements, all of which must match.
-   *
-   * @maxItems 20
-   */
-  matchExpressions?: NetworkACLIngressRuleFromNamespaceSelectorMatchExpression[] | undefined;
-}
-/**
- * One requirement.
- */
-export interface NetworkACLIngressRuleFromNamespaceSelectorMatchExpression {
-  /**
-   * The label.
-   */
-  key: string;
-  /**
-   * How the label relates to the values.
-   */
-  operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
-  /**
-   * For In and NotIn.
-   *
-   * @maxItems 50
-   */
-  values?: string[] | undefined;
-}
+export type NetworkACLIngressRuleFromInstanceSelector = DisruptionBudgetSelector;
+export type NetworkACLIngressRuleFromInstanceSelectorMatchExpression =
+  DisruptionBudgetSelectorMatchExpression;
+export type NetworkACLIngressRuleFromNamespaceSelector = DisruptionBudgetSelector;
+export type NetworkACLIngressRuleFromNamespaceSelectorMatchExpression =
+  DisruptionBudgetSelectorMatchExpression;
 /**
  * A range of addresses, whether or not they belong to instances.
  */
@@ -293,134 +191,13 @@ export interface NetworkACLEgressRule {
    */
   log?: boolean | undefined;
 }
-/**
- * Instances, an IP block or an address set.
- */
-export interface NetworkACLEgressRuleTo {
-  instanceSelector?: NetworkACLEgressRuleToInstanceSelector | undefined;
-  namespaceSelector?: NetworkACLEgressRuleToNamespaceSelector | undefined;
-  ipBlock?: NetworkACLEgressRuleToIpBlock | undefined;
-  /**
-   * A NetworkAddressSet in the namespace of this ACL.
-   */
-  addressSet?: string | undefined;
-}
-/**
- * Instances on the same network with these labels; empty selects all. Without namespaceSelector, only those in the namespace of the protected instance.
- */
-export interface NetworkACLEgressRuleToInstanceSelector {
-  /**
-   * Labels that the instances must have.
-   */
-  matchLabels?:
-    | {
-        [k: string]: string;
-      }
-    | undefined;
-  /**
-   * Further requirements, all of which must match.
-   *
-   * @maxItems 20
-   */
-  matchExpressions?: NetworkACLEgressRuleToInstanceSelectorMatchExpression[] | undefined;
-}
-/**
- * One requirement.
- */
-export interface NetworkACLEgressRuleToInstanceSelectorMatchExpression {
-  /**
-   * The label.
-   */
-  key: string;
-  /**
-   * How the label relates to the values.
-   */
-  operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
-  /**
-   * For In and NotIn.
-   *
-   * @maxItems 50
-   */
-  values?: string[] | undefined;
-}
-/**
- * Instances on the same network whose namespaces have these labels; empty selects all.
- */
-export interface NetworkACLEgressRuleToNamespaceSelector {
-  /**
-   * Labels that the instances must have.
-   */
-  matchLabels?:
-    | {
-        [k: string]: string;
-      }
-    | undefined;
-  /**
-   * Further requirements, all of which must match.
-   *
-   * @maxItems 20
-   */
-  matchExpressions?: NetworkACLEgressRuleToNamespaceSelectorMatchExpression[] | undefined;
-}
-/**
- * One requirement.
- */
-export interface NetworkACLEgressRuleToNamespaceSelectorMatchExpression {
-  /**
-   * The label.
-   */
-  key: string;
-  /**
-   * How the label relates to the values.
-   */
-  operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
-  /**
-   * For In and NotIn.
-   *
-   * @maxItems 50
-   */
-  values?: string[] | undefined;
-}
-/**
- * A range of addresses, whether or not they belong to instances.
- */
-export interface NetworkACLEgressRuleToIpBlock {
-  /**
-   * An IPv4 or IPv6 subnet.
-   */
-  cidr: string;
-  /**
-   * Subnets to exclude.
-   *
-   * @maxItems 20
-   */
-  except?: string[] | undefined;
-}
-/**
- * A protocol, and its ports or ICMP types.
- */
-export interface NetworkACLEgressRulePort {
-  /**
-   * Default TCP.
-   */
-  protocol?: ('TCP' | 'UDP' | 'ICMP' | 'ICMPv6') | undefined;
-  /**
-   * The destination port, or the first of a range. Default: all. LXD: destination_port.
-   */
-  port?: number | undefined;
-  /**
-   * The last port of the range.
-   */
-  endPort?: number | undefined;
-  /**
-   * The ICMP type, such as 8 (ICMP) or 128 (ICMPv6) for a ping. Default: all. LXD: icmp_type.
-   */
-  icmpType?: number | undefined;
-  /**
-   * The code within that type. Default: all. LXD: icmp_code.
-   */
-  icmpCode?: number | undefined;
-}
+export type NetworkACLEgressRuleTo = NetworkACLIngressRuleFrom;
+export type NetworkACLEgressRuleToInstanceSelector = DisruptionBudgetSelector;
+export type NetworkACLEgressRuleToInstanceSelectorMatchExpression = DisruptionBudgetSelectorMatchExpression;
+export type NetworkACLEgressRuleToNamespaceSelector = DisruptionBudgetSelector;
+export type NetworkACLEgressRuleToNamespaceSelectorMatchExpression = DisruptionBudgetSelectorMatchExpression;
+export type NetworkACLEgressRuleToIpBlock = NetworkACLIngressRuleFromIpBlock;
+export type NetworkACLEgressRulePort = NetworkACLIngressRulePort;
 /**
  * What the controllers report.
  */

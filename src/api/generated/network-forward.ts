@@ -1,5 +1,9 @@
 // generated from crds/network-forward.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type {
+  DisruptionBudgetSelector,
+  DisruptionBudgetSelectorMatchExpression,
+} from './disruption-budget.ts';
 
 /**
  * Forwards connections from an address to instances in its namespace. With several targets, it is a load balancer.
@@ -78,44 +82,8 @@ export interface NetworkForwardTarget {
    */
   address?: string | undefined;
 }
-/**
- * The instances with these labels; empty selects all.
- */
-export interface NetworkForwardTargetInstanceSelector {
-  /**
-   * Labels that the instances must have.
-   */
-  matchLabels?:
-    | {
-        [k: string]: string;
-      }
-    | undefined;
-  /**
-   * Further requirements, all of which must match.
-   *
-   * @maxItems 20
-   */
-  matchExpressions?: NetworkForwardTargetInstanceSelectorMatchExpression[] | undefined;
-}
-/**
- * One requirement.
- */
-export interface NetworkForwardTargetInstanceSelectorMatchExpression {
-  /**
-   * The label.
-   */
-  key: string;
-  /**
-   * How the label relates to the values.
-   */
-  operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
-  /**
-   * For In and NotIn.
-   *
-   * @maxItems 50
-   */
-  values?: string[] | undefined;
-}
+export type NetworkForwardTargetInstanceSelector = DisruptionBudgetSelector;
+export type NetworkForwardTargetInstanceSelectorMatchExpression = DisruptionBudgetSelectorMatchExpression;
 /**
  * Probes each target port, and excludes targets that do not respond. Supported only on networks of type ovn. LXD: healthcheck.
  */

@@ -1,5 +1,6 @@
 // generated from crds/snapshot.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type { OperationOf } from './operation.ts';
 
 /**
  * A point-in-time copy of an instance's root disk or of a StorageVolume. It is taken when the object is created, even while instances are writing, and is deleted with the object or with its instance or volume. To restore it, name it in spec.restore of the instance or volume; to create a new one from it, name it in spec.from.
@@ -35,19 +36,7 @@ export interface SnapshotSpec {
    */
   description?: string | undefined;
 }
-/**
- * The instance or volume to snapshot. Cannot be changed.
- */
-export interface SnapshotOf {
-  /**
-   * The kind of that object.
-   */
-  kind: 'Instance' | 'StorageVolume';
-  /**
-   * Its name, in the same namespace.
-   */
-  name: string;
-}
+export type SnapshotOf = OperationOf;
 /**
  * Internal. Set by a Transfer: a Snapshot in the namespace with the same name in a linked cluster, used as the content instead of the current disk. Requires the permission "use" on that link. Cannot be changed.
  */

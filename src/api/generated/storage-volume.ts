@@ -1,5 +1,6 @@
 // generated from crds/storage-volume.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type { InstanceRestore, InstanceStatusRestored, InstanceStatusRecovery } from './instance.ts';
 
 /**
  * A custom volume, which outlives the instances that use it. Instances attach it with disk.volume in a device, and run on the volume's member. Its files have the same owners in each of those instances.
@@ -64,19 +65,7 @@ export interface StorageVolumeFrom {
    */
   name: string;
 }
-/**
- * Restores a Snapshot of this volume, once for each change of this field, when no running instance uses the volume. Later changes are lost. Keeping or removing the field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc storage volume restore.
- */
-export interface StorageVolumeRestore {
-  /**
-   * The name of the Snapshot, in the same namespace.
-   */
-  snapshot: string;
-  /**
-   * Any string, such as the time. A new value restores the same snapshot again.
-   */
-  request?: string | undefined;
-}
+export type StorageVolumeRestore = InstanceRestore;
 /**
  * Scheduled snapshots, which are taken whether or not the volume is in use.
  */
@@ -215,29 +204,5 @@ export interface StorageVolumeStatusOperation {
    */
   phase?: ('Waiting' | 'Blocked' | 'Started' | 'Done') | undefined;
 }
-/**
- * The value of spec.restore, or else the snapshot and diskID of an Operation, at the last restore.
- */
-export interface StorageVolumeStatusRestored {
-  /**
-   * The name of the Snapshot.
-   */
-  snapshot: string;
-  /**
-   * The value of spec.restore.request at that time.
-   */
-  request?: string | undefined;
-}
-/**
- * Internal. Set by "muster backup restore": if the volume's content is missing, it is recreated from this backup. Existing content is never changed. The member removes this field once it has the content.
- */
-export interface StorageVolumeStatusRecovery {
-  /**
-   * The name of the backup, for display.
-   */
-  backup: string;
-  /**
-   * The digest of the disk in the backup, which is transferred to the member like the content of an Image.
-   */
-  digest: string;
-}
+export type StorageVolumeStatusRestored = InstanceStatusRestored;
+export type StorageVolumeStatusRecovery = InstanceStatusRecovery;

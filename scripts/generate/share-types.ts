@@ -1,0 +1,44 @@
+import ts from 'typescript';
+
+/** The first interface of each shape, by that shape. Later kinds import from earlier ones, so there is no cycle. */
+export type KnownTypes = Map<string, { readonly name: string; readonly fileName: string }>;
+
+/**
+ * A CRD cannot refer to another schema, so a Profile repeats the devices of an Instance, and many kinds the label selector.
+ * Replaces each interface that repeats a known one, descriptions included, by an alias. Returns the new text and its imports.
+ */
+export function shareTypes(
+  types: string,
+  fileName: string,
+  known: KnownTypes,
+): { readonly text: string; readonly imports: readonly string[] } {
+  const source = ts.createSourceFile(fileName, types, ts.ScriptTarget.Latest, true);
+  const interfaces = new Map(
+    source.statements.filter(ts.isInterfaceDeclaration).map((one) => [one.name.text, one]),
+  );
+  const shapeOf = (declaration: ts.InterfaceDeclaration): string =>
+    declaration.members
+      .map((member) => member.getFullText())
+      .join('')
+      .replaceAll(/(?<=: )[A-Z]\w+/g, (name) => {
+        const nested = interfaces.get(name);
+        return nested === undefined || nested.pos <= declaration.pos ? name : `{${shapeOf(nested)}}`;
+      });
+  const imported = new Map<string, Set<string>>();
+  const statements = source.statements.map((statement) => {
+    if (!ts.isInterfaceDeclaration(statement)) return statement.getFullText();
+    const [name, shape] = [statement.name.text, shapeOf(statement)];
+    const first = known.get(shape);
+    if (first === undefined) {
+      known.set(shape, { name, fileName });
+      return statement.getFullText();
+    }
+    if (first.fileName !== fileName)
+      imported.set(first.fileName, (imported.get(first.fileName) ?? new Set<string>()).add(first.name));
+    return `\nexport type ${name} = ${first.name};`;
+  });
+  const imports = [...imported].map(
+    ([file, names]) => `import type { ${[...names].join(', ')} } from './${file}';\n`,
+  );
+  return { text: statements.join(''), imports };
+}
