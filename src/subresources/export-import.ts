@@ -118,18 +118,20 @@ const serveImport: Serve = async ({ clock, memberName }, of, asked, client) => {
 };
 
 function readImportOrder({ kind, name }: SnapshotOf, { query, request }: SubresourceRequest) {
-  const ofVolume = kind === 'StorageVolume' ? { pool: objectName, type: /^(backup|iso)$/ } : {};
-  const { target, pool, type, prepared, atomic } = readQuery(query, {
+  const ofVolume =
+    kind === 'StorageVolume' ? { pool: objectName, type: /^(backup|iso)$/, sizeBytes: /^\d{1,15}$/ } : {};
+  const { target, pool, type, sizeBytes, prepared, atomic } = readQuery(query, {
     target: objectName,
     prepared: flag,
     atomic: flag,
     ...ofVolume,
   });
-  const isoBytes = type === 'iso' ? Number(request.headers['content-length']) : undefined;
+  // A proxy such as "muster ui" does not pass Content-Length on.
+  const isoBytes = type === 'iso' ? Number(sizeBytes ?? request.headers['content-length']) : undefined;
   if (isoBytes !== undefined && (Number.isNaN(isoBytes) || pool === undefined || name === '-'))
     throw apiError(
       'BadRequest',
-      'an ISO upload needs a volume name, the parameter pool and the header Content-Length',
+      'an ISO upload needs a volume name, the parameter pool, and sizeBytes or the header Content-Length',
     );
   const flags = { isPrepared: prepared === 'true', isAtomic: atomic === 'true' };
   return { order: { kind, name: name === '-' ? undefined : name, target, pool, ...flags }, isoBytes };

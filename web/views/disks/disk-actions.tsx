@@ -87,6 +87,11 @@ export const isoMaker: Maker = {
         { name: 'file', label: 'File', type: 'file' },
       ],
       confirm: 'Upload',
-      run: (answers) => importFile(storageVolumes, answers, { type: 'iso', pool: answers.values.pool }),
+      run: (answers) =>
+        importFile(storageVolumes, answers, {
+          type: 'iso',
+          pool: answers.values.pool,
+          sizeBytes: String(answers.files[0]?.size),
+        }),
     }),
 };
