@@ -77,6 +77,8 @@ const serveExport: Serve = async ({ logger, spoolDirectory }, of, { query, respo
     response.flushHeaders();
     await pipeline(chunks, response, { signal: client.signal });
   } catch (error) {
+    // A client may disconnect as soon as it has the last byte.
+    if (response.writableEnded) return;
     // The client sees only that the download is cut off.
     if (response.headersSent)
       logger.warn(

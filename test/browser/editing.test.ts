@@ -343,7 +343,7 @@ describe('the web page: forms and YAML', function () {
       await cluster().kubectl(['exec', 'web', '--', 'sh', '-c', 'echo exported >/root/note']);
       await visit.press('Create snapshot');
       await visit.press('Create');
-      await visit.see(visit.row('snap0'), 'Ready');
+      await visit.see(visit.row('snap0'), /Ready/); // a string would match "Not ready" too
       await visit.choose('web', 'Export');
       const download = visit.page.waitForEvent('download');
       await visit.press('Export');
@@ -359,6 +359,7 @@ describe('the web page: forms and YAML', function () {
         mimeType: '',
         buffer: (await readFile(file)).subarray(0, 9_000),
       });
+      visit.expect(/status of 400 .*\/import$/);
       await visit.press('Import');
       await visit.see(visit.find('alert'), /cannot import the file: it is truncated/i);
       await chooser.setInputFiles(file);
@@ -373,6 +374,7 @@ describe('the web page: forms and YAML', function () {
 
   flow('makes a volume of an ISO image', 'volumes', async (visit) => {
     const buffer = Buffer.alloc(40_000);
+    visit.expect(/status of 400 .*\/import\?/);
     await visit.press('Upload ISO');
     await visit.fill('Name', 'installer');
     await visit.fill('Pool', 'local');
