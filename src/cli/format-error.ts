@@ -35,6 +35,9 @@ function describeRefusal({
     return known && `${known.kind} "${name}" already exists${state}`;
   }
   if (reason !== 'Invalid' || causes.length === 0) return undefined;
+  // The user typed the name of the copy or image, not that of the Operation.
+  if (causes.some(({ field }) => field === 'spec.to.name'))
+    return `the new name must consist of lower-case letters, ${nameRules[2][1]}`;
   const ruleOf = ({ field, message }: StatusCause) =>
     field === 'metadata.name' ? nameRules.find(([mark]) => message.includes(mark)) : undefined;
   const [, rule] = nameRules.find((one) => causes.some((cause) => ruleOf(cause) === one)) ?? [];

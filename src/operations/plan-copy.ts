@@ -21,33 +21,41 @@ const snapshotLifeMs = 8 * 86_400_000;
 
 /** Copy and Publish: takes a snapshot, creates the result from it, and waits until that is ready. */
 export function planCopy(facts: Facts): Step {
-  const { operation, target, snapshot, result, nowMs } = facts;
-  const { of, to } = operation.spec;
+  const {
+    operation: { metadata, spec, status },
+    result,
+  } = facts;
+  const isApplied = status?.applied === true;
   if (
     result !== undefined &&
-    (isCreatedBy(facts) || (isImage(result) && result.spec.refresh === operation.metadata.uid))
+    (isCreatedBy(facts) || (isImage(result) && result.spec.refresh === metadata.uid))
   )
-    return operation.status?.applied === true ? followResult(facts, result) : { kind: 'applied' };
-  if (operation.status?.applied === true) return fail('Deleted', `${to?.name ?? ''} was deleted or replaced`);
-  if (result !== undefined && to?.replace !== true)
+    return isApplied ? followResult(facts, result) : { kind: 'applied' };
+  if (isApplied) return fail('Deleted', `${spec.to?.name ?? ''} was deleted or replaced`);
+  if (result !== undefined && spec.to?.replace !== true)
     return fail('AlreadyExists', `${result.kind} "${result.metadata.name}" already exists`);
+  if ((facts.snapshot ?? spec.snapshot) === undefined) return takeSnapshot(facts);
+  return planSnapshotWait(facts) ?? writeResult(facts);
+}
+
+function takeSnapshot(facts: Facts): Step {
+  const { operation, target, result, nowMs } = facts;
+  // The snapshot would capture some later moment.
+  if (isInstance(target) ? !hasDisk(target) : target.status?.member === undefined)
+    return fail('NoDisk', 'it has no disk yet');
+  const metadata = { name: nameSnapshotFor(operation) ?? '', namespace: target.metadata.namespace ?? '' };
+  const spec = { of: operation.spec.of, expiresAt: formatTimestamp(nowMs + snapshotLifeMs) };
+  const object = { apiVersion: snapshots.apiVersion, kind: snapshots.kind, metadata, spec };
+  return { kind: 'create', object, ...(result === undefined && { dryRunFirst: buildResult(facts) }) };
+}
+
+/** An Image that is replaced gets a new version. The old one serves until then. */
+function writeResult(facts: Facts): Step {
+  const { operation, result } = facts;
   const object = buildResult(facts);
-  if (snapshot === undefined && operation.spec.snapshot === undefined) {
-    // The snapshot would capture some later moment.
-    if (isInstance(target) ? !hasDisk(target) : target.status?.member === undefined)
-      return fail('NoDisk', 'it has no disk yet');
-    const metadata = { name: nameSnapshotFor(operation) ?? '', namespace: target.metadata.namespace ?? '' };
-    const spec = { of, expiresAt: formatTimestamp(nowMs + snapshotLifeMs) };
-    const created = { apiVersion: snapshots.apiVersion, kind: snapshots.kind, metadata, spec };
-    return { kind: 'create', object: created, ...(result === undefined && { dryRunFirst: object }) };
-  }
-  if (result === undefined) return planSnapshotWait(facts) ?? { kind: 'create', object };
-  const spec = mergeDiff(result.spec, {
-    ...object.spec,
-    refresh: operation.metadata.uid,
-    description: result.spec.description,
-  });
-  return planSnapshotWait(facts) ?? { kind: 'patch', object: result, patch: { spec } };
+  if (result === undefined) return { kind: 'create', object };
+  const wanted = { ...object.spec, refresh: operation.metadata.uid, description: result.spec.description };
+  return { kind: 'patch', object: result, patch: { spec: mergeDiff(result.spec, wanted) } };
 }
 
 export function isCreatedBy({ operation, result }: Facts<Target | undefined>): boolean {

@@ -70,7 +70,16 @@ async function copyBeside(
   const place = await choosePlace(connection, { ...instance, spec: changed }, flags);
   await reportVolumes(connection, instance, `is not copied: ${name} uses the same one`);
   const snapshot = await chooseSnapshot(connection, instance, word?.snapshot);
-  const to = buildCopyTarget(instance, name, { ...changed, ...place, running: false });
+  const spec = { ...changed, ...place, running: false };
+  // The API's refusal names the field and the rule, which the message of a failed Operation cannot.
+  const trial = { ...spec, from: { kind: 'Snapshot', name: 'any' } } as const;
+  await clusterApi.create(
+    instances,
+    { apiVersion, kind, metadata: { namespace, name }, spec: trial },
+    signal,
+    { isDryRun: true },
+  );
+  const to = buildCopyTarget(instance, name, spec);
   await runOperation(connection, instance, { action: 'Copy', snapshot, to }, flags);
   if (flags.wait === false) return;
   console.error(`Instance ${name} copied from ${source}; "muster start ${name}" starts it`);
