@@ -78,12 +78,12 @@ describe('long: the Ceph that one member runs', function () {
 
   it('formats and wipes no disk that holds something, its own least of all', async () => {
     await runCommand('mkfs.ext4', ['-q', disk(1)]);
-    await refused(`cloud disk add n1 ${disk(1)} --yes`, /holds ext4/);
+    await refused(`cloud disk add n1 ${disk(1)} --yes`, /contains ext4/);
     await refused(`cloud disk add n1 ${disk(0)} --wipe --yes`, /it is a Ceph disk/);
     await refused(`cloud disk wipe n1 ${disk(0)} --yes`, /it is a Ceph disk/);
     for (const [name, index, why] of [
-      ['full', 1, /holds ext4/],
-      ['twice', 0, /in use|holds ceph/],
+      ['full', 1, /contains ext4/],
+      ['twice', 0, /in use|contains ceph/],
     ] as const) {
       await cluster().apply({
         apiVersion,
