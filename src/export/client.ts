@@ -1,5 +1,5 @@
 import { apiError } from '../api/api-error.ts';
-import { findCondition } from '../api/conditions.ts';
+import { findCondition, isTrue } from '../api/conditions.ts';
 import type { Condition, KubernetesObject } from '../api/meta.ts';
 import { readyCondition } from '../api/report-condition.ts';
 import type { Resource } from '../api/resource.ts';
@@ -24,6 +24,8 @@ export const temporaryMs = 24 * 3_600_000;
 /** A member reports no progress while it copies a disk. */
 const copyLimitMinutes = 180;
 
+/** Shorter trouble is normal while objects are new, or after an election. */
+const troubleMs = 5_000;
 const pollMs = 300;
 
 export function read<T extends KubernetesObject>(
@@ -48,7 +50,7 @@ export async function poll(
   return true;
 }
 
-export interface Awaited extends KubernetesObject {
+interface Awaited extends KubernetesObject {
   readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
 }
 
@@ -71,6 +73,26 @@ export async function waitFor<T extends Awaited>(
   throw apiError('Timeout', `${describeState(last)}; gave up after ${copyLimitMinutes} minutes`);
 }
 
-export function describeState({ metadata: { name }, status }: Awaited): string {
+/** Waits for `Ready`, and gives up with the reason if the object keeps failing. `show` gets each state, and may throw to give up. */
+export function waitUntilReady<T extends Awaited>(
+  client: Client,
+  resource: Resource<T>,
+  created: T,
+  show: (state: string, reason?: string) => void,
+): Promise<T> {
+  let troubleCount = 0;
+  return waitFor(client, resource, created, (seen) => {
+    const { status, reason } = findCondition(seen.status, readyCondition) ?? {};
+    if (status === 'True') return true;
+    const isUnplaced = findCondition(seen.status, 'Placed')?.reason === 'NoSuitableMember';
+    // Added up, because a member that retries reports its failure only between the attempts.
+    if (isUnplaced || reason === 'Failed' || isTrue(seen.status, 'Stalled')) troubleCount += 1;
+    if (troubleCount * pollMs > troubleMs) throw apiError('InternalError', describeState(seen));
+    show(describeState(seen), reason);
+    return false;
+  });
+}
+
+function describeState({ metadata: { name }, status }: Awaited): string {
   return `${name}: ${findCondition(status, readyCondition)?.message || 'waiting for its member'}`;
 }

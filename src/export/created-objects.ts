@@ -1,4 +1,4 @@
-import { isApiError } from '../api/api-error.ts';
+import { ignoreReasons, isApiError } from '../api/api-error.ts';
 import { instances } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
@@ -30,9 +30,7 @@ export class CreatedObjects {
     } catch (error) {
       if (isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
       // A repeated request is refused if the first one was stored: for its name, or earlier for a quota.
-      const own = await this.#findOwn(resource, wanted).catch((cause: unknown) => {
-        if (!isApiError(cause, 'Forbidden')) throw cause;
-      });
+      const own = await this.#findOwn(resource, wanted).catch(ignoreReasons('Forbidden'));
       if (own !== undefined) return own;
       this.#all.pop();
       throw error;

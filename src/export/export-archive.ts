@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { apiError } from '../api/api-error.ts';
-import { findCondition, isTrue } from '../api/conditions.ts';
+import { isTrue } from '../api/conditions.ts';
 import { diskEntry, snapshotEntry, type ExportIndex } from '../api/formats/export-index.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
@@ -12,7 +12,7 @@ import { nameSource } from '../api/storage/snapshot-source.ts';
 import { systemClock } from '../base/clock.ts';
 import { tarEnd } from '../base/tar/header.ts';
 import { outlastElection } from '../runtime/outlast-election.ts';
-import { describeState, read, temporaryMs, waitFor, type Client } from './client.ts';
+import { read, temporaryMs, waitUntilReady, type Client } from './client.ts';
 import { CreatedObjects } from './created-objects.ts';
 import { exportDisk } from './export-disk.ts';
 import { formatIndex } from './index-entry.ts';
@@ -85,10 +85,8 @@ async function takeTemporary(client: Client, created: CreatedObjects, of: Snapsh
   const metadata = { name, namespace: client.namespace, annotations: { [exportedAnnotation]: 'true' } };
   const spec = { of, expiresAt: formatTimestamp(systemClock.now() + temporaryMs) };
   const snapshot = await created.create(snapshots, { apiVersion, kind, metadata, spec });
-  return waitFor(client, snapshots, snapshot, (seen) => {
-    if (isTrue(seen.status, 'Stalled') || findCondition(seen.status, 'Ready')?.reason === 'MemberOffline')
-      throw apiError('Conflict', describeState(seen));
-    return isTrue(seen.status, 'Ready');
+  return waitUntilReady(client, snapshots, snapshot, (state, reason) => {
+    if (reason === 'MemberOffline') throw apiError('ServiceUnavailable', state);
   });
 }
 

@@ -1,5 +1,4 @@
 import { apiError, ApiError, isApiError } from '../api/api-error.ts';
-import { findCondition, isTrue } from '../api/conditions.ts';
 import { diskEntry, snapshotEntry, type ImportStatus } from '../api/formats/export-index.ts';
 import type { Image } from '../api/generated/image.ts';
 import { images, snapshots } from '../api/generated/resources.ts';
@@ -8,7 +7,7 @@ import { importerOf } from '../api/image/image-source.ts';
 import { systemClock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import { outlastElection } from '../runtime/outlast-election.ts';
-import { describeState, poll, read, waitFor, type Awaited, type Client } from './client.ts';
+import { poll, read, waitUntilReady, type Client } from './client.ts';
 import { CreatedObjects } from './created-objects.ts';
 import { buildSnapshot, isInstance, withImage, type ImportOrder, type Subject } from './plan-import.ts';
 import { receiveArchive, receiveIso, type Received, type Upload } from './receive-archive.ts';
@@ -20,8 +19,6 @@ interface Accepted extends Received {
 
 /** The snapshots of a namesake that was just deleted need moments to go. */
 const namesakeMs = 30_000;
-/** Shorter trouble is normal while objects are new, or after an election. */
-const troubleMs = 5_000;
 
 /**
  * Imports an instance or a volume. Until the upload is complete and accepted, a failure deletes everything and rejects.
@@ -97,32 +94,14 @@ async function waitForDisks(
   accepted: Accepted,
   show: (message: string) => void,
 ): Promise<string | undefined> {
-  const createCheck = () => {
-    let [troubledMs, lastMs] = [0, systemClock.monotonicMs()];
-    return (seen: Awaited): boolean => {
-      if (isTrue(seen.status, 'Ready')) return true;
-      const nowMs = systemClock.monotonicMs();
-      // Added up, because a member that retries reports its failure only between the attempts.
-      if (isInTrouble(seen)) troubledMs += Math.min(nowMs - lastMs, 1_000);
-      lastMs = nowMs;
-      if (troubledMs > troubleMs) throw new Error(describeState(seen));
-      show(describeState(seen));
-      return false;
-    };
-  };
-  const member = (await waitFor(client, accepted.plan.resource, accepted.subject, createCheck())).status
+  const member = (await waitUntilReady(client, accepted.plan.resource, accepted.subject, show)).status
     ?.member;
   for (const snapshot of accepted.snapshots) {
     // A leader of an earlier release does not send a snapshot's Image to the snapshot's member.
     await patchImage(client, snapshot.spec.image ?? '', { source: { member } });
-    await waitFor(client, snapshots, snapshot, createCheck());
+    await waitUntilReady(client, snapshots, snapshot, show);
   }
   return member;
-}
-
-function isInTrouble({ status }: Awaited): boolean {
-  const isUnplaced = findCondition(status, 'Placed')?.reason === 'NoSuitableMember';
-  return isUnplaced || isTrue(status, 'Stalled') || findCondition(status, 'Ready')?.reason === 'Failed';
 }
 
 /**

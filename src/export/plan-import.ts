@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { apiError, isApiError } from '../api/api-error.ts';
+import { apiError, ignoreReasons } from '../api/api-error.ts';
 import {
   fitExpiry,
   specForImport,
@@ -67,11 +67,9 @@ export async function planImport(
   }));
   for (const { one } of fitted.slice(0, 1)) {
     const wanted = buildSnapshot(drafted.subject, one, 'import');
+    // The snapshots of a deleted namesake may be gone by the end of the upload.
     await outlastElection(() => clusterApi.create(snapshots, wanted, signal, dryRun)).catch(
-      (error: unknown) => {
-        // The snapshots of a deleted namesake may be gone by the end of the upload.
-        if (!isApiError(error, 'AlreadyExists')) throw error;
-      },
+      ignoreReasons('AlreadyExists'),
     );
   }
   return {
@@ -122,10 +120,7 @@ export async function withFreeAddresses(
   spec: InstanceSpec,
 ): Promise<{ readonly spec: InstanceSpec; readonly notes: readonly string[] }> {
   const list = (place: { readonly namespace?: string }) =>
-    outlastElection(() => clusterApi.list(instances, place, signal)).catch((error: unknown) => {
-      if (!isApiError(error, 'Forbidden')) throw error;
-      return undefined;
-    });
+    outlastElection(() => clusterApi.list(instances, place, signal)).catch(ignoreReasons('Forbidden'));
   const others = (await list({})) ?? (await list({ namespace }));
   const free = withoutTakenAddresses(spec, others?.items.map((other) => other.spec) ?? []);
   const notes = Object.entries(spec.devices ?? {})

@@ -6,7 +6,7 @@ import { images, instances, operations, profiles, snapshots } from '../../../src
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { chooseName, shortNameOf, standbyLabel } from '../../../src/api/storage/snapshot-names.ts';
+import { chooseName, selectSnapshots, shortNameOf } from '../../../src/api/storage/snapshot-names.ts';
 import { snapshotSources } from '../../../src/api/storage/snapshot-source.ts';
 import { valueAt } from '../../../src/base/json-object.ts';
 import { navigate } from '../../api/address.ts';
@@ -35,13 +35,8 @@ import { buildOperation } from '../../../src/api/operation.ts';
 
 /** Oldest first, and without the one that is there just for a standby copy. */
 function listSnapshotsOf({ kind, metadata: { name, namespace } }: KubernetesObject): readonly Snapshot[] {
-  const timeOf = ({ metadata }: Snapshot): string => metadata.creationTimestamp ?? '';
-  return listObjects(snapshots, namespace)
-    .items.filter(
-      ({ spec: { of }, metadata }) =>
-        of.kind === kind && of.name === name && metadata.labels?.[standbyLabel] === undefined,
-    )
-    .toSorted((a, b) => timeOf(a).localeCompare(timeOf(b)));
+  const own = listObjects(snapshots, namespace).items.filter(({ spec }) => spec.of.name === name);
+  return selectSnapshots(own, kind);
 }
 
 function whyNotKnown({ metadata }: KubernetesObject): string | undefined {
