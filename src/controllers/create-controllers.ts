@@ -177,8 +177,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
 
 /** False when the signal ended the wait. */
 async function haveSynced(informers: ControllerInformers, signal: AbortSignal): Promise<boolean> {
-  const all = Object.values(informers) as readonly { readonly synced: Promise<void> }[]; // as the interface says
-  const filled = Promise.all(all.map(({ synced }) => synced));
+  const filled = Promise.all(Object.values(informers).map(({ synced }) => synced));
   await orAborted(filled, signal).catch(() => undefined); // nothing but the signal makes it fail
   return !signal.aborted;
 }
