@@ -48,7 +48,6 @@ export function createClusterController(
     {
       resource,
       informer: clusters,
-      metadataSteps: [],
       statusSteps: [membership, featureLevelStep, caRotation, certificates],
       deletionSteps: [membership],
       depsFor: () => deps,

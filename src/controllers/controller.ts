@@ -39,12 +39,12 @@ export interface KindController<T extends Reconcilable, Deps> {
   readonly resource: Resource<T>;
   readonly informer: Informer<T>;
   /** Additional keys to reconcile, besides those of changed objects. */
-  readonly alsoOn: readonly KeyStream[];
+  readonly alsoOn?: readonly KeyStream[];
   /** Steps that manage finalizers. If they change anything, the reconcile ends after them. */
-  readonly metadataSteps: readonly Step<T, Deps>[];
+  readonly metadataSteps?: readonly Step<T, Deps>[];
   readonly statusSteps: readonly Step<Draft<T>, Deps>[];
   /** Run instead of `statusSteps` while the object is being deleted. */
-  readonly deletionSteps: readonly Step<Draft<T>, Deps>[];
+  readonly deletionSteps?: readonly Step<Draft<T>, Deps>[];
   /** Returns how long to defer the status write, if at all. */
   readonly putOffStatusMs?: (stored: T) => number | undefined;
   readonly depsFor: (stored: T) => Deps;
@@ -74,7 +74,7 @@ export function createController<T extends Reconcilable, Deps>(
   kind: KindController<T, Deps>,
   tools: ControllerTools,
 ): Controller {
-  const { resource, informer, alsoOn } = kind;
+  const { resource, informer, alsoOn = [] } = kind;
   const { clock, random, logger } = tools;
   const name = resource.plural;
   const conditionEvents = createConditionEvents(informer, tools.events, clock);
@@ -147,7 +147,7 @@ async function reconcile<T extends Reconcilable, Deps>(
  * was.
  */
 async function reconcileMetadata<T extends Reconcilable, Deps>(
-  { resource, metadataSteps, depsFor }: KindController<T, Deps>,
+  { resource, metadataSteps = [], depsFor }: KindController<T, Deps>,
   { clusterApi, ownWrites }: PassTools<T>,
   { stored, draft }: { readonly stored: T; readonly draft: T },
   signal: AbortSignal,
@@ -166,7 +166,7 @@ async function reconcileStatus<T extends Reconcilable, Deps>(
   { stored, draft }: { readonly stored: T; readonly draft: Draft<T> },
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
-  const { resource, statusSteps, deletionSteps, depsFor } = kind;
+  const { resource, statusSteps, deletionSteps = [], depsFor } = kind;
   const steps = isDeleting(stored.metadata) ? deletionSteps : statusSteps;
   const nowMs = clock.now();
   const result = await runSteps(steps, draft, depsFor(stored), nowMs, signal);

@@ -15,9 +15,7 @@ export function createDisruptionBudgetController(
     {
       resource,
       informer: informers.disruptionBudgets,
-      metadataSteps: [],
       statusSteps: [allowance],
-      deletionSteps: [],
       depsFor: () => ({ instancesIn: indexes.instancesByNamespace.of }),
       alsoOn: [
         relatedKeys(

@@ -32,7 +32,6 @@ export function createInstanceSetController(
     {
       resource,
       informer: informers.instanceSets,
-      metadataSteps: [],
       statusSteps: [replicas],
       // The garbage collector takes its instances along.
       deletionSteps: [],

@@ -29,9 +29,7 @@ export function createMaintenanceReviewController(world: World, tools: Controlle
     {
       resource,
       informer,
-      metadataSteps: [],
       statusSteps: [expiry, answer],
-      deletionSteps: [],
       depsFor: ({ metadata }) => ({
         ...view,
         supposing,

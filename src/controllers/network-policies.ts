@@ -19,7 +19,6 @@ import { isBeside, onChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
 const usualPort = 8_443;
-const plain = { metadataSteps: [], deletionSteps: [] };
 
 /** Those of ACLs, address sets and forwards. They only report and decide: members and OVN carry them out. */
 export function createPolicyControllers(world: World, tools: ControllerTools): readonly Controller[] {
@@ -29,7 +28,9 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
   return [
     createController(
       {
-        ...{ ...plain, resource: networkACLs, informer: acls, statusSteps: [aclReady] },
+        resource: networkACLs,
+        informer: acls,
+        statusSteps: [aclReady],
         depsFor: (acl) => ({ getAddressSet: (name: string) => addressSets.get(keyBeside(acl, name)) }),
         alsoOn: [onChange(addressSets, acls, clock, { when: isOtherSpec, concerns: isBeside })],
       },
@@ -37,15 +38,18 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
     ),
     createController(
       {
-        ...{ ...plain, resource: networkAddressSets, informer: addressSets, statusSteps: [addressSetReady] },
+        resource: networkAddressSets,
+        informer: addressSets,
+        statusSteps: [addressSetReady],
         depsFor: () => undefined,
-        alsoOn: [],
       },
       tools,
     ),
     createController<NetworkForward, AcceptanceDeps & TargetsDeps>(
       {
-        ...{ ...plain, resource: networkForwards, informer: forwards, statusSteps: [acceptance, targets] },
+        resource: networkForwards,
+        informer: forwards,
+        statusSteps: [acceptance, targets],
         depsFor: (forward) => depsFor(forward, world),
         summarize: (_stored, _draft, unsettled) => unsettled,
         alsoOn: [

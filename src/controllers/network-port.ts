@@ -21,9 +21,7 @@ export function createNetworkPortController(
     {
       resource,
       informer: networkPorts,
-      metadataSteps: [],
       statusSteps: [portAllocation],
-      deletionSteps: [],
       depsFor: (port) => ({
         claims,
         getNetwork: (name) => networks.get(name),

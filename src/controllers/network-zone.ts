@@ -24,9 +24,7 @@ export function createNetworkZoneController(
     {
       resource,
       informer: networkZones,
-      metadataSteps: [],
       statusSteps: [departedParts, published, ready],
-      deletionSteps: [],
       depsFor: (zone) => ({
         ...{ hasMember, listOnlineMembers },
         buildContent: () => buildZoneContent(zone, networkZones.list(), networkPorts.list()),

@@ -47,9 +47,7 @@ export function createRestrictionController(
     {
       resource,
       informer: restrictions,
-      metadataSteps: [],
       statusSteps: [compliance],
-      deletionSteps: [],
       depsFor,
       alsoOn: [
         on(instances, isReferenceChange),

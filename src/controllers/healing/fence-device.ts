@@ -35,9 +35,7 @@ export function createFenceDeviceController(
     {
       resource,
       informer: fenceDevices,
-      metadataSteps: [],
       statusSteps: [confirmed],
-      deletionSteps: [],
       depsFor: () => deps,
       alsoOn: [
         onAvailability(informers, fenceDevices, tools.clock, ({ spec }, { key }) => spec.member === key),
