@@ -1,4 +1,5 @@
 import type { Instance } from '../api/generated/instance.ts';
+import { orAborted } from '../base/or-aborted.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
 import { isAborted, pause } from '../runtime/backoff.ts';
@@ -26,32 +27,10 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   const informers = createInformers(deps.createInformer, memberName);
   for (const informer of Object.values(informers)) informer.start(signal);
   deps.sharePools?.(informers.pools);
-  // While the cluster is led by an earlier release it does not know these kinds, or moves.
-  const {
-    remotes: _remotes,
-    snapshots: _snapshots,
-    volumes: _volumes,
-    clusterVolumes: _clusterVolumes,
-    arriving: _arriving,
-    arrivingVolumes: _arrivingVolumes,
-    leaving: _leaving,
-    standbys: _standbys,
-    cephClusters: _cephClusters,
-    cephDisks: _cephDisks,
-    ports: _ports,
-    zones: _zones,
-    acls: _acls,
-    addressSets: _addressSets,
-    forwards: _forwards,
-    namespaces: _namespaces,
-    ...needed
-  } = informers;
-  await Promise.race([
-    Promise.all(Object.values(needed).map(({ synced }) => synced)),
-    new Promise((resolve) => {
-      signal.addEventListener('abort', resolve, { once: true });
-    }),
-  ]);
+  // Not the other caches: while the cluster is led by an earlier release it does not know their kinds, or moves.
+  const { clusters, images, instances, members, networks, pools, profiles } = informers;
+  const needed = [clusters, images, instances, members, networks, pools, profiles];
+  await orAborted(Promise.all(needed.map(({ synced }) => synced)), signal).catch(() => undefined);
   if (signal.aborted) return;
   const jobs = createJobs({ mostAtOnce: longJobs, clock: deps.clock, signal });
   const importJobs = createImportJobs(signal);

@@ -2,27 +2,9 @@ import { chmod, mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /** The agent's directories and socket, below the member's data directory. */
-export interface HostPlaces {
-  readonly bgp: string;
-  readonly ceph: string;
-  readonly git: string;
-  readonly images: string;
-  readonly imports: string;
-  readonly instances: string;
-  readonly machines: string;
-  readonly networks: string;
-  readonly ovn: string;
-  readonly pools: string;
-  readonly ports: string;
-  readonly pulls: string;
-  readonly records: string;
-  /** The socket for sessions. Its path must not be longer than in earlier releases. */
-  readonly sessions: string;
-  readonly virtualAddress: string;
-  readonly zones: string;
-}
+export type HostPlaces = Readonly<ReturnType<typeof describePlaces>>;
 
-export function describePlaces(dataDir: string): HostPlaces {
+export function describePlaces(dataDir: string) {
   const place = (name: string): string => join(dataDir, name);
   return {
     bgp: place('bgp'),
@@ -38,6 +20,7 @@ export function describePlaces(dataDir: string): HostPlaces {
     ports: place('ports'),
     pulls: place('pulls'),
     records: place('records'),
+    /** The socket for sessions. Its path must not be longer than in earlier releases. */
     sessions: place('shells.sock'),
     virtualAddress: place('virtual-address'),
     zones: place('zones'),
