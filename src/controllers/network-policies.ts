@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { clusterSettings } from '../api/defaults.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { NetworkForward } from '../api/generated/network-forward.ts';
@@ -10,8 +9,7 @@ import { canonicalIp } from '../base/net/canonical-ip.ts';
 import { acceptance, type AcceptanceDeps } from '../reconcilers/policy/acceptance.ts';
 import { aclReady, addressSetReady } from '../reconcilers/policy/completeness.ts';
 import { takesConnections, targets, type TargetsDeps } from '../reconcilers/policy/targets.ts';
-import type { InformerChange } from '../runtime/informer.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
+import { differsIn, isOtherSpec } from '../runtime/what-changed.ts';
 import { withoutPort } from '../base/net/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
@@ -100,11 +98,6 @@ function listClusterAddresses({ clusters, members }: ControllerInformers) {
   return [...ofMembers, ...(virtual ? [{ address: virtual.address, port: virtual.port ?? usualPort }] : [])];
 }
 
-function isOtherTarget({ before, after }: InformerChange<Instance>): boolean {
-  const [one, other] = [before, after].map((instance) =>
-    instance !== undefined && takesConnections(instance)
-      ? [instance.metadata.labels, instance.status?.member, instance.status?.addresses]
-      : undefined,
-  );
-  return !isDeepStrictEqual(one, other);
-}
+const isOtherTarget = differsIn((one: Instance) =>
+  takesConnections(one) ? [one.metadata.labels, one.status?.member, one.status?.addresses] : undefined,
+);

@@ -16,7 +16,7 @@ import { claimsOf } from '../reconcilers/network/subnet-claims.ts';
 import { programmed } from '../reconcilers/ovn/programmed.ts';
 import { guarded, type GuardedDeps } from '../reconcilers/policy/completeness.ts';
 import type { InformerChange } from '../runtime/informer.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
+import { differsIn, isOtherSpec } from '../runtime/what-changed.ts';
 import { withoutPort } from '../base/net/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
@@ -107,14 +107,11 @@ function isSubnetChange({ before, after }: InformerChange<Network>): boolean {
   return !isDeepStrictEqual(subnetsOf(before), subnetsOf(after));
 }
 
-function isOtherAddress({ before, after }: InformerChange<Member>): boolean {
-  const addressesOf = (one: Member | undefined) => [
-    one?.spec.address,
-    one?.status?.address,
-    one?.status?.addresses,
-  ];
-  return !isDeepStrictEqual(addressesOf(before), addressesOf(after));
-}
+const isOtherAddress = differsIn(({ spec, status }: Member) => [
+  spec.address,
+  status?.address,
+  status?.addresses,
+]);
 
 function lacksNodeAddress({ status }: Network): boolean {
   return status?.ipv4Address !== undefined && status.nodes?.some((node) => !node.ipv4Address) === true;

@@ -1,9 +1,9 @@
-import { isDeepStrictEqual } from 'node:util';
 import { mayTearDown } from '../api/pending-deletion.ts';
 import type { Resource } from '../api/resource.ts';
 import { isApiError } from '../api/api-error.ts';
 import { describeError } from '../base/describe-error.ts';
-import type { Informer, InformerChange } from '../runtime/informer.ts';
+import type { Informer } from '../runtime/informer.ts';
+import { differsIn } from '../runtime/what-changed.ts';
 import type { WorkResult } from '../runtime/work-queue.ts';
 import {
   commitDraft,
@@ -89,18 +89,12 @@ function unreadable({ kind, metadata: { name } }: Reconcilable, cause: unknown):
  * the controller counts them: were all to look each time, they would do nothing else.
  */
 export function concernsPartOf(memberName: string) {
-  return ({ before, after }: InformerChange<Parted<{ readonly name: string }>>): boolean =>
-    before === undefined ||
-    after === undefined ||
-    !isDeepStrictEqual(whatMatters(before, memberName), whatMatters(after, memberName));
+  return differsIn((object: Parted<{ readonly name: string }>) => whatMatters(object, memberName));
 }
 
 /** Whether a change means anything to the instances of this member, of which there may be a thousand. */
 export function concernsInstancesOn(memberName: string) {
-  return ({ before, after }: InformerChange<Parted<{ readonly name: string }>>): boolean =>
-    before === undefined ||
-    after === undefined ||
-    !isDeepStrictEqual(whatServes(before, memberName), whatServes(after, memberName));
+  return differsIn((object: Parted<{ readonly name: string }>) => whatServes(object, memberName));
 }
 
 function whatMatters(object: Parted<{ readonly name: string }>, memberName: string) {

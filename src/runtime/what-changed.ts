@@ -26,3 +26,8 @@ function reportOf({ status }: Partial<Reported> = {}): object {
   const { conditions = [], ...others } = status ?? {};
   return { ...others, conditions: conditions.filter(({ type }) => type !== 'InUse') };
 }
+
+/** Returns a test for whether a change affects this view of the object. Creation and deletion count. */
+export function differsIn<T>(view: (object: T) => unknown): (change: InformerChange<T>) => boolean {
+  return ({ before, after }) => !isDeepStrictEqual(before && view(before), after && view(after));
+}

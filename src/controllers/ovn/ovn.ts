@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
 import { isOvn, type OvnSigner } from '../../api/network/ovn.ts';
@@ -6,6 +5,7 @@ import { unavailability } from '../../reconcilers/member/availability.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { burstKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { differsIn } from '../../runtime/what-changed.ts';
 import { createWorkQueue } from '../../runtime/work-queue.ts';
 import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
 import type { ControllerInformers } from '../informers.ts';
@@ -51,9 +51,8 @@ export function createOvnController(
     keys: readonly string[],
     what: (object: T) => unknown,
   ): KeyStream => {
-    const matters = ({ before, after }: InformerChange<T>): boolean =>
-      (isInUse() || informer === (informers.networks as unknown)) &&
-      !isDeepStrictEqual(before && what(before), after && what(after));
+    const matters = (change: InformerChange<T>): boolean =>
+      (isInUse() || informer === (informers.networks as unknown)) && differsIn(what)(change);
     return burstKeys(informer, matters, () => keys, { quietMs, clock });
   };
   return createQueueController(

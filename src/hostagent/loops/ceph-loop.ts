@@ -1,9 +1,9 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
 import { isCephReady, usesManagedCeph } from '../../api/storage/ceph.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { differsIn } from '../../runtime/what-changed.ts';
 import { createCephAgent } from '../ceph/ceph-agent.ts';
 import { createKeeperAgent } from '../ceph/keeper-agent.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
@@ -25,9 +25,7 @@ export function createCephLoop(deps: HostAgentDeps, { cephClusters, cephDisks, m
   );
   for (const key of both) queue.add(key);
   const on = <T extends KubernetesObject>(informer: Informer<T>, what: (object: T) => unknown): KeyStream =>
-    relatedKeys(informer, ({ before, after }) =>
-      isDeepStrictEqual(before && what(before), after && what(after)) ? [] : both,
-    );
+    relatedKeys(informer, (change) => (differsIn(what)(change) ? both : []));
   const keys = mergeKeys(
     on(cephClusters, ({ spec, status: { conditions: _said, report: _seen, ...orders } = {} }) => [
       spec,

@@ -1,8 +1,8 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { isOvn } from '../../api/network/ovn.ts';
-import type { Informer, InformerChange } from '../../runtime/informer.ts';
+import type { Informer } from '../../runtime/informer.ts';
 import { mergeKeys, relatedKeys } from '../../runtime/key-stream.ts';
+import { differsIn } from '../../runtime/what-changed.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { createOvnAgent } from '../ovn/ovn-agent.ts';
@@ -32,9 +32,7 @@ export function createOvnLoop(
   const queue = queueOf(deps, 'ovn', 1, reconcile ?? (() => Promise.resolve(undefined)));
   queue.add(key);
   const on = <T extends KubernetesObject>(informer: Informer<T>, what: (object: T) => unknown) =>
-    relatedKeys(informer, ({ before, after }: InformerChange<T>) =>
-      isDeepStrictEqual(before && what(before), after && what(after)) ? [] : [key],
-    );
+    relatedKeys(informer, (change) => (differsIn(what)(change) ? [key] : []));
   const keys = mergeKeys(
     on(clusters, ({ spec, status }) => [spec?.ovn, status?.ovn]),
     on(members, ({ spec, status }) => [spec.address, spec.ovn, status?.ovn?.certificate]),
