@@ -59,23 +59,134 @@ export function createMemberPartAgent<T extends Parted<Part>, Part extends Membe
   tools: AgentTools,
   kind: PartKind<T, Part, Rec>,
 ): Reconcile {
-  return async (name, signal) => {
-    const stored = kind.informer.get(name);
+  return new MemberPartAgent(tools, kind).reconcile;
+}
+
+class MemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec extends Recorded> {
+  readonly #tools: AgentTools;
+  readonly #kind: PartKind<T, Part, Rec>;
+
+  constructor(tools: AgentTools, kind: PartKind<T, Part, Rec>) {
+    this.#tools = tools;
+    this.#kind = kind;
+  }
+
+  readonly reconcile: Reconcile = async (name, signal) => {
+    const stored = this.#kind.informer.get(name);
     let record: Rec | undefined;
     try {
-      record = await kind.records.get(name);
+      record = await this.#kind.records.get(name);
     } catch (cause) {
       if (stored === undefined) throw cause;
-      return describeFailed(tools, kind, stored, 'Errored', unreadable(stored, cause), signal);
+      return this.#describeFailed(stored, 'Errored', unreadable(stored, cause), signal);
     }
-    if (stored === undefined) return removeUnknown(tools, kind, name, record, signal);
+    if (stored === undefined) return this.#removeUnknown(name, record, signal);
     const own = record?.uid === stored.metadata.uid ? record : undefined;
-    if (!mayTearDown(stored) || kind.isUsedHere(stored)) {
-      if (record !== own) return replace(tools, kind, stored, record, signal);
-      return keep(tools, kind, stored, own, signal);
+    if (!mayTearDown(stored) || this.#kind.isUsedHere(stored)) {
+      if (record !== own) return this.#replace(stored, record, signal);
+      return this.#keep(stored, own, signal);
     }
-    return remove(tools, kind, stored, own, signal);
+    return this.#remove(stored, own, signal);
   };
+
+  async #keep(stored: T, record: Rec | undefined, signal: AbortSignal): Promise<WorkResult> {
+    try {
+      await this.#report(stored, await this.#kind.create(stored, record, signal), signal);
+      return { recheckMs: this.#kind.resyncMsOf?.(stored) ?? resyncMs };
+    } catch (error) {
+      const isWaiting = isHostError(error, 'Unavailable');
+      return this.#describeFailed(stored, isWaiting ? 'Unavailable' : 'Errored', error, signal);
+    }
+  }
+
+  /** Throws the error on, so that it is tried again, unless it is one that only waits for something to come back. */
+  async #describeFailed(
+    stored: T,
+    state: MemberPart['state'],
+    error: unknown,
+    signal: AbortSignal,
+  ): Promise<WorkResult> {
+    signal.throwIfAborted();
+    // Somebody else wrote in the meantime: nothing is wrong here, and to wait longer each time would not help.
+    if (isApiError(error, 'Conflict'))
+      return { recheckMs: Math.ceil((0.1 + this.#tools.random()) * crowdedMs) };
+    // The part is as it was: it is the API that has failed.
+    if (isApiError(error)) throw error;
+    const message = describeError(error);
+    const told = stored.status?.members?.find((part) => part.name === this.#tools.memberName);
+    if (told?.message !== message) this.#tools.events.record(stored, 'Warning', 'Failed', message);
+    const failed: MemberPart = { name: this.#tools.memberName, state, message };
+    await this.#report(stored, failed as Part, signal); // every other field of a part is optional
+    if (state === 'Unavailable') return { recheckMs: unavailableRecheckMs };
+    throw error;
+  }
+
+  async #remove(stored: T, record: Rec | undefined, signal: AbortSignal): Promise<WorkResult | undefined> {
+    try {
+      if (record !== undefined) {
+        // Their profile may name another one by now, which takes effect at their next start.
+        if ((await this.#kind.isCarrying?.(record, signal)) === true) throw carrying();
+        await this.#tearDown(stored.metadata.name, record, signal);
+      }
+      await this.#report(stored, undefined, signal);
+      return undefined;
+    } catch (error) {
+      return this.#describeFailed(stored, 'Deleting', error, signal);
+    }
+  }
+
+  /** One of before has the name here, and goes first. It stays while anything is on it: then people have to know. */
+  async #replace(stored: T, record: Rec | undefined, signal: AbortSignal): Promise<WorkResult | undefined> {
+    const { name } = stored.metadata;
+    try {
+      return await this.#removeUnknown(name, record, signal);
+    } catch (cause) {
+      if (isApiError(cause)) throw cause;
+      const before = `an earlier one with the uid ${record?.uid ?? ''}, which the cluster no longer knows, is still on this host`;
+      const error = new HostError('InUse', `creating ${this.#kind.resource.kind} ${name}: ${before}`, {
+        cause,
+      });
+      return this.#describeFailed(stored, 'Errored', error, signal);
+    }
+  }
+
+  /** The cache may lag: only the API itself may say that an object is gone. */
+  async #removeUnknown(
+    name: string,
+    record: Rec | undefined,
+    signal: AbortSignal,
+  ): Promise<WorkResult | undefined> {
+    if (record === undefined) return undefined;
+    const current = await this.#tools.clusterApi.get(this.#kind.resource, { name }, signal);
+    if (current?.metadata.uid === record.uid) return undefined;
+    // As after a recovery of the database: what the API does not know is kept while anybody needs it.
+    if ((await this.#kind.isCarrying?.(record, signal)) === true) {
+      if (current === undefined) return { recheckMs: resyncMs };
+      throw carrying();
+    }
+    this.#tools.logger.info(
+      { kind: this.#kind.resource.kind, name },
+      'removing the leftovers of a deleted object',
+    );
+    await this.#tearDown(name, record, signal);
+    return current === undefined ? undefined : { recheckMs: 0 };
+  }
+
+  async #tearDown(name: string, record: Rec, signal: AbortSignal): Promise<void> {
+    await this.#kind.tearDown(name, record, signal);
+    await this.#kind.records.remove(name);
+  }
+
+  async #report(stored: T, part: Part | undefined, signal: AbortSignal): Promise<void> {
+    const draft = structuredClone(stored);
+    const parts = stored.status?.members;
+    const members =
+      part === undefined
+        ? withoutPart(parts, this.#tools.memberName)
+        : withPart(parts, { ...part, observedGeneration: stored.metadata.generation });
+    draft.status = { ...draft.status, members };
+    await commitDraft(this.#tools, this.#kind.resource, stored, draft, signal);
+  }
 }
 
 /** Without the record nobody knows where the part is, or whether it was made: only a person can see that its disk is there. */
@@ -116,132 +227,6 @@ function whatServes({ metadata, status = {} }: Parted<{ readonly name: string }>
   return { ...{ uid, generation, own }, part: members.find(({ name }) => name === memberName) };
 }
 
-async function keep<T extends Parted<Part>, Part extends MemberPart, Rec extends Recorded>(
-  tools: AgentTools,
-  kind: PartKind<T, Part, Rec>,
-  stored: T,
-  record: Rec | undefined,
-  signal: AbortSignal,
-): Promise<WorkResult> {
-  try {
-    await report(tools, kind, stored, await kind.create(stored, record, signal), signal);
-    return { recheckMs: kind.resyncMsOf?.(stored) ?? resyncMs };
-  } catch (error) {
-    const isWaiting = isHostError(error, 'Unavailable');
-    return describeFailed(tools, kind, stored, isWaiting ? 'Unavailable' : 'Errored', error, signal);
-  }
-}
-
-/** Throws the error on, so that it is tried again, unless it is one that only waits for something to come back. */
-async function describeFailed<T extends Parted<Part>, Part extends MemberPart>(
-  tools: AgentTools,
-  kind: { readonly resource: Resource<T> },
-  stored: T,
-  state: MemberPart['state'],
-  error: unknown,
-  signal: AbortSignal,
-): Promise<WorkResult> {
-  signal.throwIfAborted();
-  // Somebody else wrote in the meantime: nothing is wrong here, and to wait longer each time would not help.
-  if (isApiError(error, 'Conflict')) return { recheckMs: Math.ceil((0.1 + tools.random()) * crowdedMs) };
-  // The part is as it was: it is the API that has failed.
-  if (isApiError(error)) throw error;
-  const message = describeError(error);
-  const told = stored.status?.members?.find((part) => part.name === tools.memberName);
-  if (told?.message !== message) tools.events.record(stored, 'Warning', 'Failed', message);
-  const failed: MemberPart = { name: tools.memberName, state, message };
-  await report(tools, kind, stored, failed as Part, signal); // every other field of a part is optional
-  if (state === 'Unavailable') return { recheckMs: unavailableRecheckMs };
-  throw error;
-}
-
-async function remove<T extends Parted<Part>, Part extends MemberPart, Rec extends Recorded>(
-  tools: AgentTools,
-  kind: PartKind<T, Part, Rec>,
-  stored: T,
-  record: Rec | undefined,
-  signal: AbortSignal,
-): Promise<WorkResult | undefined> {
-  try {
-    if (record !== undefined) {
-      // Their profile may name another one by now, which takes effect at their next start.
-      if ((await kind.isCarrying?.(record, signal)) === true) throw carrying();
-      await tearDown(kind, stored.metadata.name, record, signal);
-    }
-    await report(tools, kind, stored, undefined, signal);
-    return undefined;
-  } catch (error) {
-    return describeFailed(tools, kind, stored, 'Deleting', error, signal);
-  }
-}
-
-/** One of before has the name here, and goes first. It stays while anything is on it: then people have to know. */
-async function replace<T extends Parted<Part>, Part extends MemberPart, Rec extends Recorded>(
-  tools: AgentTools,
-  kind: PartKind<T, Part, Rec>,
-  stored: T,
-  record: Rec | undefined,
-  signal: AbortSignal,
-): Promise<WorkResult | undefined> {
-  const { name } = stored.metadata;
-  try {
-    return await removeUnknown(tools, kind, name, record, signal);
-  } catch (cause) {
-    if (isApiError(cause)) throw cause;
-    const before = `an earlier one with the uid ${record?.uid ?? ''}, which the cluster no longer knows, is still on this host`;
-    const error = new HostError('InUse', `creating ${kind.resource.kind} ${name}: ${before}`, { cause });
-    return describeFailed(tools, kind, stored, 'Errored', error, signal);
-  }
-}
-
-/** The cache may lag: only the API itself may say that an object is gone. */
-async function removeUnknown<T extends Parted<Part>, Part extends MemberPart, Rec extends Recorded>(
-  { clusterApi, logger }: AgentTools,
-  kind: PartKind<T, Part, Rec>,
-  name: string,
-  record: Rec | undefined,
-  signal: AbortSignal,
-): Promise<WorkResult | undefined> {
-  if (record === undefined) return undefined;
-  const current = await clusterApi.get(kind.resource, { name }, signal);
-  if (current?.metadata.uid === record.uid) return undefined;
-  // As after a recovery of the database: what the API does not know is kept while anybody needs it.
-  if ((await kind.isCarrying?.(record, signal)) === true) {
-    if (current === undefined) return { recheckMs: resyncMs };
-    throw carrying();
-  }
-  logger.info({ kind: kind.resource.kind, name }, 'removing the leftovers of a deleted object');
-  await tearDown(kind, name, record, signal);
-  return current === undefined ? undefined : { recheckMs: 0 };
-}
-
 function carrying(): HostError {
   return new HostError('InUse', 'running instances are using it');
-}
-
-async function tearDown<Part extends MemberPart, Rec extends Recorded>(
-  { tearDown: act, records }: Pick<PartKind<Parted<Part>, Part, Rec>, 'records' | 'tearDown'>,
-  name: string,
-  record: Rec,
-  signal: AbortSignal,
-): Promise<void> {
-  await act(name, record, signal);
-  await records.remove(name);
-}
-
-async function report<T extends Parted<Part>, Part extends MemberPart>(
-  tools: AgentTools,
-  { resource }: { readonly resource: Resource<T> },
-  stored: T,
-  part: Part | undefined,
-  signal: AbortSignal,
-): Promise<void> {
-  const draft = structuredClone(stored);
-  const parts = stored.status?.members;
-  const members =
-    part === undefined
-      ? withoutPart(parts, tools.memberName)
-      : withPart(parts, { ...part, observedGeneration: stored.metadata.generation });
-  draft.status = { ...draft.status, members };
-  await commitDraft(tools, resource, stored, draft, signal);
 }
