@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { formatOption, outputOption, does, doesInCluster, listOption, namespaceOption } from './flags.ts';
+import { addList, addNamespaced, does, doesInCluster, listOption } from './flags.ts';
 
 /** `muster auth …`: logins of people and programs, and what they may do: short words for objects of RBAC. */
 export function addAuthCommands(program: Command): void {
@@ -13,13 +13,7 @@ export function addAuthCommands(program: Command): void {
     .option('--description <text>', 'a description')
     .option('--renew', 'issue another certificate for an existing login; the others stay valid')
     .action(does(async () => (await load()).addIdentity));
-  auth
-    .command('list')
-    .alias('ls')
-    .description('list the logins')
-    .addOption(outputOption())
-    .addOption(formatOption())
-    .action(doesInCluster(async () => (await load()).listIdentities));
+  addList(auth, 'list the logins').action(doesInCluster(async () => (await load()).listIdentities));
   addGrantCommands(auth);
   addGroupCommands(auth);
   addQuestions(auth);
@@ -85,12 +79,11 @@ function addQuestions(auth: Command): void {
     new Option('-o, --output <form>', 'output format')
       .choices(['table', ...forms, 'json', 'yaml'])
       .default('table');
-  auth
-    .command('who-can <verb> <resource> [name]')
-    .description(
-      'show who may do something, and through which role: "delete instance web", "create instances/exec", "get /metrics"',
-    )
-    .addOption(namespaceOption())
+  addNamespaced(
+    auth,
+    'who-can <verb> <resource> [name]',
+    'show who may do something, and through which role: "delete instance web", "create instances/exec", "get /metrics"',
+  )
     .option('-A, --all-namespaces', 'check all namespaces')
     .addOption(output())
     .action(doesInCluster(async () => (await load()).printWhoCan));

@@ -1,13 +1,5 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import {
-  does,
-  doesInCluster,
-  formatOption,
-  listOption,
-  longestMs,
-  noWaitOption,
-  outputOption,
-} from './flags.ts';
+import { addList, does, doesInCluster, listOption, longestMs, noWaitOption } from './flags.ts';
 
 const places = `
 A place is a directory, or an S3 bucket as https://HOST/BUCKET/PREFIX with AWS_ACCESS_KEY_ID,
@@ -19,12 +11,7 @@ export function addBackupCommands(program: Command): void {
     .command('backup')
     .description('back up the whole cluster: its store, disks, volumes and images');
   addScheduleCommands(backup);
-  backup
-    .command('list [place]')
-    .alias('ls')
-    .description('list the schedules, or the backups in a place')
-    .addOption(outputOption())
-    .addOption(formatOption())
+  addList(backup, 'list the schedules, or the backups in a place', 'list [place]')
     .addHelpText('after', places)
     .action(does(async () => (await import('../backup/list.ts')).listSchedulesOrBackups));
   addChoice(backup.command('verify <place>'))

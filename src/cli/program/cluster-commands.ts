@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { formatOption, outputOption, does, doesInCluster } from './flags.ts';
+import { addList, does, doesInCluster, formatOption, outputOption } from './flags.ts';
 import { addClusterGroupCommands } from './cluster-group-commands.ts';
 import { addLinkCommands } from './link-commands.ts';
 import { addMaintenanceCommands } from './maintenance-commands.ts';
@@ -10,13 +10,9 @@ export function addClusterCommands(program: Command): void {
   const cluster = program
     .command('cluster')
     .description('manage members, cluster settings and links to other clusters');
-  cluster
-    .command('list')
-    .alias('ls')
-    .description('list the members, their roles and states')
-    .addOption(outputOption())
-    .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../commands/cluster/cluster-list.ts')).listMembers));
+  addList(cluster, 'list the members, their roles and states').action(
+    doesInCluster(async () => (await import('../commands/cluster/cluster-list.ts')).listMembers),
+  );
   cluster
     .command('show [member]')
     .description('show the details of a member, or of the cluster')

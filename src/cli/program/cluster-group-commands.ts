@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { formatOption, outputOption, doesInCluster } from './flags.ts';
+import { addList, doesInCluster, outputOption } from './flags.ts';
 
 /** `muster cluster group …`. */
 export function addClusterGroupCommands(cluster: Command): void {
@@ -7,13 +7,9 @@ export function addClusterGroupCommands(cluster: Command): void {
   const group = cluster
     .command('group')
     .description('manage cluster groups: named sets of members for placement');
-  group
-    .command('list')
-    .alias('ls')
-    .description('list the groups and their members')
-    .addOption(outputOption())
-    .addOption(formatOption())
-    .action(doesInCluster(async () => (await load()).listGroups));
+  addList(group, 'list the groups and their members').action(
+    doesInCluster(async () => (await load()).listGroups),
+  );
   group
     .command('show <group>')
     .description('show the details of a group')

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { instanceKeys } from '../../lxd/key-tables.ts';
 import { addDeviceCommands } from './device-commands.ts';
-import { does, doesInCluster, longestMs, namespaceOption } from './flags.ts';
+import { addNamespaced, does, doesInCluster, longestMs, namespaceOption } from './flags.ts';
 
 const keys = [...Object.keys(instanceKeys), 'environment.*', 'user.*'];
 const help = `
@@ -20,30 +20,26 @@ export function addConfigCommands(program: Command): void {
     .option('-e, --expanded', 'include the configuration from its profiles')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).showConfig));
-  config
-    .command('get <instance> [key]')
-    .description('print the settings, or one: muster config get web limits.memory')
-    .addOption(namespaceOption())
+  addNamespaced(
+    config,
+    'get <instance> [key]',
+    'print the settings, or one: muster config get web limits.memory',
+  )
     .addHelpText('after', help)
     .action(doesInCluster(async () => (await load()).printConfig));
-  config
-    .command('set <instance> [settings...]')
-    .description('change settings: muster config set web limits.memory=1GiB')
-    .addOption(namespaceOption())
+  addNamespaced(
+    config,
+    'set <instance> [settings...]',
+    'change settings: muster config set web limits.memory=1GiB',
+  )
     .addHelpText('after', help)
     .action(does(async () => (await load()).changeConfig));
-  config
-    .command('unset <instance> [key]')
-    .description('unset a setting, so that the profiles apply again')
-    .addOption(namespaceOption())
-    .action(does(async () => (await load()).unsetConfig));
-  config
-    .command('edit <instance>')
-    .description("edit an instance's spec, or read it from standard input")
-    .addOption(namespaceOption())
-    .action(
-      doesInCluster(async () => (await import('../commands/edit-settings.ts')).editInstance, longestMs),
-    );
+  addNamespaced(config, 'unset <instance> [key]', 'unset a setting, so that the profiles apply again').action(
+    does(async () => (await load()).unsetConfig),
+  );
+  addNamespaced(config, 'edit <instance>', "edit an instance's spec, or read it from standard input").action(
+    doesInCluster(async () => (await import('../commands/edit-settings.ts')).editInstance, longestMs),
+  );
   addDeviceCommands(config, 'instance');
   addDeviceCommands(program, 'instance');
 }

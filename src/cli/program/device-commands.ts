@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { ConfiguredKind } from '../instances/configured.ts';
-import { doesInCluster, doesWithConfigured, namespaceOption } from './flags.ts';
+import { addNamespaced, doesInCluster, doesWithConfigured } from './flags.ts';
 
 const examples = `
   muster config device add web films disk source=/srv/films path=/films readonly=true
@@ -15,37 +15,27 @@ export function addDeviceCommands(parent: Command, kind: ConfiguredKind): void {
   const device = parent
     .command('device')
     .description(`manage the devices of ${kind}s; they are added and removed without a restart`);
-  device
-    .command(`add <${kind}> <device> <type> [settings...]`)
-    .description('add a device')
-    .addOption(namespaceOption())
+  addNamespaced(device, `add <${kind}> <device> <type> [settings...]`, 'add a device')
     .addHelpText('after', examples)
     .action(doesWithConfigured(kind, async () => (await load()).addDevice));
-  device
-    .command(`set <${kind}> <device> <settings...>`)
-    .description('change settings of a device: key=value')
-    .addOption(namespaceOption())
-    .action(doesWithConfigured(kind, async () => (await load()).changeDevice));
-  device
-    .command(`unset <${kind}> <device> <key>`)
-    .description('unset a setting of a device')
-    .addOption(namespaceOption())
-    .action(doesWithConfigured(kind, async () => (await load()).unsetDeviceKey));
-  device
-    .command(`remove <${kind}> <device>`)
-    .description('remove a device')
-    .addOption(namespaceOption())
-    .action(doesWithConfigured(kind, async () => (await load()).removeDevice));
-  device
-    .command(`show <${kind}>`)
+  addNamespaced(
+    device,
+    `set <${kind}> <device> <settings...>`,
+    'change settings of a device: key=value',
+  ).action(doesWithConfigured(kind, async () => (await load()).changeDevice));
+  addNamespaced(device, `unset <${kind}> <device> <key>`, 'unset a setting of a device').action(
+    doesWithConfigured(kind, async () => (await load()).unsetDeviceKey),
+  );
+  addNamespaced(device, `remove <${kind}> <device>`, 'remove a device').action(
+    doesWithConfigured(kind, async () => (await load()).removeDevice),
+  );
+  addNamespaced(device, `show <${kind}>`, `print the ${kind}'s own devices`)
     .alias('list')
-    .description(`print the ${kind}'s own devices`)
-    .addOption(namespaceOption())
     .action(doesWithConfigured(kind, async () => (await load()).printDevices));
   if (kind === 'profile') return;
-  device
-    .command('override <instance> <device> [settings...]')
-    .description("change a profile's device for one instance: muster device override web root size=10GiB")
-    .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).overrideDevice));
+  addNamespaced(
+    device,
+    'override <instance> <device> [settings...]',
+    "change a profile's device for one instance: muster device override web root size=10GiB",
+  ).action(doesInCluster(async () => (await load()).overrideDevice));
 }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { doesInCluster, longestMs, namespaceOption } from './flags.ts';
+import { addNamespaced, doesInCluster, longestMs, namespaceOption } from './flags.ts';
 
 const help = `
 A file in an instance is written INSTANCE/PATH: web/etc/hosts. A container does not have to be running.`;
@@ -38,16 +38,11 @@ export function addFileCommands(program: Command): void {
     .option('-p, --create-dirs', 'create missing directories')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).pullFiles, longestMs));
-  file
-    .command('edit <file>')
-    .description('edit a file in an instance')
-    .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).editFile, longestMs));
-  file
-    .command('list <directory>')
+  addNamespaced(file, 'edit <file>', 'edit a file in an instance').action(
+    doesInCluster(async () => (await load()).editFile, longestMs),
+  );
+  addNamespaced(file, 'list <directory>', 'list a directory in an instance')
     .alias('ls')
-    .description('list a directory in an instance')
-    .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).listFiles, longestMs));
   file
     .command('delete <files...>')

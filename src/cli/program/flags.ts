@@ -76,6 +76,21 @@ function readGiven(given: readonly unknown[]): readonly unknown[] {
   return [...given.slice(0, -2), format === undefined ? flags : { ...flags, output: format }];
 }
 
+/** Adds a subcommand that works in one namespace. */
+export function addNamespaced(parent: Command, usage: string, description: string): Command {
+  return parent.command(usage).description(description).addOption(namespaceOption());
+}
+
+/** Adds `list`, with its alias and output formats, for objects that have no namespace. */
+export function addList(parent: Command, description: string, usage = 'list'): Command {
+  return parent
+    .command(usage)
+    .alias('ls')
+    .description(description)
+    .addOption(outputOption())
+    .addOption(formatOption());
+}
+
 export function outputOption(byDefault: OutputForm = 'table'): Option {
   return new Option('-o, --output <form>', 'output format').choices(outputForms).default(byDefault);
 }

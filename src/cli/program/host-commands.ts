@@ -1,17 +1,13 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { does, doesInCluster, formatOption, listOption, outputOption } from './flags.ts';
+import { addList, does, doesInCluster, listOption } from './flags.ts';
 import { dataDirOption } from './joining-commands.ts';
 
 export function addHostCommands(program: Command): void {
   const host = program.command('host').description('provision hosts for a cluster, as VMs or from MAAS');
   addCreateCommand(host);
-  host
-    .command('list')
-    .alias('ls')
-    .description('list the hosts that were provisioned for this cluster')
-    .addOption(outputOption())
-    .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../commands/host/hosts.ts')).listHosts));
+  addList(host, 'list the hosts that were provisioned for this cluster').action(
+    doesInCluster(async () => (await import('../commands/host/hosts.ts')).listHosts),
+  );
   addPlaceOptions(host.command('delete <name...>'))
     .description("remove the hosts' members, and delete the VMs or release the MAAS machines")
     .option(

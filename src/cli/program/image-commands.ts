@@ -1,5 +1,7 @@
 import { type Command, Option } from 'commander';
 import {
+  addList,
+  addNamespaced,
   does,
   doesInCluster,
   formatOption,
@@ -20,19 +22,17 @@ const forceHelp =
 /** `lxc image`, and of `lxc remote` what is about images. */
 export function addImageCommands(program: Command): void {
   const image = program.command('image').description('manage images').addHelpText('after', help);
-  image
-    .command('list [words...]')
+  addNamespaced(
+    image,
+    'list [words...]',
+    'list images, or those of a remote: muster image list images: debian arch=amd64',
+  )
     .alias('ls')
-    .description('list images, or those of a remote: muster image list images: debian arch=amd64')
-    .addOption(namespaceOption())
     .addOption(outputOption())
     .addOption(formatOption())
     .action(doesInCluster(async () => (await load()).listImages, longestMs));
-  image
-    .command('show <image>')
+  addNamespaced(image, 'show <image>', 'show the details of an image')
     .alias('info')
-    .description('show the details of an image')
-    .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).showImage));
   image
     .command('import <file> [rootfs]')
@@ -53,13 +53,9 @@ export function addImageCommands(program: Command): void {
     .option('--auto-update', "keep it updated to the remote's newest version")
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).copyOneImage, longestMs));
-  image
-    .command('refresh <image>')
-    .description("update an image to its remote's newest version")
-    .addOption(namespaceOption())
-    .action(
-      doesInCluster(async () => (await import('../commands/image/image-refresh.ts')).refreshImage, longestMs),
-    );
+  addNamespaced(image, 'refresh <image>', "update an image to its remote's newest version").action(
+    doesInCluster(async () => (await import('../commands/image/image-refresh.ts')).refreshImage, longestMs),
+  );
   image
     .command('build <system> [file]')
     .description("build an image with systemd from Debian's packages: muster image build debian/13")
@@ -80,13 +76,13 @@ export function addImageCommands(program: Command): void {
 }
 
 function addExportCommand(image: Command): void {
-  image
-    .command('export <image> [file]')
-    .description('export an image to FILE for "muster image import"; separate metadata goes to FILE.meta')
-    .addOption(namespaceOption())
-    .action(
-      doesInCluster(async () => (await import('../commands/image/image-export.ts')).exportImage, longestMs),
-    );
+  addNamespaced(
+    image,
+    'export <image> [file]',
+    'export an image to FILE for "muster image import"; separate metadata goes to FILE.meta',
+  ).action(
+    doesInCluster(async () => (await import('../commands/image/image-export.ts')).exportImage, longestMs),
+  );
 }
 
 function addAliasCommands(image: Command): void {
@@ -108,13 +104,7 @@ function addAliasCommands(image: Command): void {
 function addRemoteCommands(program: Command): void {
   const loadRemotes = () => import('../commands/image/remotes.ts');
   const remote = program.command('remote').description('manage image servers');
-  remote
-    .command('list')
-    .alias('ls')
-    .description('list them')
-    .addOption(outputOption())
-    .addOption(formatOption())
-    .action(doesInCluster(async () => (await loadRemotes()).listRemotes));
+  addList(remote, 'list them').action(doesInCluster(async () => (await loadRemotes()).listRemotes));
   remote
     .command('add <name> <url>')
     .description('add a simplestreams server or a registry, for all namespaces')

@@ -1,14 +1,15 @@
 import { Option, type Command } from 'commander';
 import { columnsHelp } from '../instances/instance-columns.ts';
 import {
-  formatOption,
-  namespaceOption,
-  outputOption,
+  addNamespaced,
   does,
   doesInCluster,
+  formatOption,
   listOption,
   longestMs,
+  namespaceOption,
   noWaitOption,
+  outputOption,
 } from './flags.ts';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
 
@@ -34,12 +35,11 @@ export function addInstanceCommands(program: Command): void {
     .addOption(outputOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await import('../commands/instance/instance-info.ts')).printInstance));
-  program
-    .command('top [instance]')
-    .description(
-      'list the resource usage of running instances, busiest first; for one instance, its last hour',
-    )
-    .addOption(namespaceOption())
+  addNamespaced(
+    program,
+    'top [instance]',
+    'list the resource usage of running instances, busiest first; for one instance, its last hour',
+  )
     .option('-A, --all-namespaces', 'include all namespaces')
     .addOption(outputOption())
     .addOption(formatOption())
@@ -49,11 +49,8 @@ export function addInstanceCommands(program: Command): void {
 }
 
 function addListCommand(program: Command): void {
-  program
-    .command('list [instances...]')
+  addNamespaced(program, 'list [instances...]', 'list instances, optionally filtered by name prefix')
     .alias('ls')
-    .description('list instances, optionally filtered by name prefix')
-    .addOption(namespaceOption())
     .option('-A, --all-namespaces', 'include all namespaces')
     .option('-l, --selector <labels>', 'label selector, as in kubectl')
     .addHelpText('after', filtersHelp)
@@ -139,18 +136,12 @@ function addStateCommands(program: Command): void {
     .option('-f, --force', 'kill them instead of waiting for their shutdown')
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).stopInstances, longestMs));
-  program
-    .command('freeze <instances...>')
+  addNamespaced(program, 'freeze <instances...>', 'pause instances, keeping their memory')
     .alias('pause')
-    .description('pause instances, keeping their memory')
-    .addOption(namespaceOption())
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).freezeInstances, instanceCommandMs));
-  program
-    .command('unfreeze <instances...>')
+  addNamespaced(program, 'unfreeze <instances...>', 'resume frozen instances')
     .alias('resume')
-    .description('resume frozen instances')
-    .addOption(namespaceOption())
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).unfreezeInstances, instanceCommandMs));
   program

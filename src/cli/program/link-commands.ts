@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { linkVariable } from '../link-variable.ts';
 import { UsageError } from '../usage-error.ts';
-import { doesInCluster, formatOption, listOption, longestMs, outputOption } from './flags.ts';
+import { addList, doesInCluster, listOption, longestMs, outputOption } from './flags.ts';
 
 /** They work on this host, or write into a kubeconfig whom it trusts: another cluster has no say in either. */
 const ownCommands = new Set([
@@ -41,13 +41,9 @@ export function addLinkCommands(cluster: Command): void {
   const load = () => import('../links/link-words.ts');
   const link = cluster.command('link').description('manage links to other clusters');
   addCreateCommand(link);
-  link
-    .command('list')
-    .alias('ls')
-    .description('list the links and their states')
-    .addOption(outputOption())
-    .addOption(formatOption())
-    .action(doesInCluster(async () => (await load()).listLinks));
+  addList(link, 'list the links and their states').action(
+    doesInCluster(async () => (await load()).listLinks),
+  );
   link
     .command('show <link>')
     .description('show the details of a link')

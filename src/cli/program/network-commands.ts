@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
-import { doesInCluster, formatOption, namespaceOption, outputOption } from './flags.ts';
+import { addList, addNamespaced, doesInCluster } from './flags.ts';
 import { addPolicyCommands } from './network-policy-commands.ts';
 
 const examples = `
@@ -16,13 +16,7 @@ export function addNetworkCommands(program: Command): void {
     .command('network')
     .description('manage networks and network policies')
     .addHelpText('after', examples);
-  network
-    .command('list')
-    .alias('ls')
-    .description('list the networks')
-    .addOption(outputOption())
-    .addOption(formatOption())
-    .action(doesInCluster(async () => (await load()).listNetworks));
+  addList(network, 'list the networks').action(doesInCluster(async () => (await load()).listNetworks));
   network
     .command('show <network>')
     .description('print a network as YAML')
@@ -56,16 +50,14 @@ export function addNetworkCommands(program: Command): void {
     .description('reset a setting to its default')
     .option('--target <member>', 'the member, for a member-specific setting')
     .action(doesInCluster(async () => (await load()).unsetNetwork, instanceCommandMs));
-  network
-    .command('attach <network> <instance> [device]')
-    .description('add a NIC to an instance, even while it runs')
-    .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).attachNetwork));
-  network
-    .command('detach <network> <instance> [device]')
-    .description('remove a NIC from an instance')
-    .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).detachNetwork));
+  addNamespaced(
+    network,
+    'attach <network> <instance> [device]',
+    'add a NIC to an instance, even while it runs',
+  ).action(doesInCluster(async () => (await load()).attachNetwork));
+  addNamespaced(network, 'detach <network> <instance> [device]', 'remove a NIC from an instance').action(
+    doesInCluster(async () => (await load()).detachNetwork),
+  );
   network
     .command('delete <network>')
     .description('delete an unused network')

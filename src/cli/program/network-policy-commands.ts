@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { doesInCluster, formatOption, listOption, namespaceOption, outputOption } from './flags.ts';
+import { addNamespaced, doesInCluster, formatOption, listOption, outputOption } from './flags.ts';
 
 const load = () => import('../commands/network/network-policies.ts');
 
@@ -13,13 +13,13 @@ subnets, $SET, LABEL=VALUE, * for the namespace and @internal for the network.
 export function addPolicyCommands(network: Command): void {
   addAclCommands(addKind(network, 'acl', 'manage network ACLs'));
   const set = addKind(network, 'address-set', 'manage address sets for ACL rules');
-  addVerb(set, 'create <name> [addresses...]', 'create an address set').action(
+  addNamespaced(set, 'create <name> [addresses...]', 'create an address set').action(
     doesInCluster(async () => (await load()).createAddressSet),
   );
-  addVerb(set, 'add <name> <addresses...>', 'add addresses or subnets').action(
+  addNamespaced(set, 'add <name> <addresses...>', 'add addresses or subnets').action(
     doesInCluster(async () => (await load()).addAddresses),
   );
-  addVerb(set, 'remove <name> <addresses...>', 'remove entries').action(
+  addNamespaced(set, 'remove <name> <addresses...>', 'remove entries').action(
     doesInCluster(async () => (await load()).removeAddresses),
   );
   const forward = addKind(
@@ -27,14 +27,14 @@ export function addPolicyCommands(network: Command): void {
     'forward',
     'manage addresses that forward to one instance, or balance over several',
   );
-  addVerb(
+  addNamespaced(
     forward,
     'create <name> <network> <listen-address> <targets...>',
     'create a forward; a target is an instance, an address or LABEL=VALUE',
   )
     .addOption(listOption('-p, --port <port>', 'forward only this port: 443, 443:8443, 8000-8010 or 53/udp'))
     .action(doesInCluster(async () => (await load()).createForward));
-  addVerb(
+  addNamespaced(
     network,
     'trace <from> <to> [port]',
     'trace a packet between instances or addresses, and show what would block it',
@@ -48,7 +48,7 @@ export function addPolicyCommands(network: Command): void {
 }
 
 function addAclCommands(acl: Command): void {
-  addVerb(acl, 'create <name>', 'create an ACL')
+  addNamespaced(acl, 'create <name>', 'create an ACL')
     .option(
       '-l, --selector <labels>',
       'the instances that it applies to: LABEL=VALUE, or * for the whole namespace',
@@ -60,11 +60,11 @@ function addAclCommands(acl: Command): void {
     .option('--egress <action>', 'action for egress that matches no rule; default reject, if there are rules')
     .action(doesInCluster(async () => (await load()).createAcl));
   const rule = acl.command('rule').description('change the rules of an ACL; the first match wins');
-  addVerb(rule, 'add <acl> <direction> <settings...>', 'add a rule for ingress or egress: KEY=VALUE')
+  addNamespaced(rule, 'add <acl> <direction> <settings...>', 'add a rule for ingress or egress: KEY=VALUE')
     .option('--position <number>', 'position, counted from 1; default: last')
     .addHelpText('after', ruleHelp)
     .action(doesInCluster(async () => (await load()).addRule));
-  addVerb(rule, 'remove <acl> <direction> <position>', 'remove a rule, counted from 1').action(
+  addNamespaced(rule, 'remove <acl> <direction> <position>', 'remove a rule, counted from 1').action(
     doesInCluster(async () => (await load()).removeRule),
   );
 }
@@ -73,16 +73,12 @@ function addKind(network: Command, word: 'acl' | 'address-set' | 'forward', desc
   const kind = network.command(word).description(description);
   const does = (verb: 'delete' | 'list' | 'show') =>
     doesInCluster(async () => (await load()).kinds[word][verb]);
-  addVerb(kind, 'list', 'list them in the namespace')
+  addNamespaced(kind, 'list', 'list them in the namespace')
     .alias('ls')
     .addOption(outputOption())
     .addOption(formatOption())
     .action(does('list'));
-  addVerb(kind, 'show <name>', 'print one as YAML').action(does('show'));
-  addVerb(kind, 'delete <name>', 'delete one').action(does('delete'));
+  addNamespaced(kind, 'show <name>', 'print one as YAML').action(does('show'));
+  addNamespaced(kind, 'delete <name>', 'delete one').action(does('delete'));
   return kind;
-}
-
-function addVerb(parent: Command, usage: string, description: string): Command {
-  return parent.command(usage).description(description).addOption(namespaceOption());
 }

@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { addDeviceCommands } from './device-commands.ts';
 import {
+  addNamespaced,
   doesInCluster,
   doesWithConfigured,
   formatOption,
   longestMs,
-  namespaceOption,
   outputOption,
 } from './flags.ts';
 
@@ -16,8 +16,7 @@ export function addProfileCommands(program: Command): void {
   const profile = program
     .command('profile')
     .description('manage profiles: settings and devices that instances share');
-  const add = (usage: string, description: string): Command =>
-    profile.command(usage).description(description).addOption(namespaceOption());
+  const add = (usage: string, description: string): Command => addNamespaced(profile, usage, description);
   add('list', 'list the profiles')
     .alias('ls')
     .addOption(outputOption())

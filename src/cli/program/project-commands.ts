@@ -1,19 +1,13 @@
 import { type Command, Option } from 'commander';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
-import { doesInCluster, formatOption, noWaitOption, outputOption } from './flags.ts';
+import { addList, doesInCluster, noWaitOption } from './flags.ts';
 import { addReplicaModeCommands } from './replication-commands.ts';
 
 /** `lxc project …`. A project is a namespace. */
 export function addProjectCommands(program: Command): void {
   const load = () => import('../commands/projects.ts');
   const project = program.command('project').description('manage namespaces, which LXD calls projects');
-  project
-    .command('list')
-    .alias('ls')
-    .description('list the namespaces')
-    .addOption(outputOption())
-    .addOption(formatOption())
-    .action(doesInCluster(async () => (await load()).listProjects));
+  addList(project, 'list the namespaces').action(doesInCluster(async () => (await load()).listProjects));
   project
     .command('create <name>')
     .description('create a namespace with its own profile "default"')

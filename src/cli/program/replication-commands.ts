@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
 import {
+  addNamespaced,
   doesInCluster,
   formatOption,
   longestMs,
-  namespaceOption,
   noWaitOption,
   outputOption,
 } from './flags.ts';
@@ -12,8 +12,7 @@ import {
 export function addReplicatorCommands(program: Command): void {
   const load = () => import('../replication/replicators.ts');
   const replicator = program.command('replicator').description('replicate a namespace to a linked cluster');
-  const add = (usage: string, description: string): Command =>
-    replicator.command(usage).description(description).addOption(namespaceOption());
+  const add = (usage: string, description: string): Command => addNamespaced(replicator, usage, description);
   add(
     'create <name> <key=value...>',
     'create a replicator: cluster=LINK, and optionally schedule, pool, maxLagSeconds, user.*',

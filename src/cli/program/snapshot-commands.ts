@@ -1,6 +1,13 @@
 import type { Command } from 'commander';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
-import { doesInCluster, listOption, longestMs, namespaceOption, noSizeOption } from './flags.ts';
+import {
+  addNamespaced,
+  doesInCluster,
+  listOption,
+  longestMs,
+  namespaceOption,
+  noSizeOption,
+} from './flags.ts';
 
 /** `lxc snapshot`, `restore` and what builds on them. A snapshot is called INSTANCE/NAME, as there. */
 export function addSnapshotCommands(program: Command): void {
@@ -12,11 +19,11 @@ export function addSnapshotCommands(program: Command): void {
     .option('--stateful', 'include the memory state of a running virtual machine')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).takeSnapshot, instanceCommandMs));
-  program
-    .command('restore <instance> <snapshot>')
-    .description('restore an instance from a snapshot; later changes are lost')
-    .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).restoreSnapshot, instanceCommandMs));
+  addNamespaced(
+    program,
+    'restore <instance> <snapshot>',
+    'restore an instance from a snapshot; later changes are lost',
+  ).action(doesInCluster(async () => (await load()).restoreSnapshot, instanceCommandMs));
   program
     .command('publish <instance>')
     .description(

@@ -2,13 +2,15 @@ import { type Command, Option } from 'commander';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
 import { UsageError } from '../usage-error.ts';
 import {
+  addList,
+  addNamespaced,
   doesInCluster,
   formatOption,
   longestMs,
   namespaceOption,
-  targetProjectOption,
   noSizeOption,
   outputOption,
+  targetProjectOption,
 } from './flags.ts';
 
 const examples = `
@@ -25,13 +27,7 @@ export function addStorageCommands(program: Command): void {
     .command('storage')
     .description('manage storage pools and volumes')
     .addHelpText('after', examples);
-  storage
-    .command('list')
-    .alias('ls')
-    .description('list the pools')
-    .addOption(outputOption())
-    .addOption(formatOption())
-    .action(doesInCluster(async () => (await load()).listPools));
+  addList(storage, 'list the pools').action(doesInCluster(async () => (await load()).listPools));
   storage
     .command('info <pool>')
     .description("show a pool's state and usage on each member")
@@ -67,11 +63,8 @@ function addVolumeCommands(parent: Command): void {
   const volume = parent
     .command('volume')
     .description('manage custom volumes, which outlive the instances that use them');
-  volume
-    .command('list [pool]')
+  addNamespaced(volume, 'list [pool]', 'list the volumes')
     .alias('ls')
-    .description('list the volumes')
-    .addOption(namespaceOption())
     .addOption(outputOption())
     .addOption(formatOption())
     .action(doesInCluster(async () => (await load()).listVolumes));
@@ -111,18 +104,16 @@ function addVolumeCommands(parent: Command): void {
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).deleteVolume));
-  volume
-    .command('attach <pool> <volume> <instance> [place...]')
-    .description(
-      'attach a volume to an instance, even while it runs: [DEVICE] PATH, or [DEVICE] for a block or iso volume',
-    )
-    .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).attachVolume));
-  volume
-    .command('detach <pool> <volume> <instance> [device]')
-    .description('detach a volume from an instance')
-    .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).detachVolume));
+  addNamespaced(
+    volume,
+    'attach <pool> <volume> <instance> [place...]',
+    'attach a volume to an instance, even while it runs: [DEVICE] PATH, or [DEVICE] for a block or iso volume',
+  ).action(doesInCluster(async () => (await load()).attachVolume));
+  addNamespaced(
+    volume,
+    'detach <pool> <volume> <instance> [device]',
+    'detach a volume from an instance',
+  ).action(doesInCluster(async () => (await load()).detachVolume));
   addVolumeSnapshotCommands(volume);
   addVolumeCopyCommands(volume);
 }
