@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
-import { isApiError } from '../../api/api-error.ts';
 import { shortenCommit, syncRequestAnnotation } from '../../api/cluster/git.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { createObject } from '../create-object.ts';
 import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags, WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
@@ -36,7 +36,6 @@ export async function addRepository(
   url: string,
   flags: AddFlags,
 ): Promise<void> {
-  const { clusterApi, namespace, signal } = connection;
   const { branch, tag, commit, prune, drift, interval } = flags;
   if (interval !== undefined && !/^\d+$/.test(interval))
     throw new UsageError(`--interval takes seconds, not "${interval}"`);
@@ -54,14 +53,8 @@ export async function addRepository(
     ...(keys.length > 0 && { signedBy: keys }),
     ...(interval !== undefined && { intervalSeconds: Number(interval) }),
   };
-  const { apiVersion, kind } = gitRepositories;
-  const made = await clusterApi
-    .create(gitRepositories, { apiVersion, kind, metadata: { name, namespace }, spec }, signal)
-    .catch((error: unknown) => {
-      throw isApiError(error, 'AlreadyExists')
-        ? new UsageError(`repository "${name}" already exists; change it with "kubectl edit gitrepo ${name}"`)
-        : error;
-    });
+  const ifTaken = `repository "${name}" already exists; change it with "kubectl edit gitrepo ${name}"`;
+  const made = await createObject(connection, gitRepositories, name, { spec }, ifTaken);
   if (flags.wait === false) return;
   const stays = `the repository was added and will be retried; "muster git sync ${name}" retries now, and "muster git remove ${name}" removes it`;
   await waitForSync(connection, made, [stays]);

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isApiError } from '../../api/api-error.ts';
 import { namespaces, type Namespace } from '../../api/builtin.ts';
 import { instances, storageVolumes } from '../../api/generated/resources.ts';
 import { readReplicaState } from '../../api/link/replica.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { createObject } from '../create-object.ts';
 import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags, WaitFlags } from '../program/flags.ts';
 import { isWorthShowing, openProgressLine } from '../progress-line.ts';
@@ -26,14 +26,8 @@ export async function listProjects(
   process.stdout.write(formatObjects(items, columns, output));
 }
 
-export async function createProject({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
-  const { apiVersion, kind } = namespaces;
-  try {
-    await clusterApi.create(namespaces, { apiVersion, kind, metadata: { name } }, signal);
-  } catch (error) {
-    if (isApiError(error, 'AlreadyExists')) throw new UsageError(`namespace "${name}" already exists`);
-    throw error;
-  }
+export async function createProject(connection: ClusterConnection, name: string): Promise<void> {
+  await createObject(connection, namespaces, name, {}, `namespace "${name}" already exists`);
   console.error(`Namespace ${name} created; select it with "-n ${name}"`);
 }
 

@@ -8,6 +8,7 @@ import { nameSource, permanentFailureNote } from '../../api/image/image-source.t
 import { nameRemoteImage, typeFor, type RemoteWord } from '../../api/image/remote-word.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { createObject } from '../create-object.ts';
 import { openProgressLine } from '../progress-line.ts';
 import { UsageError } from '../usage-error.ts';
 import { requireExisting } from '../instances/require-existing.ts';
@@ -27,23 +28,17 @@ export async function requireRemoteImage(
   const { clusterApi, namespace, signal } = connection;
   const { remote, alias } = word;
   await requireExisting(connection, namespace, [['remote', imageRemotes, [remote]]]);
-  const { apiVersion, kind } = images;
-  const wanted = {
-    apiVersion,
-    kind,
-    metadata: { name, namespace },
-    spec: { source: { remote, alias }, ...typeFor(word), ...keeping },
-  };
+  const spec = { source: { remote, alias }, ...typeFor(word), ...keeping };
   let image = await clusterApi.get(images, { name, namespace }, signal);
   if (image === undefined) {
     console.error(`Fetching ${remote}:${alias}`);
-    image = await clusterApi.create(images, wanted, signal).catch((error: unknown) => {
+    image = await createObject(connection, images, name, { spec }).catch((error: unknown) => {
       // Another launch was quicker.
       if (isApiError(error, 'AlreadyExists')) return getImage(connection, name);
       throw error;
     });
   }
-  if (!isDeepStrictEqual(image.spec.source, wanted.spec.source)) {
+  if (!isDeepStrictEqual(image.spec.source, spec.source)) {
     throw new UsageError(
       `image "${name}" already comes from ${nameSource(image)}; create an Image with another name`,
     );

@@ -1,6 +1,7 @@
 import type { Image } from '../../api/generated/image.ts';
 import { images } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { createObject } from '../create-object.ts';
 import { UsageError } from '../usage-error.ts';
 
 type Connection = Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>;
@@ -28,10 +29,8 @@ export function findByFingerprint(items: readonly Image[], word: string): Image 
 
 /** Another name for the same content, which is not fetched again. */
 export async function copyImage(connection: Connection, image: Image, name: string): Promise<Image> {
-  const { clusterApi, namespace, signal } = connection;
   const digest = image.status?.digest ?? image.spec.digest;
   const { source, type, description } = image.spec;
   const spec = { source, type, description, ...(digest === undefined ? {} : { digest }) };
-  const { apiVersion, kind } = images;
-  return clusterApi.create(images, { apiVersion, kind, metadata: { name, namespace }, spec }, signal);
+  return createObject(connection, images, name, { spec });
 }

@@ -1,6 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, storageVolumes } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { createObject } from '../create-object.ts';
 import { readMount } from './docker-words.ts';
 
 /**
@@ -8,25 +9,21 @@ import { readMount } from './docker-words.ts';
  * They stay when something fails later: a launch beside this one may use them by then.
  */
 export async function createWithVolumes(
-  { clusterApi, namespace, signal }: ClusterConnection,
+  connection: ClusterConnection,
   instance: Instance,
   pool: string | undefined,
   mounts: readonly string[],
 ): Promise<Instance> {
+  const { clusterApi, namespace, signal } = connection;
   const names = new Set(mounts.flatMap((text) => readMount(text)?.[1].disk?.volume ?? []));
   if (pool === undefined || names.size === 0) return clusterApi.create(instances, instance, signal);
   await clusterApi.create(instances, instance, signal, { isDryRun: true });
-  const { apiVersion, kind } = storageVolumes;
   for (const name of names) {
     const isThere = async () =>
       (await clusterApi.get(storageVolumes, { namespace, name }, signal)) !== undefined;
     if (await isThere()) continue;
     try {
-      await clusterApi.create(
-        storageVolumes,
-        { apiVersion, kind, metadata: { namespace, name }, spec: { pool } },
-        signal,
-      );
+      await createObject(connection, storageVolumes, name, { spec: { pool } });
       console.error(`Volume ${name} created in pool ${pool}`);
     } catch (error) {
       // A launch beside this one may have made it, and with that reached a quota.

@@ -4,6 +4,7 @@ import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { createObject } from '../create-object.ts';
 import { waitForSnapshot } from './snapshot-access.ts';
 
 export interface SnapshotOrder {
@@ -20,16 +21,7 @@ export async function takeSnapshotOf(
   connection: Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>,
   { of, name, expiry, stateful }: SnapshotOrder,
 ): Promise<Snapshot> {
-  const { clusterApi, namespace, signal } = connection;
   const endMs = expiry === undefined ? undefined : addDuration(systemClock.now(), expiry);
-  const { apiVersion, kind } = snapshots;
-  const created = await clusterApi.create(
-    snapshots,
-    {
-      ...{ apiVersion, kind, metadata: { namespace, name } },
-      spec: { of, stateful, ...(endMs === undefined ? {} : { expiresAt: formatTimestamp(endMs) }) },
-    },
-    signal,
-  );
-  return waitForSnapshot(connection, created);
+  const spec = { of, stateful, ...(endMs === undefined ? {} : { expiresAt: formatTimestamp(endMs) }) };
+  return waitForSnapshot(connection, await createObject(connection, snapshots, name, { spec }));
 }

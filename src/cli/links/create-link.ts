@@ -1,5 +1,4 @@
 import { text } from 'node:stream/consumers';
-import { isApiError } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
@@ -10,6 +9,7 @@ import { systemClock } from '../../base/clock.ts';
 import { decodeLinkToken } from '../../membership/client/link-token.ts';
 import { confirm } from '../ask.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { createObject } from '../create-object.ts';
 import { UsageError } from '../usage-error.ts';
 import { getLink } from './link-access.ts';
 import { buildLinkSpec, type CreateFlags } from './link-spec.ts';
@@ -26,16 +26,8 @@ export async function createLink(
 ): Promise<void> {
   const { clusterApi, signal } = connection;
   const token = await readToken(flags);
-  const { apiVersion, kind } = clusterLinks;
-  const wanted: ClusterLink = {
-    apiVersion,
-    kind,
-    metadata: { name },
-    spec: buildLinkSpec(name, words, flags),
-  };
-  const link = await clusterApi.create(clusterLinks, wanted, signal).catch((error: unknown) => {
-    throw isApiError(error, 'AlreadyExists') ? new UsageError(`link "${name}" already exists`) : error;
-  });
+  const spec = buildLinkSpec(name, words, flags);
+  const link = await createObject(connection, clusterLinks, name, { spec }, `link "${name}" already exists`);
   try {
     if (token !== undefined) await takeToken(connection, link, token);
     else if (flags.public === true) await confirmSite(connection, name);

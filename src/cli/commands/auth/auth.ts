@@ -1,5 +1,4 @@
 import { createPublicKey, generateKeyPairSync } from 'node:crypto';
-import { isApiError } from '../../../api/api-error.ts';
 import { clientAddressOf, memberAddressOf } from '../../../api/cluster/client-address.ts';
 import { virtualAddressOf } from '../../../api/cluster/virtual-address-of.ts';
 import { addDuration, DurationError } from '../../../api/formats/duration.ts';
@@ -11,6 +10,7 @@ import { resourcePath } from '../../../api/resource.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { fetchTrusted } from '../../../membership/client/fetch-authorities.ts';
 import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
+import { createObject } from '../../create-object.ts';
 import { createListCommand } from '../../list-command.ts';
 import type { Column } from '../../output.ts';
 import type { GlobalFlags } from '../../program/flags.ts';
@@ -36,7 +36,9 @@ export async function addIdentity(name: string, flags: AddFlags): Promise<void> 
   const expirationSeconds = readExpiry(flags.expires);
   await withCluster(flags.kubeconfig, async (connection) => {
     const isNew = flags.renew !== true;
-    if (isNew) await createIdentity(connection, name, flags);
+    const spec = { groups: [...(flags.group ?? [])], description: flags.description };
+    const ifTaken = `${name} already has a login; pass --renew to issue another certificate`;
+    if (isNew) await createObject(connection, identities, name, { spec }, ifTaken);
     else await requireIdentity(connection, name);
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
     const publicKey = createPublicKey(privateKey).export({ type: 'spki', format: 'pem' }).toString();
@@ -66,21 +68,6 @@ export async function revokeIdentity(connection: ClusterConnection, name: string
   await requireIdentity(connection, name);
   await connection.clusterApi.delete(identities, { name }, {}, connection.signal);
   console.error(`All certificates of ${name} are revoked.`);
-}
-
-async function createIdentity(
-  { clusterApi, signal }: ClusterConnection,
-  name: string,
-  { group = [], description }: AddFlags,
-): Promise<void> {
-  const { apiVersion, kind } = identities;
-  const spec = { groups: [...group], ...(description === undefined ? {} : { description }) };
-  try {
-    await clusterApi.create(identities, { apiVersion, kind, metadata: { name }, spec }, signal);
-  } catch (error) {
-    if (!isApiError(error, 'AlreadyExists')) throw error;
-    throw new UsageError(`${name} already has a login; pass --renew to issue another certificate`);
-  }
 }
 
 export async function requireIdentity(

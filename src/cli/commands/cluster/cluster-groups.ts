@@ -1,9 +1,9 @@
-import { isApiError } from '../../../api/api-error.ts';
 import { memberSettings } from '../../../api/defaults.ts';
 import type { ClusterGroup } from '../../../api/generated/cluster-group.ts';
 import type { Member } from '../../../api/generated/member.ts';
 import { clusterGroups, members } from '../../../api/generated/resources.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
+import { createObject } from '../../create-object.ts';
 import { changeMember } from '../../members/member-access.ts';
 import { formatObject, formatObjects, type Column } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
@@ -43,18 +43,17 @@ export async function showGroup(
 }
 
 export async function createGroup(
-  { clusterApi, signal }: ClusterConnection,
+  connection: ClusterConnection,
   name: string,
   { description }: { readonly description?: string },
 ): Promise<void> {
-  const { apiVersion, kind } = clusterGroups;
-  const spec = description === undefined ? {} : { description };
-  try {
-    await clusterApi.create(clusterGroups, { apiVersion, kind, metadata: { name }, spec }, signal);
-  } catch (error) {
-    if (isApiError(error, 'AlreadyExists')) throw new UsageError(`group "${name}" already exists`);
-    throw error;
-  }
+  await createObject(
+    connection,
+    clusterGroups,
+    name,
+    { spec: { description } },
+    `group "${name}" already exists`,
+  );
   console.error(`Group ${name} created.`);
 }
 

@@ -7,6 +7,7 @@ import type { Image } from '../../../api/generated/image.ts';
 import { images } from '../../../api/generated/resources.ts';
 import { typeFor } from '../../../api/image/remote-word.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
+import { createObject } from '../../create-object.ts';
 import { waitForImage } from '../../images/fetch-image.ts';
 import { sendImage } from '../../images/send-image.ts';
 import { UsageError } from '../../usage-error.ts';
@@ -25,10 +26,8 @@ export async function importOneImage(
 ): Promise<void> {
   const name = alias ?? nameAfter(file);
   if (/^https?:\/\//.test(file)) {
-    await waitForImage(
-      connection,
-      await create(connection, name, { source: { url: file }, ...typeFor({ vm }) }),
-    );
+    const spec = { source: { url: file }, ...typeFor({ vm }) };
+    await waitForImage(connection, await createObject(connection, images, name, { spec }));
   } else await sendFiles(connection, name, rootfs === undefined ? [file] : [file, rootfs], typeFor({ vm }));
   console.error(`image "${name}" imported`);
 }
@@ -47,15 +46,6 @@ async function sendFiles(
   await sendImage(connection, name, { digest, metadataBytes, open, file, type }).catch((cause: unknown) => {
     throw new Error(`importing ${files.join(' and ')}`, { cause });
   });
-}
-
-async function create(
-  { clusterApi, namespace, signal }: ClusterConnection,
-  name: string,
-  spec: Image['spec'],
-): Promise<Image> {
-  const { apiVersion, kind } = images;
-  return clusterApi.create(images, { apiVersion, kind, metadata: { name, namespace }, spec }, signal);
 }
 
 async function* readAll(files: readonly string[]): AsyncGenerator<Buffer> {

@@ -6,6 +6,7 @@ import { networkACLs, networkAddressSets, networkForwards } from '../../../api/g
 import { acceptedCondition } from '../../../api/policy/forwards.ts';
 import type { Resource } from '../../../api/resource.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
+import { createObject } from '../../create-object.ts';
 import { formatObject, formatObjects, type Column } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
 import { retryOnConflict } from '../../retry-on-conflict.ts';
@@ -59,14 +60,6 @@ function openKind<T extends Policy>(resource: Resource<T>, own: readonly Column<
       const { metadata } = await get(connection, name);
       await connection.clusterApi.delete(resource, metadata, {}, connection.signal);
     },
-    create({ clusterApi, namespace, signal }: ClusterConnection, name: string, spec: T['spec']): Promise<T> {
-      const { apiVersion, kind } = resource;
-      return clusterApi.create(
-        resource,
-        { apiVersion, kind, metadata: { name, namespace }, spec } as T,
-        signal,
-      ); // all that a kind needs
-    },
     /** Lists are written whole, so the write is for the version that was read. */
     async change(
       connection: ClusterConnection,
@@ -107,7 +100,7 @@ export async function createAcl(connection: ClusterConnection, name: string, fla
     word === undefined ? undefined : { defaultAction: parseAction(word) },
   );
   const instanceSelector = flags.selector === undefined ? undefined : parseSelector(flags.selector);
-  await kinds.acl.create(connection, name, { instanceSelector, ingress, egress });
+  await createObject(connection, networkACLs, name, { spec: { instanceSelector, ingress, egress } });
 }
 
 export function addRule(
@@ -144,11 +137,8 @@ export async function createAddressSet(
   name: string,
   addresses: string[],
 ): Promise<void> {
-  await waitUntilReady(
-    connection,
-    networkAddressSets,
-    await kinds['address-set'].create(connection, name, { addresses }),
-  );
+  const created = await createObject(connection, networkAddressSets, name, { spec: { addresses } });
+  await waitUntilReady(connection, networkAddressSets, created);
 }
 
 export function addAddresses(
@@ -184,12 +174,8 @@ export async function createForward(
   ]
 ): Promise<void> {
   const ports = port.length === 0 ? undefined : port.map(parseForwardPort);
-  const created = await kinds.forward.create(connection, name, {
-    network,
-    listenAddress,
-    ports,
-    targets: words.map(parseTarget),
-  });
+  const spec = { network, listenAddress, ports, targets: words.map(parseTarget) };
+  const created = await createObject(connection, networkForwards, name, { spec });
   const { status } = await waitUntil(connection, networkForwards, created, (seen) =>
     isTrue(seen.status, acceptedCondition),
   );

@@ -4,8 +4,8 @@ import { instances, members, networks, profiles } from '../../../api/generated/r
 import { keyOf } from '../../../api/resource.ts';
 import { mergeDiff } from '../../../runtime/commit.ts';
 import { describeError } from '../../../base/describe-error.ts';
-import { isApiError } from '../../../api/api-error.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
+import { createObject } from '../../create-object.ts';
 import { openConfigured } from '../../instances/configured.ts';
 import { expandSpec } from '../../instances/expand-spec.ts';
 import { findHindrance } from '../../instances/find-hindrance.ts';
@@ -56,17 +56,10 @@ export async function createNetwork(
   words: readonly string[],
   { target, type }: Pick<Network['spec'], 'type'> & TargetFlags,
 ): Promise<void> {
-  const { apiVersion, kind } = networks;
   const spec = withSettings({ type }, readKeyValues(words), target);
   await requireTarget(connection, target);
-  const created = await connection.clusterApi
-    .create(networks, { apiVersion, kind, metadata: { name }, spec }, connection.signal)
-    .catch((error: unknown) => {
-      if (!isApiError(error, 'AlreadyExists')) throw error;
-      throw new UsageError(
-        `network "${name}" already exists; change it with "muster network set", with --target for one member`,
-      );
-    });
+  const ifTaken = `network "${name}" already exists; change it with "muster network set", with --target for one member`;
+  const created = await createObject(connection, networks, name, { spec }, ifTaken);
   const { status } = await untilWorks(
     connection,
     created,

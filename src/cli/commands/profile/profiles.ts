@@ -2,6 +2,7 @@ import { instanceProfiles } from '../../../api/defaults.ts';
 import type { Profile, ProfileSpec } from '../../../api/generated/profile.ts';
 import { instances, profiles } from '../../../api/generated/resources.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
+import { createObject } from '../../create-object.ts';
 import { getProfile, openConfigured, type Configured } from '../../instances/configured.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import {
@@ -121,12 +122,7 @@ async function assign(connection: ClusterConnection, name: string, wanted: reado
   await instance.change({ profiles: wanted });
 }
 
-async function create(
-  { clusterApi, namespace, signal }: ClusterConnection,
-  name: string,
-  spec: ProfileSpec,
-): Promise<void> {
-  const { apiVersion, kind } = profiles;
-  await clusterApi.create(profiles, { apiVersion, kind, metadata: { namespace, name }, spec }, signal);
+async function create(connection: ClusterConnection, name: string, spec: ProfileSpec): Promise<void> {
+  await createObject(connection, profiles, name, { spec });
   console.error(`Profile ${name} created.`);
 }

@@ -4,6 +4,7 @@ import type { StoragePool } from '../../../api/generated/storage-pool.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import { gibibyte } from '../../../base/sizes.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
+import { createObject } from '../../create-object.ts';
 import { expandSpec } from '../../instances/expand-spec.ts';
 import { createListCommand } from '../../list-command.ts';
 import type { Column } from '../../output.ts';
@@ -58,15 +59,13 @@ export async function createPool(
   const settings = readPoolSettings(others);
   if ((source === undefined) !== (target === undefined))
     throw new UsageError('source=... is member-specific: pass --target MEMBER');
-  const { apiVersion, kind } = storagePools;
   const members = target === undefined ? {} : { members: [{ name: target, source }] };
   const spec = {
     driver: driver as StoragePool['spec']['driver'],
     ...settings,
     ...members,
   }; // the API refuses others
-  const pool = { apiVersion, kind, metadata: { name }, spec };
-  const created = await connection.clusterApi.create(storagePools, pool, connection.signal);
+  const created = await createObject(connection, storagePools, name, { spec });
   await waitUntilMade(connection, storagePools, created, `muster storage delete ${name}`);
   console.error(`Storage pool ${name} is ready on all online members`);
 }

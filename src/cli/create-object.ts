@@ -1,0 +1,22 @@
+import { isApiError } from '../api/api-error.ts';
+import type { KubernetesObject } from '../api/meta.ts';
+import type { Resource } from '../api/resource.ts';
+import type { ClusterConnection } from './cluster-connection.ts';
+import { UsageError } from './usage-error.ts';
+
+/** Creates an object, in the current namespace if its kind has one. `ifTaken` is the usage error for a name that exists. */
+export async function createObject<T extends KubernetesObject>(
+  { clusterApi, namespace, signal }: Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>,
+  resource: Resource<T>,
+  name: string,
+  fields: Omit<T, 'apiVersion' | 'kind' | 'metadata'>,
+  ifTaken?: string,
+): Promise<T> {
+  const { apiVersion, kind, namespaced } = resource;
+  const metadata = namespaced ? { name, namespace } : { name };
+  try {
+    return await clusterApi.create(resource, { apiVersion, kind, metadata, ...fields } as T, signal);
+  } catch (error) {
+    throw ifTaken !== undefined && isApiError(error, 'AlreadyExists') ? new UsageError(ifTaken) : error;
+  }
+}
