@@ -1,4 +1,4 @@
-import { open, readFile, rename } from 'node:fs/promises';
+import { readFile, rename, writeFile } from 'node:fs/promises';
 
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -19,13 +19,7 @@ export async function readPeersFile(path: string): Promise<readonly Peer[]> {
 /** Replaces the file in one step, so that a crash leaves the old list or the new one. */
 export async function writePeersFile(path: string, peers: readonly Peer[]): Promise<void> {
   const draft = `${path}.new`;
-  const file = await open(draft, 'w', 0o600);
-  try {
-    await file.writeFile(`${JSON.stringify(peers, undefined, 2)}\n`);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await writeFile(draft, `${JSON.stringify(peers, undefined, 2)}\n`, { mode: 0o600, flush: true });
   await rename(draft, path);
 }
 

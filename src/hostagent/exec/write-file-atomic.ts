@@ -1,4 +1,4 @@
-import { open, readdir, rename, rm } from 'node:fs/promises';
+import { readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 const draftSuffix = '.new';
@@ -10,13 +10,7 @@ export async function writeFileAtomic(
   mode = 0o600,
   draft = path + draftSuffix,
 ): Promise<void> {
-  const file = await open(draft, 'w', mode);
-  try {
-    await file.writeFile(text);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await writeFile(draft, text, { mode, flush: true });
   await rename(draft, path);
 }
 
