@@ -21,4 +21,19 @@ export class Turns {
     this.#last.set(key, over);
     return turn;
   }
+
+  /** As `take`, for a wait that nothing ends. */
+  run<T>(key: string, task: () => Promise<T>): Promise<T> {
+    return this.take(key, new AbortController().signal, task);
+  }
+}
+
+/** Returns a function that runs tasks one at a time, in the order in which they came, whether or not they fail. */
+export function oneAtATime(): <T>(task: () => Promise<T>) => Promise<T> {
+  let last: Promise<unknown> = Promise.resolve();
+  return (task) => {
+    const done = last.then(task);
+    last = done.catch(() => undefined);
+    return done;
+  };
 }

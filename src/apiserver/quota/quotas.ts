@@ -1,4 +1,5 @@
 import { formatBytes } from '../../api/formats/quantity.ts';
+import { Turns } from '../../base/turns.ts';
 import type { Store, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
@@ -36,7 +37,7 @@ export interface Quotas {
 
 export function createQuotas(store: Store): Quotas {
   const known = new Map<string, Map<string, Quota>>();
-  const turns = new Map<string, Promise<unknown>>();
+  const turns = new Turns();
   let usage: UsageIndex | undefined;
   const put = (key: string, entry: StoredEntry | undefined): void => {
     const [namespace = '', name = ''] = key.slice(quotaPrefix.length).split('/');
@@ -58,16 +59,7 @@ export function createQuotas(store: Store): Quotas {
     get usage() {
       return (usage ??= createUsageIndex(store));
     },
-    inTurn(namespace, task) {
-      const before = turns.get(namespace) ?? Promise.resolve();
-      const turn = before.then(task, task);
-      turns.set(namespace, turn);
-      const leave = (): void => {
-        if (turns.get(namespace) === turn) turns.delete(namespace);
-      };
-      turn.then(leave, leave);
-      return turn;
-    },
+    inTurn: (namespace, task) => turns.run(namespace, task),
     close() {
       close();
       usage?.close();

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { Turns } from '../../../base/turns.ts';
 import { isDiskFull } from '../../exec/host-error.ts';
 import { readLxcState, writeLxcState, type LxcState } from './lxc-state.ts';
 
@@ -8,7 +9,7 @@ type OnChange = (name: string, state: LxcState) => void;
 export class LxcStates {
   readonly #directory: string;
   readonly #known = new Map<string, LxcState>();
-  readonly #turns = new Map<string, Promise<void>>();
+  readonly #turns = new Turns();
   readonly #subscribers = new Set<OnChange>();
 
   constructor(directory: string) {
@@ -35,7 +36,7 @@ export class LxcStates {
   }
 
   save(name: string, state: LxcState): Promise<void> {
-    return this.#inTurn(name, () => this.#write(name, state));
+    return this.#turns.run(name, () => this.#write(name, state));
   }
 
   /**
@@ -43,7 +44,7 @@ export class LxcStates {
    * It is dropped when `seen`, the state with which the look began, has been replaced since.
    */
   note(name: string, state: LxcState, seen?: LxcState): Promise<void> {
-    return this.#inTurn(name, async () => {
+    return this.#turns.run(name, async () => {
       if (seen !== undefined && seen !== this.#known.get(name)) return;
       try {
         await this.#write(name, state);
@@ -61,15 +62,6 @@ export class LxcStates {
   async #write(name: string, state: LxcState): Promise<void> {
     await writeLxcState(join(this.#directory, name), state);
     this.#know(name, state);
-  }
-
-  /** Anybody may look at a container at any time, and a look may write. */
-  #inTurn(name: string, work: () => Promise<void>): Promise<void> {
-    const turn = (this.#turns.get(name) ?? Promise.resolve()).then(work, work).finally(() => {
-      if (this.#turns.get(name) === turn) this.#turns.delete(name);
-    });
-    this.#turns.set(name, turn);
-    return turn;
   }
 
   #know(name: string, state: LxcState): void {

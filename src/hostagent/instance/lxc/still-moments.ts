@@ -25,7 +25,7 @@ export class StillMoments {
   }
 
   isFrozenOnRequest(name: string, cgroups: readonly string[]): Promise<boolean> {
-    return this.#inTurn(name, async () => !this.#moments.has(name) && isFrozen(cgroups));
+    return this.#turns.run(name, async () => !this.#moments.has(name) && isFrozen(cgroups));
   }
 
   /** From now on it is as somebody wishes, whatever goes on. */
@@ -41,7 +41,7 @@ export class StillMoments {
     mostMs: number,
     work: () => Promise<void>,
   ): Promise<boolean> {
-    const moment = await this.#inTurn(name, () => this.#join(name, cgroups, mostMs));
+    const moment = await this.#turns.run(name, () => this.#join(name, cgroups, mostMs));
     if (moment === undefined) return work().then(() => true);
     try {
       const untilMs = this.#clock.monotonicMs() + restPatienceMs;
@@ -50,7 +50,7 @@ export class StillMoments {
       await work();
       return this.#moments.get(name) === moment;
     } finally {
-      await this.#inTurn(name, async () => {
+      await this.#turns.run(name, async () => {
         moment.copyCount -= 1;
         if (moment.copyCount === 0) await this.#end(name, moment);
       });
@@ -67,7 +67,7 @@ export class StillMoments {
     if (await isFrozen(cgroups)) return undefined;
     const cancelTimer = this.#clock.after(
       mostMs,
-      () => void this.#inTurn(name, () => this.#end(name, moment)),
+      () => void this.#turns.run(name, () => this.#end(name, moment)),
     );
     const moment: Moment = { cgroups, cancelTimer, copyCount: 1 };
     this.#moments.set(name, moment);
@@ -83,9 +83,5 @@ export class StillMoments {
     this.giveUp(name);
     // It may have ended, and its cgroups with it.
     await setFrozen(moment.cgroups, false).catch(() => undefined);
-  }
-
-  #inTurn<T>(name: string, task: () => Promise<T>): Promise<T> {
-    return this.#turns.take(name, new AbortController().signal, task);
   }
 }

@@ -5,6 +5,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { isJsonObject } from '../../../base/json-object.ts';
 import { orAborted } from '../../../base/or-aborted.ts';
+import { oneAtATime } from '../../../base/turns.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { vmProgram } from '../../exec/jail.ts';
@@ -20,7 +21,7 @@ export class Monitor {
   readonly #clock: Clock;
   readonly #commands: CommandRunner;
   readonly #home: string;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #inOrder = oneAtATime();
   #lastId = 0;
 
   constructor(
@@ -94,9 +95,7 @@ export class Monitor {
 
   /** QEMU serves one connection at a time, and lets hardly any wait. */
   #inTurn(work: () => Promise<unknown>, signal: AbortSignal): Promise<unknown> {
-    const done = this.#last.then(work);
-    this.#last = done.catch(() => undefined);
-    return orAborted(done, signal);
+    return orAborted(this.#inOrder(work), signal);
   }
 
   async #exchange(execute: string, args: object, signal: AbortSignal): Promise<unknown> {

@@ -1,4 +1,5 @@
 import type { Clock } from '../../../base/clock.ts';
+import { oneAtATime } from '../../../base/turns.ts';
 import type { InstanceObservation } from '../driver.ts';
 import type { Monitor } from './monitor.ts';
 
@@ -21,7 +22,7 @@ export class Pauses {
   readonly #clock: Clock;
   readonly #monitor: Monitor;
   readonly #machine: Pausable;
-  #last = Promise.resolve();
+  readonly #inTurn = oneAtATime();
   /** As last seen; during copies, as it is to be after them. */
   #isFrozen = false;
   #copyCount = 0;
@@ -104,11 +105,5 @@ export class Pauses {
   async #resume(signal: AbortSignal): Promise<void> {
     await this.#machine.beforeRun(signal);
     await this.#monitor.ask('cont', {}, signal);
-  }
-
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#last.then(work);
-    this.#last = done.catch(() => undefined);
-    return done;
   }
 }

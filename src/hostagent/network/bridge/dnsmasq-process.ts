@@ -2,6 +2,7 @@ import { appendFile, mkdir, readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import { isThere } from '../../../base/is-there.ts';
+import { oneAtATime } from '../../../base/turns.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { identifyProcess } from '../../exec/process-identity.ts';
@@ -74,14 +75,7 @@ export function createDnsmasqProcess(
     pidFile: join(directory, pidFile),
     mark: `--conf-file=${join(directory, 'dnsmasq-')}`,
   };
-  let turns: Promise<unknown> = Promise.resolve();
-
-  /** Instances start beside each other, and beside the network's own pass: nobody may meet a restart half done. */
-  function inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = turns.then(work);
-    turns = done.catch(() => undefined);
-    return done;
-  }
+  const inTurn = oneAtATime();
 
   const findDigest = async (): Promise<string | undefined> =>
     (await findService(service))?.rest.replace(/\.conf$/, '');

@@ -1,6 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
+import { oneAtATime } from '../../../base/turns.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
@@ -30,7 +31,7 @@ const suffix = '.routes';
 export class PortRoutes {
   readonly #commands: CommandRunner;
   readonly #directory: string;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   constructor(commands: CommandRunner, directory: string) {
     this.#commands = commands;
@@ -121,13 +122,6 @@ export class PortRoutes {
 
   #ip(args: readonly string[], signal: AbortSignal): Promise<string> {
     return this.#commands.run({ program: 'ip', args }, signal);
-  }
-
-  /** Two who ask at the same time must not both find a subnet free. */
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(work);
-    this.#last = result.catch(() => undefined);
-    return result;
   }
 }
 

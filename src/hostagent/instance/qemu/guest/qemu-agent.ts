@@ -2,6 +2,7 @@ import { addAbortSignal, type Duplex } from 'node:stream';
 import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import { orAborted } from '../../../../base/or-aborted.ts';
+import { oneAtATime } from '../../../../base/turns.ts';
 import { connectIn } from '../connect-in.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { askQemuAgent } from './ask-qemu-agent.ts';
@@ -29,7 +30,7 @@ export class QemuAgent {
   readonly #clock: Clock;
   readonly #connect: Connect;
   readonly #ended = new AbortController();
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #inOrder = oneAtATime();
   #addresses: string | undefined;
   #isAsking = false;
   #snapshotCount = 0;
@@ -98,8 +99,6 @@ export class QemuAgent {
       const socket = await this.#connect(deadline.signal);
       return socket && askQemuAgent(addAbortSignal(deadline.signal, socket), command);
     };
-    const done = this.#last.then(() => work(ask));
-    this.#last = done.catch(() => undefined);
-    return await done;
+    return await this.#inOrder(() => work(ask));
   }
 }
