@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 
 import { ApiError, apiError, reasonsByCode, type Status } from '../../src/api/api-error.ts';
-import { isJsonObject } from '../../src/base/json-object.ts';
+import { isJsonObject, parseJson } from '../../src/base/json-object.ts';
 import { formatQuery, type Query } from '../model/links.ts';
 
 export interface RequestOptions {
@@ -114,12 +114,10 @@ export async function rest(ms: number): Promise<void> {
 
 function readRefusal(code: number, text: string): ApiError {
   if (code === 401) unauthorizedCount.value += 1;
-  try {
-    const status: unknown = JSON.parse(text);
-    if (isJsonObject(status) && status['kind'] === 'Status') return new ApiError(status as unknown as Status); // it says so
-  } catch {
-    // A proxy in between answers in its own way.
-  }
+  // A proxy in between answers in its own way.
+  const status = parseJson(text);
+  if (isJsonObject(status) && status['kind'] === 'Status') return new ApiError(status as unknown as Status); // it says so
+
   return apiError(
     reasonsByCode.get(code) ?? 'ServiceUnavailable',
     `The request failed with HTTP status ${code}.`,

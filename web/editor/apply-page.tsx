@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 
-import { isApiError } from '../../src/api/api-error.ts';
+import { ignoreReasons, isApiError } from '../../src/api/api-error.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { valueAt, type JsonObject } from '../../src/base/json-object.ts';
 import { listServed } from '../api/discovery.ts';
@@ -153,9 +153,7 @@ async function planStep(
   const object = withValue(document, ['metadata', 'namespace'], home) as unknown as KubernetesObject; // the API checks it
   const target = { resource, object };
   try {
-    const before = await readObject(resource, object.metadata).catch((error: unknown) => {
-      if (!isApiError(error, 'NotFound')) throw error;
-    });
+    const before = await readObject(resource, object.metadata).catch(ignoreReasons('NotFound'));
     // Forced, for the plan shows whose fields it takes.
     const after = await serverSideApply(resource, object, { force: true, isDryRun: true });
     if (before === undefined) return { title, target, tone: 'busy', word: 'Create' };

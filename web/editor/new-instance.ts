@@ -1,7 +1,7 @@
 import { imageType } from '../../src/api/defaults.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import { images, instances } from '../../src/api/generated/resources.ts';
-import { isApiError } from '../../src/api/api-error.ts';
+import { ignoreReasons } from '../../src/api/api-error.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { nameRemoteImage, parseRemoteWord, typeFor } from '../../src/api/image/remote-word.ts';
 import { withoutIdentity } from '../../src/api/instance/without-history.ts';
@@ -53,9 +53,7 @@ export async function createInstance(edited: KubernetesObject, isDryRun: boolean
   if (isDryRun) return checked;
   const spec = { source, ...typeFor(word), autoUpdate: true, cached: true };
   await create(images, { metadata: { name, namespace: checked.metadata.namespace ?? '' }, spec }).catch(
-    (error: unknown) => {
-      if (!isApiError(error, 'AlreadyExists')) throw error;
-    },
+    ignoreReasons('AlreadyExists'),
   );
   return create<KubernetesObject>(instances, instance);
 }

@@ -1,3 +1,4 @@
+import { parseJson } from '../../base/json-object.ts';
 import type { Secret } from '../builtin.ts';
 import { decodeSecretText, encodeSecretText } from '../formats/secret-text.ts';
 import type { ClusterLink } from '../generated/cluster-link.ts';
@@ -49,12 +50,8 @@ export function buildLinkRecordSecret(link: ClusterLink, record: LinkRecord): Se
 
 /** Undefined where there is none, or it is that of another link. */
 export function readLinkRecord(link: ClusterLink, secret: Secret | undefined): LinkRecord | undefined {
-  try {
-    const record = JSON.parse(decodeSecretText(secret?.data?.[recordKey])) as LinkRecord; // only members write it
-    return record.uid === link.metadata.uid ? record : undefined;
-  } catch {
-    return undefined; // A parser's message would quote the key.
-  }
+  const record = parseJson(decodeSecretText(secret?.data?.[recordKey])) as LinkRecord | undefined; // only members write it
+  return record?.uid === link.metadata.uid ? record : undefined;
 }
 
 export function buildLinkTokenSecret(link: ClusterLink, token: string): Secret {

@@ -2,6 +2,7 @@ import type { Readable, Writable } from 'node:stream';
 import { apiError, isApiError, type Status } from '../../api/api-error.ts';
 import { channels, describeExit } from '../../api/formats/channels.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { asObject, parseJson } from '../../base/json-object.ts';
 
 /** A running program, with the streams that the client requested. */
 export interface ServedProgram {
@@ -42,12 +43,9 @@ function describeFailure(error: unknown): Status {
 
 /** `{"Width": 80, "Height": 24}`, as a client sends it when its window changes. */
 export function resizeProgram(program: Pick<ServedProgram, 'resize'>, message: string): void {
-  try {
-    const { Width: columns, Height: rows } = JSON.parse(message) as Record<string, unknown>;
-    if (isSize(columns) && isSize(rows)) program.resize({ columns, rows });
-  } catch {
-    // Not a size: the terminal keeps the one that it has.
-  }
+  // If it is not a size, the terminal keeps the one that it has.
+  const { Width: columns, Height: rows } = asObject(parseJson(message));
+  if (isSize(columns) && isSize(rows)) program.resize({ columns, rows });
 }
 
 function isSize(value: unknown): value is number {

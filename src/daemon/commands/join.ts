@@ -4,7 +4,7 @@ import { decodeJoinToken, type JoinToken } from '../../api/formats/join-token.ts
 import { systemClock } from '../../base/clock.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { readVersion } from '../../base/release-root.ts';
-import { systemCodeOf } from '../../base/system-code-of.ts';
+import { ignoreCodes } from '../../base/system-code-of.ts';
 import { writePeersFile } from '../../consensus/membership/peers-file.ts';
 import { lookUpQuestions } from '../../membership/client/approach-cluster.ts';
 import type { MemberConfigEntry } from '../../membership/client/join-protocol.ts';
@@ -72,12 +72,7 @@ async function join(dataDir: DataDir, flags: JoinFlags, token: JoinToken): Promi
 }
 
 async function findKey({ memberKey }: DataDir): Promise<string | undefined> {
-  try {
-    return await readFile(memberKey, 'utf8');
-  } catch (error) {
-    if (systemCodeOf(error) !== 'ENOENT') throw error;
-    return undefined;
-  }
+  return readFile(memberKey, 'utf8').catch(ignoreCodes('ENOENT'));
 }
 
 async function ensureKey(dataDir: DataDir): Promise<string> {

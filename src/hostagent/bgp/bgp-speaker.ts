@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { isThere } from '../../base/is-there.ts';
-import { isJsonObject } from '../../base/json-object.ts';
+import { isJsonObject, parseJson } from '../../base/json-object.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { identifyProcess, type ProcessIdentity } from '../exec/process-identity.ts';
@@ -128,11 +128,8 @@ async function configure(
 }
 
 function parseTold(text: string): Told | undefined {
-  try {
-    return JSON.parse(text) as Told; // written above
-  } catch {
-    return undefined; // then nobody knows what a running one says, and it is restarted
-  }
+  // If it is damaged, nobody knows what a running one says, and it is restarted.
+  return parseJson(text) as Told | undefined; // written above
 }
 
 function parseEstablished(text: string): ReadonlySet<string> {

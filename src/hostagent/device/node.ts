@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import type { InstanceDevice } from '../../api/generated/instance.ts';
-import { systemCodeOf } from '../../base/system-code-of.ts';
+import { ignoreCodes } from '../../base/system-code-of.ts';
 import type { DeviceDriver, ResolvedNode } from './driver.ts';
 
 export function resolveNode(
@@ -28,10 +28,7 @@ export function resolveNode(
 export function createNodeDriver(): DeviceDriver<ResolvedNode> {
   return {
     async attach({ spec: { kind, source, path: target, mode, uid, gid, dataset } }) {
-      const found = await stat(source).catch((error: unknown) => {
-        if (systemCodeOf(error) !== 'ENOENT') throw error;
-        return undefined;
-      });
+      const found = await stat(source).catch(ignoreCodes('ENOENT'));
       const isBlock = kind === 'block';
       if (found === undefined || !(isBlock ? found.isBlockDevice() : found.isCharacterDevice())) {
         const message = `this member has no ${kind} device ${source}`;

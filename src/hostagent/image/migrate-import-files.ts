@@ -3,7 +3,7 @@ import { lstat, mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import { systemCodeOf } from '../../base/system-code-of.ts';
+import { ignoreCodes } from '../../base/system-code-of.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import { isSharedList, recordSharedFiles } from './shared-import-files.ts';
 
@@ -49,8 +49,5 @@ async function moveInto(directory: string, file: string, name: string): Promise<
 }
 
 function findEntry(path: string): Promise<Stats | undefined> {
-  return lstat(path).catch((error: unknown) => {
-    if (systemCodeOf(error) === 'ENOENT') return undefined;
-    throw error;
-  });
+  return lstat(path).catch(ignoreCodes('ENOENT'));
 }

@@ -1,6 +1,7 @@
-import { access, constants, mkdir, rm, utimes, writeFile } from 'node:fs/promises';
+import { constants, mkdir, rm, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
+import { isThere } from '../../base/is-there.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { findService, stopService } from '../exec/service.ts';
@@ -88,8 +89,5 @@ export function parseLinks(text: string): readonly HostLink[] {
 }
 
 async function canRun(path: string): Promise<boolean> {
-  return access(path, constants.X_OK).then(
-    () => true,
-    () => false,
-  );
+  return isThere(path, constants.X_OK);
 }

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isApiError } from '../../../api/api-error.ts';
+import { ignoreReasons } from '../../../api/api-error.ts';
 import { secrets } from '../../../api/builtin.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { Member } from '../../../api/generated/member.ts';
@@ -96,12 +96,7 @@ async function waitUntilShown(connection: ClusterConnection, fingerprint: string
 
 /** The member that is asked changes its certificate meanwhile. */
 async function listMembers({ clusterApi, signal }: ClusterConnection): Promise<readonly Member[]> {
-  try {
-    return (await clusterApi.list(members, {}, signal)).items;
-  } catch (error) {
-    if (!isApiError(error, 'ServiceUnavailable')) throw error;
-    return [];
-  }
+  return (await clusterApi.list(members, {}, signal).catch(ignoreReasons('ServiceUnavailable')))?.items ?? [];
 }
 
 function describeAwaited(awaited: readonly Member[]): string {

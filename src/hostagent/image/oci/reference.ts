@@ -1,4 +1,4 @@
-import { isJsonObject } from '../../../base/json-object.ts';
+import { asObject, isJsonObject, parseJson } from '../../../base/json-object.ts';
 import { briefLine } from '../../../base/plain-line.ts';
 import { HostError } from '../../exec/host-error.ts';
 
@@ -111,12 +111,8 @@ function readLogin({
 }
 
 function readAuths(text: string): Readonly<Record<string, unknown>> {
-  try {
-    const { auths } = JSON.parse(text) as Record<string, unknown>; // null throws as well
-    if (isJsonObject(auths)) return auths;
-  } catch {
-    // What the parser says has a piece of the secret in it.
-  }
+  const { auths } = asObject(parseJson(text));
+  if (isJsonObject(auths)) return auths;
   const advice = 'create it with "kubectl create secret docker-registry"';
   throw new HostError(
     'NotSupported',

@@ -1,4 +1,5 @@
 import { requirementPrefix } from '../../../api/image/requirements.ts';
+import { asText } from '../../../base/json-object.ts';
 
 /** One version of an image. */
 export interface RemoteImage {
@@ -49,7 +50,7 @@ export type ImageType = keyof typeof rootTypes;
 export function findProductPaths(index: unknown): readonly string[] {
   return valuesOf(fieldsOf(index)['index'])
     .filter(({ datatype }) => datatype === 'image-downloads')
-    .map(({ path }) => textOf(path))
+    .map(({ path }) => asText(path))
     .filter((path) => path !== '');
 }
 
@@ -57,13 +58,13 @@ export function findProductPaths(index: unknown): readonly string[] {
 export function readProducts(products: unknown, type: ImageType = 'container'): readonly RemoteImage[] {
   return valuesOf(fieldsOf(products)['products']).flatMap((product) => {
     const common = {
-      aliases: textOf(product['aliases'])
+      aliases: asText(product['aliases'])
         .split(',')
         .map((alias) => alias.trim())
         .filter((alias) => alias !== ''),
-      architecture: textOf(product['arch']),
+      architecture: asText(product['arch']),
       description: ['os', 'release_title', 'variant']
-        .map((name) => textOf(product[name]))
+        .map((name) => asText(product[name]))
         .join(' ')
         .trim(),
       ...readRequirements(product['requirements']),
@@ -80,7 +81,7 @@ export function readProducts(products: unknown, type: ImageType = 'container'): 
 /** Longer keys and values are no requirement that Muster knows, and would only fill the Image. */
 function readRequirements(requirements: unknown): Pick<RemoteImage, 'properties'> {
   const entries = Object.entries(fieldsOf(requirements))
-    .map(([key, value]) => [key, typeof value === 'boolean' ? String(value) : textOf(value)] as const)
+    .map(([key, value]) => [key, typeof value === 'boolean' ? String(value) : asText(value)] as const)
     .filter(([key, value]) => /^[\w.-]{1,64}$/.test(key) && /^.{1,64}$/.test(value))
     .slice(0, mostRequirements)
     .map(([key, value]) => [`${requirementPrefix}${key}`, value] as const);
@@ -132,7 +133,7 @@ function findContent(
   wanted: ImageType,
 ): Pick<RemoteImage, 'digest' | 'files'> | undefined {
   const find = (types: readonly string[]): Fields | undefined =>
-    items.find(({ ftype }) => types.includes(textOf(ftype)));
+    items.find(({ ftype }) => types.includes(asText(ftype)));
   const metadata = find(metadataTypes);
   for (const [type, digestName] of rootTypes[wanted]) {
     const content = buildContent(metadata?.[digestName], [metadata, find([type])]);
@@ -148,11 +149,11 @@ function buildContent(
   items: readonly (Fields | undefined)[],
 ): Pick<RemoteImage, 'digest' | 'files'> | undefined {
   const files = items.flatMap((item) => {
-    const [path, sizeBytes] = [textOf(item?.['path']), item?.['size']];
+    const [path, sizeBytes] = [asText(item?.['path']), item?.['size']];
     return path !== '' && Number.isSafeInteger(sizeBytes) ? [{ path, sizeBytes: Number(sizeBytes) }] : [];
   });
-  const isWhole = files.length === items.length && /^[0-9a-f]{64}$/.test(textOf(sha256));
-  return isWhole ? { digest: `sha256:${textOf(sha256)}`, files } : undefined;
+  const isWhole = files.length === items.length && /^[0-9a-f]{64}$/.test(asText(sha256));
+  return isWhole ? { digest: `sha256:${asText(sha256)}`, files } : undefined;
 }
 
 function valuesOf(value: unknown): readonly Fields[] {
@@ -161,8 +162,4 @@ function valuesOf(value: unknown): readonly Fields[] {
 
 function fieldsOf(value: unknown): Fields {
   return typeof value === 'object' && value !== null ? (value as Fields) : {};
-}
-
-function textOf(value: unknown): string {
-  return typeof value === 'string' ? value : '';
 }

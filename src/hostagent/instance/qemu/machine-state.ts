@@ -1,5 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { parseJson } from '../../../base/json-object.ts';
 import { readBootId, type ProcessIdentity } from '../../exec/process-identity.ts';
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
@@ -44,9 +45,5 @@ export async function writeMachineState(home: string, state: MachineState): Prom
 }
 
 function parse(text: string): Partial<MachineState> | null {
-  try {
-    return JSON.parse(text) as Partial<MachineState> | null; // written above, whole or not at all
-  } catch {
-    return null;
-  }
+  return (parseJson(text) ?? null) as Partial<MachineState> | null; // written above, whole or not at all
 }

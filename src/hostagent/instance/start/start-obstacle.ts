@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isApiError } from '../../../api/api-error.ts';
+import { ignoreReasons } from '../../../api/api-error.ts';
 import { namespaces, type Namespace } from '../../../api/builtin.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances as resource } from '../../../api/generated/resources.ts';
@@ -59,12 +59,8 @@ export async function askNamespace(
   name: string,
   signal: AbortSignal,
 ): Promise<Namespace | undefined> {
-  try {
-    return await clusterApi.get(namespaces, { name }, signal);
-  } catch (error) {
-    if (isApiError(error, 'Forbidden')) return undefined; // By the roles of an earlier release, which has no standbys.
-    throw error;
-  }
+  // Forbidden by the roles of an earlier release, which has no standbys.
+  return clusterApi.get(namespaces, { name }, signal).catch(ignoreReasons('Forbidden'));
 }
 
 function isSamePlacement(stored: Instance, { metadata, status }: Instance, memberName: string): boolean {

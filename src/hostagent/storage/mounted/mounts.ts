@@ -1,6 +1,6 @@
 import { chmod, mkdir, realpath, rmdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
-import { systemCodeOf } from '../../../base/system-code-of.ts';
+import { ignoreCodes } from '../../../base/system-code-of.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import type { Disk } from '../block/block-devices.ts';
@@ -89,7 +89,5 @@ async function dropMount(work: PoolWork, name: string): Promise<void> {
 }
 
 export async function removeDirectory(directory: string): Promise<void> {
-  await rmdir(directory).catch((error: unknown) => {
-    if (systemCodeOf(error) !== 'ENOENT') throw error;
-  });
+  await rmdir(directory).catch(ignoreCodes('ENOENT'));
 }

@@ -1,5 +1,5 @@
 import { mostMachineNics } from '../../../../api/instance/machines.ts';
-import { isJsonObject } from '../../../../base/json-object.ts';
+import { asObject, isJsonObject, parseJson } from '../../../../base/json-object.ts';
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import { mebibyte } from '../../../../base/sizes.ts';
 import { readText } from '../../../exec/read-text.ts';
@@ -102,12 +102,7 @@ export function parseLayout(text: string): Layout | undefined {
 }
 
 function parseFields(text: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isJsonObject(value) ? value : {};
-  } catch {
-    return {};
-  }
+  return asObject(parseJson(text));
 }
 
 function isWord(value: unknown): value is string {

@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { parseJson } from '../../../../base/json-object.ts';
 import { linkLocalAddress } from '../../../../base/net/eui64.ts';
 import { readOnce } from '../../../../base/read-once.ts';
 import { Turns } from '../../../../base/turns.ts';
@@ -160,9 +161,6 @@ export class BridgePolicies {
 }
 
 function parseMemory(text: string): Partial<Memory> {
-  try {
-    return (JSON.parse(text) as Memory | null) ?? {}; // written above
-  } catch {
-    return {}; // none, or damaged: the network's next pass tells of all NICs that the API knows
-  }
+  // If there is none, or it is damaged, the network's next pass tells of all NICs that the API knows.
+  return (parseJson(text) as Memory | undefined) ?? {}; // written above
 }
