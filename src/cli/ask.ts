@@ -5,10 +5,6 @@ import { UsageError } from './usage-error.ts';
 export async function confirm(question: string, insteadOfAnswer: string): Promise<boolean> {
   if (!process.stdin.isTTY)
     throw new UsageError(`stdin is not a terminal; to confirm, pass ${insteadOfAnswer}`);
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    return (await terminal.question(`${question} (yes/no): `)).trim() === 'yes';
-  } finally {
-    terminal.close();
-  }
+  using terminal = createInterface({ input: process.stdin, output: process.stderr });
+  return (await terminal.question(`${question} (yes/no): `)).trim() === 'yes';
 }

@@ -39,12 +39,8 @@ export async function chooseEndpoint(
 }
 
 async function askReady(endpoint: ApiEndpoint, signal: AbortSignal): Promise<number> {
-  const connection = openApiConnection(endpoint);
-  try {
-    const response = await connection.send({ method: 'GET', path: '/readyz', headers: {} }, signal);
-    response.resume();
-    return response.statusCode ?? 0;
-  } finally {
-    connection.close();
-  }
+  using connection = openApiConnection(endpoint);
+  const response = await connection.send({ method: 'GET', path: '/readyz', headers: {} }, signal);
+  response.resume();
+  return response.statusCode ?? 0;
 }

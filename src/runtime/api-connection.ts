@@ -56,7 +56,7 @@ export interface HttpRequest {
  * A pool of TLS connections for all requests and watches of an endpoint. It uses Node's HTTP/1.1 client, because in
  * HTTP/2 one stalled watch would slow every request.
  */
-export interface ApiConnection {
+export interface ApiConnection extends Disposable {
   /** Fetches the current credentials of an endpoint with a `credentialSource`. `send` does so itself, `begin` does not. */
   authenticate(signal: AbortSignal): Promise<void>;
   /** Starts a request whose body the caller writes, and which may be upgraded. The caller handles its errors. */
@@ -107,6 +107,9 @@ export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): A
       if (statusCode === 401) credentialSource.discard?.(sent);
     });
   };
+  const close = (): void => {
+    for (const one of [...formerAgents, agent]) one.destroy();
+  };
   return {
     authenticate,
     begin,
@@ -129,9 +132,8 @@ export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): A
         throw error;
       }
     },
-    close() {
-      for (const one of [...formerAgents, agent]) one.destroy();
-    },
+    close,
+    [Symbol.dispose]: close,
   };
 }
 

@@ -50,16 +50,9 @@ export async function requestOnce<T>(
   deadlineMs: number,
   signal: AbortSignal,
 ): Promise<T> {
-  const connection = openApiConnection(endpoint);
-  try {
-    const { server } = endpoint;
-    return await createRequester({ connection, server, clock: systemClock, deadlineMs })<T>(
-      apiRequest,
-      signal,
-    );
-  } finally {
-    connection.close();
-  }
+  using connection = openApiConnection(endpoint);
+  const { server } = endpoint;
+  return await createRequester({ connection, server, clock: systemClock, deadlineMs })<T>(apiRequest, signal);
 }
 
 const resetRetryDelaysMs = [0, 100, 300, 1_000];

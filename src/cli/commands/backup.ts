@@ -31,21 +31,17 @@ export async function takeBackup(target: string, { kubeconfig }: GlobalFlags): P
   await withCluster(
     kubeconfig,
     async ({ endpoint, signal }) => {
-      const connection = openApiConnection(endpoint);
-      try {
-        const request = { method: 'GET', path: backupPath, headers: { accept: 'application/x-tar' } };
-        const response = await connection.send(request, signal);
-        if (response.statusCode !== 200) {
-          throw refusalFrom(
-            response.statusCode ?? 0,
-            await text(response),
-            `GET ${endpoint.server}${backupPath}`,
-          );
-        }
-        await save(response, file);
-      } finally {
-        connection.close();
+      using connection = openApiConnection(endpoint);
+      const request = { method: 'GET', path: backupPath, headers: { accept: 'application/x-tar' } };
+      const response = await connection.send(request, signal);
+      if (response.statusCode !== 200) {
+        throw refusalFrom(
+          response.statusCode ?? 0,
+          await text(response),
+          `GET ${endpoint.server}${backupPath}`,
+        );
       }
+      await save(response, file);
     },
     limitMs,
   );

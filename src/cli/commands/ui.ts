@@ -81,9 +81,7 @@ function openBrowser(link: string): void {
 
 async function printLink({ endpoint, namespace, signal }: ClusterConnection): Promise<void> {
   const doing = `POST ${endpoint.server}${webPaths.codes}`;
-  const connection = openApiConnection(endpoint);
-  using undo = new DisposableStack();
-  undo.defer(() => connection.close());
+  using connection = openApiConnection(endpoint);
   const answer = await connection
     .send({ method: 'POST', path: webPaths.codes, headers: {}, body: '' }, signal)
     .catch((error: unknown) => Promise.reject(unreachable(doing, error)));

@@ -54,14 +54,10 @@ async function confirmFingerprint(address: string): Promise<string> {
       `stdin is not a terminal: pass --fingerprint ${shown} if that is the right cluster`,
     );
   }
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    const answer = (
-      await terminal.question('Is this the correct fingerprint? (yes/no/[fingerprint]) [default=no]: ')
-    ).trim();
-    if (answer === 'yes' || (answer.length > 3 && readFingerprint(answer) === shown)) return shown;
-  } finally {
-    terminal.close();
-  }
+  using terminal = createInterface({ input: process.stdin, output: process.stderr });
+  const answer = (
+    await terminal.question('Is this the correct fingerprint? (yes/no/[fingerprint]) [default=no]: ')
+  ).trim();
+  if (answer === 'yes' || (answer.length > 3 && readFingerprint(answer) === shown)) return shown;
   throw new OperatorError('the fingerprint was not confirmed; nothing was sent');
 }

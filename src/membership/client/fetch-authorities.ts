@@ -1,5 +1,5 @@
 import { authorityPath, type AuthorityAnswer } from '../../api/cluster/authority.ts';
-import { isApiError } from '../../api/api-error.ts';
+import { ignoreReasons } from '../../api/api-error.ts';
 import type { Clock } from '../../base/clock.ts';
 import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
 import { mergeAuthorities } from './kubeconfig-authorities.ts';
@@ -16,16 +16,11 @@ export async function fetchAuthorities(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<AuthorityAnswer | undefined> {
-  const connection = openApiConnection(endpoint);
-  try {
-    const send = createRequester({ connection, server: endpoint.server, clock, deadlineMs });
-    return await send<AuthorityAnswer>({ method: 'GET', path: authorityPath }, signal);
-  } catch (error) {
-    if (isApiError(error, 'NotFound', 'Forbidden')) return undefined;
-    throw error;
-  } finally {
-    connection.close();
-  }
+  using connection = openApiConnection(endpoint);
+  const send = createRequester({ connection, server: endpoint.server, clock, deadlineMs });
+  return await send<AuthorityAnswer>({ method: 'GET', path: authorityPath }, signal).catch(
+    ignoreReasons('NotFound', 'Forbidden'),
+  );
 }
 
 /** The one that join tokens have to name, which a kubeconfig may not know yet. */

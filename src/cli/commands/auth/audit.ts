@@ -41,8 +41,7 @@ export async function printAudit(
   { endpoint, namespace, signal }: ClusterConnection,
   flags: AuditFlags,
 ): Promise<void> {
-  using stack = new DisposableStack();
-  const connection = stack.adopt(openApiConnection(endpoint), (opened) => opened.close());
+  using connection = openApiConnection(endpoint);
   const request = createRequester({ connection, server: endpoint.server, clock: systemClock, deadlineMs });
   const filter = buildFilter(flags);
   const ask: Ask = (scope, more) => {

@@ -9,11 +9,7 @@ export async function confirmOrAbort(
   console.error(explanation);
   if (yes) return;
   if (!process.stdin.isTTY) throw new OperatorError('stdin is not a terminal; pass --yes to confirm');
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    if ((await terminal.question('Do you want to proceed? (yes/no): ')).trim() === 'yes') return;
-  } finally {
-    terminal.close();
-  }
+  using terminal = createInterface({ input: process.stdin, output: process.stderr });
+  if ((await terminal.question('Do you want to proceed? (yes/no): ')).trim() === 'yes') return;
   throw new OperatorError(`${operation} operation aborted`);
 }

@@ -46,7 +46,7 @@ async function send(
   endpoint: ApiEndpoint,
   path: string,
 ): Promise<{ readonly code: number; readonly body: Readonly<Record<string, unknown>> }> {
-  const connection = openApiConnection(endpoint);
+  using connection = openApiConnection(endpoint);
   try {
     const request = { method: 'DELETE', path, headers: { accept: 'application/json' } };
     const response = await connection.send(request, AbortSignal.timeout(limitMs));
@@ -54,7 +54,5 @@ async function send(
     return { code: response.statusCode ?? 0, body };
   } catch (error) {
     throw new OperatorError(`cannot reach the API at ${endpoint.server}`, { cause: error });
-  } finally {
-    connection.close();
   }
 }
