@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readGivenFile } from '../read-given-file.ts';
 import { UsageError } from '../usage-error.ts';
 import type { LxdAddress } from './lxd-api.ts';
 
@@ -36,7 +37,12 @@ export async function findAddress({ from, cert, key, serverCert }: SourceFlags):
       'an address needs --cert, --key and --server-cert; lxc and incus keep them as client.crt, client.key and servercerts/NAME.crt',
     );
   }
-  return { url, cert: await readPem(cert), key: await readPem(key), serverCert: await readPem(serverCert) };
+  return {
+    url,
+    cert: await readGivenFile(cert),
+    key: await readGivenFile(key),
+    serverCert: await readGivenFile(serverCert),
+  };
 }
 
 function findSocket(): string {
@@ -58,12 +64,6 @@ function findSocket(): string {
       ? `no LXD or Incus socket found in ${directories.join(', ')}; pass a socket or an address with --from`
       : `several servers were found, so choose one with --from: ${found.join(' or ')}`,
   );
-}
-
-function readPem(file: string): Promise<string> {
-  return readFile(file, 'utf8').catch((cause: unknown) => {
-    throw new UsageError(`cannot read ${file}`, { cause });
-  });
 }
 
 /** `ownPid` is what it calls itself. The socket does not tell who serves it: systemd may have made it. */

@@ -1,6 +1,5 @@
 import { text as readAll } from 'node:stream/consumers';
 import type { Cluster } from '../../api/generated/cluster.ts';
-import type { Member } from '../../api/generated/member.ts';
 import {
   clusterLinks,
   clusters,
@@ -16,32 +15,19 @@ import { describeError } from '../../base/describe-error.ts';
 import { getProfile } from '../instances/configured.ts';
 import { getInstance } from '../instances/instance-access.ts';
 import { formatYaml, parseYaml } from '../yaml.ts';
-import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
 import { getLink } from '../links/link-access.ts';
 import { getMember } from '../members/member-access.ts';
 import { openEditor } from '../../base/open-editor.ts';
-import type { GlobalFlags } from '../program/flags.ts';
 import { getReplicator } from '../replication/replicators.ts';
 import { UsageError } from '../usage-error.ts';
 
 type Editable = KubernetesObject & { readonly spec?: object | undefined };
 
-// A person may take a while in the editor; each request has a deadline of its own.
-const sessionMs = 24 * 60 * 60 * 1_000;
-
 /** Edits a member's spec, or without a name the cluster's. Takes YAML from standard input when that is no terminal. */
-export async function editSettings(member: string | undefined, flags: GlobalFlags): Promise<void> {
-  await withCluster(
-    flags.kubeconfig,
-    async (connection) => {
-      if (member === undefined) await edit<Cluster>(connection, clusters, await getCluster(connection));
-      else {
-        const stored = await getMember(connection.clusterApi, member, connection.signal);
-        await edit<Member>(connection, members, stored);
-      }
-    },
-    sessionMs,
-  );
+export async function editSettings(connection: ClusterConnection, member: string | undefined): Promise<void> {
+  if (member === undefined) await edit(connection, clusters, await getCluster(connection));
+  else await edit(connection, members, await getMember(connection.clusterApi, member, connection.signal));
 }
 
 export async function editInstance(connection: ClusterConnection, name: string): Promise<void> {

@@ -1,5 +1,4 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { decodeJoinToken } from '../../api/formats/join-token.ts';
@@ -23,6 +22,7 @@ import type { Preseed } from '../init/preseed.ts';
 import { readHeldMember } from '../init/read-held-member.ts';
 import { surveyHost } from '../init/survey-host.ts';
 import { openTerminalAsker } from '../init/terminal-asker.ts';
+import { readGivenFile } from '../read-given-file.ts';
 import { UsageError } from '../usage-error.ts';
 
 export interface InitFlags {
@@ -125,18 +125,10 @@ async function withCertificate(preseed: Preseed): Promise<Preseed> {
   const { cluster } = preseed;
   const file = cluster?.clusterCertificatePath;
   if (cluster === undefined || file === undefined || cluster.clusterCertificate !== undefined) return preseed;
-  try {
-    return { ...preseed, cluster: { ...cluster, clusterCertificate: await readFile(file, 'utf8') } };
-  } catch (error) {
-    throw new UsageError(`preseed: cannot read cluster.cluster_certificate_path ${file}`, { cause: error });
-  }
+  const problem = `preseed: cannot read cluster.cluster_certificate_path ${file}`;
+  return { ...preseed, cluster: { ...cluster, clusterCertificate: await readGivenFile(file, problem) } };
 }
 
-async function readInput(file: string): Promise<string> {
-  if (file === '-') return text(process.stdin);
-  try {
-    return await readFile(file, 'utf8');
-  } catch (error) {
-    throw new UsageError(`cannot read the preseed ${file}`, { cause: error });
-  }
+function readInput(file: string): Promise<string> {
+  return file === '-' ? text(process.stdin) : readGivenFile(file, `cannot read the preseed ${file}`);
 }

@@ -9,6 +9,9 @@ Cluster keys (omit the member): cluster.max_voters, cluster.max_standby, cluster
   core.proxy_http, core.proxy_https, core.proxy_ignore_hosts
 "core.trust_password" sets the cluster's trust password, which is read from standard input.`;
 
+// A person may take a while in the editor; each request has a deadline of its own.
+const editingMs = 24 * 3_600_000;
+
 const load = () => import('../commands/settings.ts');
 
 /** `muster cluster get|set|unset|role|failure-domain`: the settings that people give a member, or the cluster. */
@@ -16,7 +19,9 @@ export function addMemberSettingCommands(cluster: Command): void {
   cluster
     .command('edit [member]')
     .description("edit a member's settings in an editor; without a name, the cluster's")
-    .action(does(async () => (await import('../commands/edit-settings.ts')).editSettings));
+    .action(
+      doesInCluster(async () => (await import('../commands/edit-settings.ts')).editSettings, editingMs),
+    );
   cluster
     .command('get <member> [key]')
     .description(

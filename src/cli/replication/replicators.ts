@@ -7,6 +7,7 @@ import { replicatorLabel } from '../../api/link/replica.ts';
 import { isApiError } from '../../api/api-error.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
+import { createObject } from '../create-object.ts';
 import { createListCommand } from '../list-command.ts';
 import { readKeyValues } from '../words/key-values.ts';
 import { formatObject, formatObjects, type Column } from '../output.ts';
@@ -114,14 +115,12 @@ export async function createReplicator(
   words: readonly string[],
   { description }: { readonly description?: string },
 ): Promise<void> {
-  const { clusterApi, namespace, signal } = connection;
   const values = readKeyValues(words);
   const cluster = values.get('cluster');
   if (cluster === undefined) throw new UsageError('a replicator needs the key "cluster": cluster=LINK');
   await requireLink(connection, cluster);
-  const { apiVersion, kind } = replicators;
   const spec = { ...toSpec(values), cluster, description };
-  await clusterApi.create(replicators, { apiVersion, kind, metadata: { namespace, name }, spec }, signal);
+  await createObject(connection, replicators, name, { spec });
   console.error(`Replicator ${name} created.`);
 }
 

@@ -12,6 +12,7 @@ import {
   type CertificateFiles,
 } from '../../../membership/client/api-certificate-secret.ts';
 import { readCertificateChain, type CertificateChain } from '../../../membership/client/certificate-chain.ts';
+import { readGivenFile } from '../../read-given-file.ts';
 import { formatYaml, parseYaml } from '../../yaml.ts';
 import {
   withAuthorities,
@@ -34,7 +35,7 @@ export async function updateCertificate(
   keyFile: string,
   flags: GlobalFlags,
 ): Promise<void> {
-  const files = { certPem: await readText(certFile), keyPem: await readText(keyFile) };
+  const files = { certPem: await readGivenFile(certFile), keyPem: await readGivenFile(keyFile) };
   const chain = readCertificateChain(files.certPem, files.keyPem, systemClock.now());
   if ('problem' in chain) throw new UsageError(`${certFile}: ${chain.problem}`);
   const file = findOwnFile(findKubeconfigFiles(flags.kubeconfig, process.env));
@@ -126,12 +127,4 @@ function warnOfHosts(all: readonly Member[], { certificates: [first] }: Certific
   console.error(
     `The certificate does not cover ${missing.join(', ')}: clients that connect there still get the member's own certificate.`,
   );
-}
-
-async function readText(file: string): Promise<string> {
-  try {
-    return await readFile(file, 'utf8');
-  } catch (error) {
-    throw new UsageError(`cannot read ${file}`, { cause: error });
-  }
 }
