@@ -15,7 +15,7 @@ import { isVolumeHeld, type HeldVolumeDeps } from './is-volume-held.ts';
 import { isVolumeStillOwn } from './take-up-volume.ts';
 import type { VolumeRecord } from './volume-record.ts';
 import { listUsersEverywhere, listVolumeUsers } from './volume-users.ts';
-import { awaitsStart, isSameRestore, readDiskRequests } from '../../api/storage/disk-requests.ts';
+import { awaitsStart } from '../../api/storage/disk-requests.ts';
 
 export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clusterApi' | 'events'> {
   /** The snapshots on this member. */
@@ -23,18 +23,6 @@ export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clu
   readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'gate'>;
   readonly instances: Pick<InstanceDriver, 'list' | 'observe'>;
   readonly records: RecordStore<VolumeRecord>;
-}
-
-/** The snapshot to which a volume has yet to go back. */
-export function findVolumeRestore(
-  stored: Pick<StorageVolume, 'spec' | 'status'>,
-  record: VolumeRecord | undefined,
-): StorageVolumeRestore | undefined {
-  const { restore } = readDiskRequests(stored);
-  if (restore === undefined || record?.isMade !== true) return undefined;
-  return [record.restored, stored.status?.restored].some((done) => isSameRestore(done, restore))
-    ? undefined
-    : restore;
 }
 
 /**

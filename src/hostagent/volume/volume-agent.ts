@@ -13,10 +13,11 @@ import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { DiskOrigin, InstanceDisks } from '../instance/disk/instance-disks.ts';
+import { findRestore } from '../instance/disk/restore-disk.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../snapshot/find-snapshot-origin.ts';
 import { promoteVolume } from '../standby/promote-volume.ts';
 import { isMereCopy } from './evaluate-volume-copy.ts';
-import { findVolumeRestore, lastRestoreOf, restoreVolume, type RestoreVolumeDeps } from './restore-volume.ts';
+import { lastRestoreOf, restoreVolume, type RestoreVolumeDeps } from './restore-volume.ts';
 import { describeMisplaced } from './describe-misplaced.ts';
 import { takeUpVolume } from './take-up-volume.ts';
 import type { VolumeCopies } from './volume-copies.ts';
@@ -127,7 +128,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   }
   const path = isMereCopy(record, stored) ? undefined : await disks.find(pool, id, signal);
   if (path !== undefined && movesAlone(stored)) return releaseVolume(deps, stored, path, signal);
-  const restore = findVolumeRestore(stored, record);
+  const restore = findRestore(stored, record);
   if (path !== undefined && restore !== undefined && record !== undefined) {
     const wake = (): void => {
       deps.wake(keyOf(stored));

@@ -1,5 +1,6 @@
 import type { Instance, InstanceRestore } from '../../../api/generated/instance.ts';
 import type { Snapshot } from '../../../api/generated/snapshot.ts';
+import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { formatKey } from '../../../api/resource.ts';
 import type { AgentTools } from '../../agent-tools.ts';
 import { locateSnapshot } from '../../snapshot/locate-snapshot.ts';
@@ -19,8 +20,8 @@ export interface RestoreDeps extends Pick<AgentTools, 'events'> {
 
 /** The snapshot to which the disk has yet to go back; only what is written down here as made is ever thrown away. */
 export function findRestore(
-  stored: Pick<Instance, 'spec' | 'status'>,
-  disk: DiskRecord | undefined,
+  stored: Pick<Instance | StorageVolume, 'spec' | 'status'>,
+  disk: Partial<Pick<DiskRecord, 'isMade' | 'restored'>> | undefined,
 ): InstanceRestore | undefined {
   const { restore } = readDiskRequests(stored);
   if (restore === undefined || disk?.isMade !== true) return undefined;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { findVolumeRestore, lastRestoreOf } from '../../../../src/hostagent/volume/restore-volume.ts';
+import { findRestore } from '../../../../src/hostagent/instance/disk/restore-disk.ts';
+import { lastRestoreOf } from '../../../../src/hostagent/volume/restore-volume.ts';
 
 describe('hostagent/volume: a restore that was done', () => {
   const [older, newer] = [{ snapshot: 'monday' }, { snapshot: 'friday' }];
@@ -7,9 +8,9 @@ describe('hostagent/volume: a restore that was done', () => {
 
   it('is not done again when the database returns to the time of an older one', () => {
     const spec = { pool: 'local', restore: older };
-    assert.equal(findVolumeRestore({ spec, status: { restored: older } }, record), undefined);
+    assert.equal(findRestore({ spec, status: { restored: older } }, record), undefined);
     const status = { restored: lastRestoreOf({ spec }, record) };
-    assert.equal(findVolumeRestore({ spec, status }, record), undefined);
+    assert.equal(findRestore({ spec, status }, record), undefined);
   });
 
   it('is still told when the wish was taken away', () => {
