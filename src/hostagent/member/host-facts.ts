@@ -2,6 +2,7 @@ import { availableParallelism, machine, release, totalmem } from 'node:os';
 import type { MemberStatus } from '../../api/generated/member.ts';
 import { listGpus, listUsbDevices } from '../device/hardware.ts';
 import type { CommandRunner } from '../exec/command.ts';
+import type { Link } from '../network/list-links.ts';
 
 export type HostFacts = Pick<
   MemberStatus,
@@ -30,15 +31,9 @@ async function listHardware(): Promise<HostFacts['hardware']> {
   return found.length === 0 ? undefined : found.map(({ nodes: _nodes, ...marks }) => marks);
 }
 
-interface IpLink {
-  readonly ifname?: string;
-  readonly ifalias?: string;
-  readonly addr_info?: readonly { readonly local?: string; readonly scope?: string }[];
-}
-
 /** Reads `ip -j addr`: what others can reach. Bridges of our own networks have the same address on every member. */
 export function parseHostAddresses(text: string): readonly string[] {
-  const links = JSON.parse(text) as readonly IpLink[]; // iproute2's own form
+  const links = JSON.parse(text) as readonly Partial<Link>[]; // iproute2's own form
   const outside = links.filter(
     ({ ifname, ifalias }) => ifname !== 'lo' && ifalias?.startsWith('muster:') !== true,
   );

@@ -6,6 +6,7 @@ import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { findService, stopService } from '../exec/service.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
+import type { Link } from '../network/list-links.ts';
 import type { HostLink, VirtualAddressDriver } from './driver.ts';
 import { keepalivedFiles, renderKeepalived } from './keepalived-config.ts';
 
@@ -71,14 +72,9 @@ export function createKeepalivedDriver({ commands, clock, directory }: Keepalive
   };
 }
 
-interface IpLink {
-  readonly ifname?: string;
-  readonly addr_info?: readonly { readonly local?: string; readonly prefixlen?: number }[];
-}
-
 /** Reads `ip -json addr`. */
 export function parseLinks(text: string): readonly HostLink[] {
-  const links = JSON.parse(text) as readonly IpLink[]; // iproute2's own form
+  const links = JSON.parse(text) as readonly Partial<Link>[]; // iproute2's own form
   return links.flatMap(({ ifname, addr_info: entries = [] }) => {
     if (ifname === undefined) return [];
     const addresses = entries.flatMap(({ local, prefixlen }) =>

@@ -5,6 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { isApiError } from '../../../src/api/api-error.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
+import type { FileEntry } from '../../../src/api/instance/file-entry.ts';
 import { resourcePath } from '../../../src/api/resource.ts';
 import { readQuery } from '../../api/address.ts';
 import type { Answer } from '../../api/asked.ts';
@@ -19,22 +20,12 @@ import { Icon } from '../../widgets/icon.tsx';
 import { Loading } from '../../widgets/lazy.tsx';
 import { Ago, Card, Notice, SmallTable } from '../../widgets/parts.tsx';
 
-interface Entry {
-  readonly name: string;
-  readonly type: string;
-  readonly sizeBytes: number;
-  readonly modifiedMs: number;
-  readonly mode: number;
-  readonly user: number;
-  readonly group: number;
-}
-
 /** What is there, if it is a directory. A file of any size can stand behind a link, and is not read. */
-async function listDirectory(address: string): Promise<readonly Entry[] | 'file'> {
+async function listDirectory(address: string): Promise<readonly FileEntry[] | 'file'> {
   const response = await send(address);
   if (response.headers.get('muster-file-type') === 'directory') {
-    const { entries } = (await response.json()) as { entries: Entry[] }; // see docs/reference/web-api.md
-    const rankOf = ({ type }: Entry): number => Number(type !== 'directory');
+    const { entries } = (await response.json()) as { entries: FileEntry[] }; // see docs/reference/web-api.md
+    const rankOf = ({ type }: FileEntry): number => Number(type !== 'directory');
     // A guest names its entries, and a name that leads elsewhere would be deleted there.
     const plain = entries.filter(({ name }) => !/^\.{0,2}$|\//.test(name));
     return plain.sort((a, b) => rankOf(a) - rankOf(b) || a.name.localeCompare(b.name));
@@ -68,7 +59,7 @@ export function Files({ instance }: { readonly instance: Instance }) {
     subresource: 'files',
     ...instance.metadata,
   });
-  const answer = useSignal<Answer<readonly Entry[] | 'file'> & { path?: string }>({});
+  const answer = useSignal<Answer<readonly FileEntry[] | 'file'> & { path?: string }>({});
   const round = useSignal(0);
   const [here, mayRead] = [pathOf(), may(rightTo('get'))];
   useEffect(() => {
@@ -87,7 +78,7 @@ export function Files({ instance }: { readonly instance: Instance }) {
   const { value: entries, error } =
     answer.value.path === here ? answer.value : { value: undefined, error: undefined };
   const reload = (): void => void (round.value += 1);
-  const drawEntry = (entry: Entry) => {
+  const drawEntry = (entry: FileEntry) => {
     const path = pathOf(entry.name);
     const isFile = entry.type === 'file';
     return [
@@ -150,7 +141,7 @@ export function Files({ instance }: { readonly instance: Instance }) {
   );
 }
 
-function askToDelete({ name, type }: Entry, path: string, address: string, onDone: () => void): void {
+function askToDelete({ name, type }: FileEntry, path: string, address: string, onDone: () => void): void {
   const isDirectory = type === 'directory';
   ask({
     title: `Delete ${path}?`,

@@ -7,6 +7,7 @@ import { buffer, json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { instances } from '../../../api/generated/resources.ts';
 import { ignoreReasons, isApiError } from '../../../api/api-error.ts';
+import type { FileEntry } from '../../../api/instance/file-entry.ts';
 import { resourcePath } from '../../../api/resource.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import { makeDirectory } from '../../../base/make-directory.ts';
@@ -215,16 +216,6 @@ export async function deleteFiles(
   }
 }
 
-interface ListedEntry {
-  readonly name: string;
-  readonly type: string;
-  readonly mode: number;
-  readonly user: number;
-  readonly group: number;
-  readonly sizeBytes: number;
-  readonly modifiedMs: number;
-}
-
 export async function listFiles(connection: ClusterConnection, target: string): Promise<void> {
   const remote = parseRemotePath(target.includes('/') ? target : `${target}/`);
   const answer = await ask(connection, remote, 'GET', {});
@@ -233,7 +224,7 @@ export async function listFiles(connection: ClusterConnection, target: string): 
     console.log(remote.path);
     return;
   }
-  const { entries } = (await json(answer)) as { readonly entries: readonly ListedEntry[] }; // as the API has them
+  const { entries } = (await json(answer)) as { readonly entries: readonly FileEntry[] }; // as the API has them
   const rows = entries
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .map(({ name, type, mode, user, group, sizeBytes, modifiedMs }) => [
