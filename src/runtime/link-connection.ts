@@ -23,12 +23,8 @@ export async function askLinked(
   path: string,
   clock: Clock,
 ): Promise<unknown> {
-  const connection = openApiConnection(linkEndpoint(own, link));
+  using connection = openApiConnection(linkEndpoint(own, link));
   const limits = { deadlineMs: 4_000, mostBytes: 65_536 };
-  try {
-    const ask = createRequester({ connection, server: `cluster ${link}`, clock, ...limits });
-    return await ask({ method: 'GET', path }, new AbortController().signal);
-  } finally {
-    connection.close();
-  }
+  const ask = createRequester({ connection, server: `cluster ${link}`, clock, ...limits });
+  return await ask({ method: 'GET', path }, new AbortController().signal);
 }
