@@ -45,5 +45,5 @@ export async function writeMachineState(home: string, state: MachineState): Prom
 }
 
 function parse(text: string): Partial<MachineState> | null {
-  return (parseJson(text) ?? null) as Partial<MachineState> | null; // written above, whole or not at all
+  return parseJson(text) ?? null; // written above, whole or not at all
 }
