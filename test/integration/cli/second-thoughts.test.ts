@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gitRepositoryLabel } from '../../../src/api/cluster/git.ts';
+import type { Operation } from '../../../src/api/generated/operation.ts';
 import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { buildCondition } from '../../support/build-objects.ts';
@@ -58,12 +59,6 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     return `${all}/${name}`;
   }
 
-  /** Ends a command that waits for a member, of which there is none here. */
-  async function remove(path: string): Promise<void> {
-    await api.send('PATCH', path, { metadata: { finalizers: null } }, merge);
-    await api.send('DELETE', path);
-  }
-
   const withVolume = (volume: string) => ({
     image: 'i',
     devices: { store: { type: 'disk', disk: { path: '/srv', volume } } },
@@ -106,6 +101,18 @@ describe('cli: commands that do more, or less, than they seem to', function () {
       assert.match((await muster(`file ${line}`)).stderr, /would overwrite each other/);
   });
 
+  /** No controller runs here. Waits for the command's Operation, and ends it. */
+  async function failOperation(want: Partial<Operation['spec']>): Promise<void> {
+    const all = instances.replace(/instances$/, 'operations');
+    const { metadata, spec } = await eventually('the Operation', 20_000, async () => {
+      const { items } = JSON.parse((await api.send('GET', all)).text) as { items: Operation[] };
+      return items.find((one) => one.spec.action === want.action) ?? assert.fail();
+    });
+    assert.partialDeepStrictEqual(spec, want);
+    const status = { phase: 'Failed', outcome: { phase: 'Failed', reason: 'Ended', message: '' } };
+    await api.send('PATCH', `${all}/${metadata.name}/status`, { status }, merge);
+  }
+
   it('stops nothing for a restart that may not start again, unless forced', async () => {
     const refusal = buildCondition('Resolved', {
       status: 'False',
@@ -121,10 +128,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     assert.match((await muster('restart denied -n blue')).stderr, /might not start again: no port 80/);
     assert.equal((await api.send('GET', path)).body.metadata.generation, 1);
     const forced = muster('restart denied --force -n blue');
-    await eventually('the stop', 20_000, async () =>
-      assert.equal((await api.send('GET', path)).body.spec.running, false),
-    );
-    await remove(path);
+    await failOperation({ action: 'Restart', force: true });
     await forced;
   });
 
@@ -136,14 +140,11 @@ describe('cli: commands that do more, or less, than they seem to', function () {
   });
 
   it('names the volumes that a restore leaves as they are', async () => {
-    const path = await make('Instance', 'mail', withVolume('spool'));
+    await make('Instance', 'mail', withVolume('spool'));
     const taken = { conditions: [buildCondition('Ready', { status: 'True' })] };
     await make('Snapshot', 'mail.good', { of: { kind: 'Instance', name: 'mail' } }, taken);
     const restoring = muster('restore mail good -n blue');
-    await eventually('the wish', 20_000, async () =>
-      assert.ok((await api.send('GET', path)).body.spec.restore),
-    );
-    await remove(path);
+    await failOperation({ action: 'Restore', snapshot: 'mail.good' });
     assert.match(
       (await restoring).stderr,
       /spool at \/srv is not restored; use "muster volume restore" for it/,
