@@ -24,21 +24,26 @@ export function shareTypes(
         const nested = interfaces.get(name);
         return nested === undefined || nested.pos <= declaration.pos ? name : `{${shapeOf(nested)}}`;
       });
-  const imported = new Map<string, Set<string>>();
-  const statements = source.statements.map((statement) => {
-    if (!ts.isInterfaceDeclaration(statement)) return statement.getFullText();
-    const [name, shape] = [statement.name.text, shapeOf(statement)];
-    const first = known.get(shape);
-    if (first === undefined) {
-      known.set(shape, { name, fileName });
-      return statement.getFullText();
-    }
-    if (first.fileName !== fileName)
-      imported.set(first.fileName, (imported.get(first.fileName) ?? new Set<string>()).add(first.name));
-    return `\nexport type ${name} = ${first.name};`;
-  });
-  const imports = [...imported].map(
-    ([file, names]) => `import type { ${[...names].join(', ')} } from './${file}';\n`,
-  );
-  return { text: statements.join(''), imports };
+  const aliases = new Map<string, { readonly name: string; readonly fileName: string }>();
+  const own = source.statements
+    .flatMap((statement) => {
+      if (!ts.isInterfaceDeclaration(statement)) return statement.getFullText();
+      const [name, shape] = [statement.name.text, shapeOf(statement)];
+      const first = known.get(shape);
+      if (first === undefined) known.set(shape, { name, fileName });
+      else aliases.set(name, first);
+      return first === undefined ? statement.getFullText() : [];
+    })
+    .join('');
+  // What is nested in a repeated type needs no name of its own.
+  const used = [...aliases].filter(([name]) => new RegExp(`\\b${name}\\b`).test(own));
+  const imports = [...Map.groupBy(new Set(used.map(([, first]) => first)), (first) => first.fileName)]
+    .filter(([file]) => file !== fileName)
+    .map(
+      ([file, firsts]) => `import type { ${firsts.map(({ name }) => name).join(', ')} } from './${file}';\n`,
+    );
+  return {
+    text: own + used.map(([name, first]) => `\nexport type ${name} = ${first.name};`).join(''),
+    imports,
+  };
 }

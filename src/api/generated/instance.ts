@@ -326,13 +326,6 @@ export interface InstancePlacementAffinity {
    */
   weight?: number | undefined;
 }
-export type InstancePlacementAffinityLabelSelector = InstancePlacementMemberAffinityLabelSelector;
-export type InstancePlacementAffinityLabelSelectorMatchExpression =
-  InstancePlacementMemberAffinityLabelSelectorMatchExpression;
-export type InstancePlacementAntiAffinity = InstancePlacementAffinity;
-export type InstancePlacementAntiAffinityLabelSelector = InstancePlacementMemberAffinityLabelSelector;
-export type InstancePlacementAntiAffinityLabelSelectorMatchExpression =
-  InstancePlacementMemberAffinityLabelSelectorMatchExpression;
 /**
  * A set of instances, and the topology to spread them over.
  */
@@ -351,10 +344,6 @@ export interface InstancePlacementTopologySpreadConstraint {
    */
   whenUnsatisfiable?: ('DoNotSchedule' | 'ScheduleAnyway') | undefined;
 }
-export type InstancePlacementTopologySpreadConstraintLabelSelector =
-  InstancePlacementMemberAffinityLabelSelector;
-export type InstancePlacementTopologySpreadConstraintLabelSelectorMatchExpression =
-  InstancePlacementMemberAffinityLabelSelectorMatchExpression;
 /**
  * Keeps a standby copy of the root disk, and of the volumes that only this instance uses, on another member for healing. Not supported for a root disk in a shared pool.
  */
@@ -1229,8 +1218,6 @@ export interface InstanceStatusStandbyCopyVolume {
    */
   lineage?: string | undefined;
 }
-export type InstanceStatusStandbyNext = InstanceStatusStandbyCopy;
-export type InstanceStatusStandbyNextVolume = InstanceStatusStandbyCopyVolume;
 /**
  * The limits of the running instance. If they are higher than those in its spec, quotas and placement count these. Absent while it is not running.
  */
@@ -1378,3 +1365,8 @@ export interface InstanceStatusRestored {
    */
   request?: string | undefined;
 }
+export type InstancePlacementAffinityLabelSelector = InstancePlacementMemberAffinityLabelSelector;
+export type InstancePlacementAntiAffinity = InstancePlacementAffinity;
+export type InstancePlacementTopologySpreadConstraintLabelSelector =
+  InstancePlacementMemberAffinityLabelSelector;
+export type InstanceStatusStandbyNext = InstanceStatusStandbyCopy;

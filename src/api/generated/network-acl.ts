@@ -1,9 +1,6 @@
 // generated from crds/network-acl.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
-import type {
-  DisruptionBudgetSelector,
-  DisruptionBudgetSelectorMatchExpression,
-} from './disruption-budget.ts';
+import type { DisruptionBudgetSelector } from './disruption-budget.ts';
 
 /**
  * Controls ingress to and egress from instances in its namespace. It applies to the instances that it selects, and to the NICs that list it. An ACL in muster-system applies to all NICs on the Networks that list it; a connection must pass those first, and then the namespace's ACLs.
@@ -31,8 +28,6 @@ export interface NetworkACLSpec {
   ingress?: NetworkACLIngress | undefined;
   egress?: NetworkACLEgress | undefined;
 }
-export type NetworkACLInstanceSelector = DisruptionBudgetSelector;
-export type NetworkACLInstanceSelectorMatchExpression = DisruptionBudgetSelectorMatchExpression;
 /**
  * Connections to the instance. If omitted, this ACL does not affect them. Replies to allowed connections always pass.
  */
@@ -95,12 +90,6 @@ export interface NetworkACLIngressRuleFrom {
    */
   addressSet?: string | undefined;
 }
-export type NetworkACLIngressRuleFromInstanceSelector = DisruptionBudgetSelector;
-export type NetworkACLIngressRuleFromInstanceSelectorMatchExpression =
-  DisruptionBudgetSelectorMatchExpression;
-export type NetworkACLIngressRuleFromNamespaceSelector = DisruptionBudgetSelector;
-export type NetworkACLIngressRuleFromNamespaceSelectorMatchExpression =
-  DisruptionBudgetSelectorMatchExpression;
 /**
  * A range of addresses, whether or not they belong to instances.
  */
@@ -191,13 +180,6 @@ export interface NetworkACLEgressRule {
    */
   log?: boolean | undefined;
 }
-export type NetworkACLEgressRuleTo = NetworkACLIngressRuleFrom;
-export type NetworkACLEgressRuleToInstanceSelector = DisruptionBudgetSelector;
-export type NetworkACLEgressRuleToInstanceSelectorMatchExpression = DisruptionBudgetSelectorMatchExpression;
-export type NetworkACLEgressRuleToNamespaceSelector = DisruptionBudgetSelector;
-export type NetworkACLEgressRuleToNamespaceSelectorMatchExpression = DisruptionBudgetSelectorMatchExpression;
-export type NetworkACLEgressRuleToIpBlock = NetworkACLIngressRuleFromIpBlock;
-export type NetworkACLEgressRulePort = NetworkACLIngressRulePort;
 /**
  * What the controllers report.
  */
@@ -211,3 +193,8 @@ export interface NetworkACLStatus {
    */
   conditions?: Condition[] | undefined;
 }
+export type NetworkACLInstanceSelector = DisruptionBudgetSelector;
+export type NetworkACLIngressRuleFromInstanceSelector = DisruptionBudgetSelector;
+export type NetworkACLIngressRuleFromNamespaceSelector = DisruptionBudgetSelector;
+export type NetworkACLEgressRuleTo = NetworkACLIngressRuleFrom;
+export type NetworkACLEgressRulePort = NetworkACLIngressRulePort;

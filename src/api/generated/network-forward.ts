@@ -1,9 +1,6 @@
 // generated from crds/network-forward.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
-import type {
-  DisruptionBudgetSelector,
-  DisruptionBudgetSelectorMatchExpression,
-} from './disruption-budget.ts';
+import type { DisruptionBudgetSelector } from './disruption-budget.ts';
 
 /**
  * Forwards connections from an address to instances in its namespace. With several targets, it is a load balancer.
@@ -82,8 +79,6 @@ export interface NetworkForwardTarget {
    */
   address?: string | undefined;
 }
-export type NetworkForwardTargetInstanceSelector = DisruptionBudgetSelector;
-export type NetworkForwardTargetInstanceSelectorMatchExpression = DisruptionBudgetSelectorMatchExpression;
 /**
  * Probes each target port, and excludes targets that do not respond. Supported only on networks of type ovn. LXD: healthcheck.
  */
@@ -139,3 +134,4 @@ export interface NetworkForwardStatusTarget {
    */
   member: string;
 }
+export type NetworkForwardTargetInstanceSelector = DisruptionBudgetSelector;

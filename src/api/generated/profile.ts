@@ -8,14 +8,6 @@ import type {
   InstanceSecurity,
   InstanceMigration,
   InstanceDevice,
-  InstanceDeviceDisk,
-  InstanceDeviceProxy,
-  InstanceDeviceGpu,
-  InstanceDeviceUsb,
-  InstanceDevicePci,
-  InstanceDeviceTpm,
-  InstanceDeviceUnixDevice,
-  InstanceDeviceNic,
 } from './instance.ts';
 
 /**
@@ -65,21 +57,6 @@ export interface ProfileSpec {
       }
     | undefined;
 }
-export type ProfileResources = InstanceResources;
-export type ProfileCloudInit = InstanceCloudInit;
-export type ProfileReadiness = InstanceReadiness;
-export type ProfileBoot = InstanceBoot;
-export type ProfileSecurity = InstanceSecurity;
-export type ProfileMigration = InstanceMigration;
-export type ProfileDevice = InstanceDevice;
-export type ProfileDeviceDisk = InstanceDeviceDisk;
-export type ProfileDeviceProxy = InstanceDeviceProxy;
-export type ProfileDeviceGpu = InstanceDeviceGpu;
-export type ProfileDeviceUsb = InstanceDeviceUsb;
-export type ProfileDevicePci = InstanceDevicePci;
-export type ProfileDeviceTpm = InstanceDeviceTpm;
-export type ProfileDeviceUnixDevice = InstanceDeviceUnixDevice;
-export type ProfileDeviceNic = InstanceDeviceNic;
 /**
  * What the controllers report.
  */
@@ -97,3 +74,10 @@ export interface ProfileStatus {
    */
   conditions?: Condition[] | undefined;
 }
+export type ProfileResources = InstanceResources;
+export type ProfileCloudInit = InstanceCloudInit;
+export type ProfileReadiness = InstanceReadiness;
+export type ProfileBoot = InstanceBoot;
+export type ProfileSecurity = InstanceSecurity;
+export type ProfileMigration = InstanceMigration;
+export type ProfileDevice = InstanceDevice;

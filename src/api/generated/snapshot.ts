@@ -36,7 +36,6 @@ export interface SnapshotSpec {
    */
   description?: string | undefined;
 }
-export type SnapshotOf = OperationOf;
 /**
  * Internal. Set by a Transfer: a Snapshot in the namespace with the same name in a linked cluster, used as the content instead of the current disk. Requires the permission "use" on that link. Cannot be changed.
  */
@@ -100,3 +99,4 @@ export interface SnapshotStatus {
    */
   conditions?: Condition[] | undefined;
 }
+export type SnapshotOf = OperationOf;

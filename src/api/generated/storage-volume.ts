@@ -65,7 +65,6 @@ export interface StorageVolumeFrom {
    */
   name: string;
 }
-export type StorageVolumeRestore = InstanceRestore;
 /**
  * Scheduled snapshots, which are taken whether or not the volume is in use.
  */
@@ -204,5 +203,6 @@ export interface StorageVolumeStatusOperation {
    */
   phase?: ('Waiting' | 'Blocked' | 'Started' | 'Done') | undefined;
 }
+export type StorageVolumeRestore = InstanceRestore;
 export type StorageVolumeStatusRestored = InstanceStatusRestored;
 export type StorageVolumeStatusRecovery = InstanceStatusRecovery;
