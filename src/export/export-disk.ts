@@ -69,16 +69,14 @@ async function spoolWhileItFits(
     if (spool !== undefined && sizeBytes > checkedBytes) {
       checkedBytes = sizeBytes + recheckBytes;
       const { bavail, bsize } = await statfs(directory);
-      if (bavail * bsize < checkedBytes + keptFreeBytes) spool = await discard(spool);
+      if (bavail * bsize < checkedBytes + keptFreeBytes) {
+        await spool.truncate();
+        spool = undefined;
+      }
     }
     await spool?.appendFile(chunk);
   }
   return { spool, sizeBytes };
-}
-
-/** Frees the space at once; the file is closed only after the disk is sent. */
-async function discard(spool: FileHandle): Promise<undefined> {
-  await spool.truncate();
 }
 
 /** Extends gzipped content to that size with an empty gzip member, whose comment takes up the difference (RFC 1952). */
