@@ -36,15 +36,18 @@ export async function advanceOperation(
   nowMs: number,
   signal: AbortSignal,
 ): Promise<OperationStatus> {
-  const writer = operation.status?.outcome === undefined ? clients.requester : clients.own;
+  const isCleanup = operation.status?.outcome !== undefined;
   for (let writes = 1; ; writes += 1) {
     const step = planOperation(await readFacts(clients.own, operation, nowMs, signal));
     if (step === undefined || !('object' in step)) return report(operation, step, nowMs);
+    // A result is recognized by an annotation, which the requester could put on any object.
+    const deletesResult = step.kind === 'delete' && step.object.kind !== snapshots.kind;
+    const isOwn = step.kind === 'handOver' || (isCleanup && !deletesResult);
     try {
-      await write(step.kind === 'handOver' ? clients.own : writer, step, signal);
+      await write(isOwn ? clients.own : clients.requester, step, signal);
     } catch (error) {
       if (isApiError(error, 'Conflict', 'AlreadyExists') && writes < mostWrites) continue;
-      if (operation.status?.outcome !== undefined) throw error;
+      if (isCleanup) throw error;
       if (!isApiError(error, 'Forbidden', 'Invalid', 'BadRequest', 'RequestEntityTooLarge')) throw error;
       return report(operation, fail(error.status.reason ?? 'Refused', error.message), nowMs);
     }

@@ -19,23 +19,29 @@ const createdByAnnotation = 'muster.dev/created-by-operation';
 /** Longer than any operation. The snapshot is normally deleted when the operation ends. */
 const snapshotLifeMs = 8 * 86_400_000;
 
-/** Copy and Publish: takes a snapshot, creates the result from it, and waits until that is ready. */
+/** Copy and Publish: takes a snapshot, and creates the result from it. */
 export function planCopy(facts: Facts): Step {
   const {
-    operation: { metadata, spec, status },
+    operation: { spec, status },
     result,
   } = facts;
-  const isApplied = status?.applied === true;
-  if (
-    result !== undefined &&
-    (isCreatedBy(facts) || (isImage(result) && result.spec.refresh === metadata.uid))
-  )
-    return isApplied ? followResult(facts, result) : { kind: 'applied' };
-  if (isApplied) return fail('Deleted', `${spec.to?.name ?? ''} was deleted or replaced`);
+  if (status?.applied === true) return fail('Deleted', `${spec.to?.name ?? ''} was deleted or replaced`);
   if (result !== undefined && spec.to?.replace !== true)
     return fail('AlreadyExists', `${result.kind} "${result.metadata.name}" already exists`);
   if ((facts.snapshot ?? spec.snapshot) === undefined) return takeSnapshot(facts);
   return planSnapshotWait(facts) ?? writeResult(facts);
+}
+
+/** Follows the result once it exists. From then on the original may be deleted. */
+export function followCreated(facts: Facts<Target | undefined>): Step | undefined {
+  const {
+    operation: { metadata, status },
+    result,
+  } = facts;
+  if (result === undefined) return undefined;
+  if (!isCreatedBy(facts) && !(isImage(result) && result.spec.refresh === metadata.uid)) return undefined;
+  if (status?.applied !== true) return { kind: 'applied' };
+  return isImage(result) ? followImage(facts, result) : followCopy(facts.nowMs, result);
 }
 
 function takeSnapshot(facts: Facts): Step {
@@ -98,15 +104,16 @@ function isImage(object: KubernetesObject): object is Image {
   return object.kind === images.kind;
 }
 
-function followResult(facts: Facts, result: Image | Target): Step {
-  if (isImage(result)) return followImage(facts, result);
+function followCopy(nowMs: number, result: Target): Step {
+  // Somebody uses it already, so a failure, such as that of its start, must not delete it.
+  if (hasDisk(result) && (result.metadata.generation ?? 1) > 1) return succeed();
   // A stopped copy does not wait for a member with free capacity.
-  const isOld = facts.nowMs - Date.parse(result.metadata.creationTimestamp ?? '') > patienceMs;
+  const isOld = nowMs - Date.parse(result.metadata.creationTimestamp ?? '') > patienceMs;
   const unplaced = isInstance(result) && isOld ? findUnplaced(result) : undefined;
   return unplaced === undefined ? follow(classifyProgress(result)) : fail('Unplaced', unplaced);
 }
 
-function followImage(facts: Facts, { metadata: { name }, status }: Image): Step {
+function followImage(facts: Facts<Target | undefined>, { metadata: { name }, status }: Image): Step {
   const isNew = isCreatedBy(facts);
   const { status: state, message = '' } = findCondition(status, isNew ? 'Ready' : 'UpToDate') ?? {};
   const hasResult = isNew

@@ -1,8 +1,9 @@
 import { findCondition } from '../api/conditions.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { Operation } from '../api/generated/operation.ts';
+import { findDueRequests } from '../api/storage/disk-requests.ts';
 import { nameSource } from '../api/storage/snapshot-source.ts';
-import { isCreatedBy, planCopy } from './plan-copy.ts';
+import { followCreated, isCreatedBy, planCopy } from './plan-copy.ts';
 import { planErase } from './plan-erase.ts';
 import { planForceStop, planRestart } from './plan-power.ts';
 import {
@@ -19,6 +20,8 @@ import {
 type AnyFacts = Facts<Target | undefined>;
 
 const defaultTimeoutSeconds = 86_400;
+/** A step that has begun takes effect anyway, so its result is awaited beyond the timeout. */
+const overtimeMs = 3_600_000;
 /** A cleanup that is refused, or waits for an offline member, must not keep the operation running. */
 const cleanupMs = 60_000;
 
@@ -27,11 +30,10 @@ export function planOperation(facts: AnyFacts): Step | undefined {
   const { operation, target, nowMs } = facts;
   const { spec, status } = operation;
   if (status?.outcome !== undefined) return planCleanup(facts);
-  if (target === undefined) return fail('Deleted', `${nameSource(spec.of)} was deleted`);
   // The member's part is over, so the next operation need not wait until the instance is ready.
-  if (status?.applied === true && findHandedOver(facts) !== undefined)
+  if (target !== undefined && status?.applied === true && findHandedOver(facts) !== undefined)
     return { kind: 'handOver', object: target, request: undefined };
-  const step = planAction({ ...facts, target });
+  const step = followCreated(facts) ?? planAction(facts);
   if (step.kind === 'applied' || step.kind === 'end') return step;
   if ((spec.cancel === true || operation.metadata.deletionTimestamp !== undefined) && !hasBegun(facts)) {
     const isTooLate = status?.applied === true && spec.to === undefined;
@@ -39,7 +41,7 @@ export function planOperation(facts: AnyFacts): Step | undefined {
       ? succeed('it took effect before it was cancelled')
       : { kind: 'end', phase: 'Cancelled', reason: 'Cancelled', message: 'it was cancelled' };
   }
-  if (nowMs < findDeadlineMs(operation)) return step;
+  if (nowMs < findDeadlineMs(operation) + (hasBegun(facts) ? overtimeMs : 0)) return step;
   return fail('TimedOut', `timed out${step.kind === 'wait' ? `: ${step.message}` : ''}`);
 }
 
@@ -50,7 +52,9 @@ function findDeadlineMs({ metadata, spec }: Operation): number {
   );
 }
 
-function planAction(facts: Facts): Step {
+function planAction({ target, ...rest }: AnyFacts): Step {
+  if (target === undefined) return fail('Deleted', `${nameSource(rest.operation.spec.of)} was deleted`);
+  const facts = { ...rest, target };
   const ofInstance = facts as Facts<Instance>; // admission allows no volume for these actions
   switch (facts.operation.spec.action) {
     case 'Restart':
@@ -87,7 +91,9 @@ function planCleanup(facts: AnyFacts): Step | undefined {
     if (status?.outcome?.phase === 'Cancelled' && hasBegun(facts)) return { kind: 'resume' };
     const image = readImage(target);
     const { formerImage = image, phase } = request;
-    if (formerImage !== image && phase !== 'Done' && !isLate)
+    // The image may also have been set for a rebuild in the spec, or by somebody else.
+    const isOwn = image === request.image && findDueRequests(target).rebuild === undefined;
+    if (isOwn && formerImage !== image && phase !== 'Done' && !isLate)
       return { kind: 'patch', object: target, patch: { spec: { image: formerImage } } };
     return { kind: 'handOver', object: target, request: undefined };
   }

@@ -19,7 +19,6 @@ export interface Facts<T extends Target | undefined = Target> {
   readonly nowMs: number;
 }
 
-/** A write has the requester's permissions, except for `handOver` and during the cleanup. */
 export type Write =
   | { readonly kind: 'create'; readonly object: KubernetesObject; readonly dryRunFirst?: KubernetesObject }
   | { readonly kind: 'patch'; readonly object: KubernetesObject; readonly patch: object }

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
+import { apiError } from '../../../src/api/api-error.ts';
 import type { Instance, InstanceStatusOperation } from '../../../src/api/generated/instance.ts';
 import type { Operation } from '../../../src/api/generated/operation.ts';
+import { advanceOperation } from '../../../src/operations/advance-operation.ts';
 import { findExpiryMs } from '../../../src/operations/find-expiry.ts';
 import { planOperation } from '../../../src/operations/plan-operation.ts';
-import { buildCondition, buildInstance } from '../../support/build-objects.ts';
+import { buildCondition, buildInstance, neverAborted } from '../../support/build-objects.ts';
+import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 
 const createdAt = '2030-01-01T00:00:00Z';
 const nowMs = Date.parse(createdAt) + 5_000;
@@ -118,6 +121,24 @@ describe('operations/plan-operation', () => {
       'patch',
     ],
     [
+      'keeps an image that somebody else has set',
+      buildOperation(rebuild, ending),
+      build({ ...rebuild, image: 'b', formerImage: 'b' }),
+      'handOver',
+    ],
+    [
+      'keeps the image for a rebuild in the spec',
+      buildOperation(rebuild, ending),
+      build({ ...rebuild, image: 'a', formerImage: 'b' }, { spec: { rebuild: 'x' } }),
+      'handOver',
+    ],
+    [
+      'does not time out while the disk is being replaced',
+      buildOperation({ ...rebuild, timeoutSeconds: 1 }),
+      build({ ...rebuild, phase: 'Started' }),
+      'wait',
+    ],
+    [
       'does not call a finished erasure cancelled',
       buildOperation({ ...rebuild, cancel: true }, { applied: true }),
       build(),
@@ -144,6 +165,41 @@ describe('operations/plan-operation', () => {
       assert.equal(`${step?.kind ?? ''} ${detail ?? ''}`.trim(), want);
     });
   }
+
+  describe('with a copy that it has created', () => {
+    const copying = { action: 'Copy', to: { name: 'b' } } as const;
+    const buildCopy = (generation: number, condition: string): Instance => {
+      const { metadata, ...rest } = buildInstance('b', {
+        spec: { security: { protectedFromDeletion: false } },
+        status: { imageDigest: 'sha256:1', observedGeneration: 9, conditions: [buildCondition(condition)] },
+      });
+      const annotations = { 'muster.dev/created-by-operation': 'own' };
+      return { ...rest, metadata: { ...metadata, generation, annotations } };
+    };
+    const end = (target: Instance | undefined, result: Instance) => {
+      const operation = buildOperation(copying, { applied: true });
+      const step = planOperation({ operation, target, snapshot: undefined, result, nowMs });
+      return step?.kind === 'end' && step.phase;
+    };
+
+    it('keeps it when the original is deleted', () => {
+      assert.equal(end(undefined, buildCopy(1, 'Ready')), 'Succeeded');
+    });
+
+    it('keeps it once somebody has changed it, even if it does not start', () => {
+      assert.equal(end(build(), buildCopy(1, 'Stalled')), 'Failed');
+      assert.equal(end(build(), buildCopy(2, 'Stalled')), 'Succeeded');
+    });
+
+    it('deletes it as the requester, because its annotation can be forged', async () => {
+      const own = new MemoryClusterApi([buildCopy(1, 'Stalled')]);
+      const requester = new MemoryClusterApi([]);
+      requester.delete = () => Promise.reject(apiError('Forbidden', 'may not delete'));
+      const { metadata, ...rest } = buildOperation(copying, ending);
+      const operation = { ...rest, metadata: { ...metadata, namespace: 'default' } };
+      await assert.rejects(advanceOperation({ own, requester }, operation, nowMs, neverAborted), /may not/);
+    });
+  });
 
   it('deletes no object that it did not create', () => {
     const operation = buildOperation({ action: 'Copy', to: { name: 'b' } }, ending);
