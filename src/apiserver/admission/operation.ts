@@ -10,6 +10,8 @@ import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.t
 import type { StatusCause } from '../../api/api-error.ts';
 import { valueAt } from '../../base/json-object.ts';
 import { checkRight } from '../authz/authorizer.ts';
+import { controllerUser } from '../builtin-controllers/controller-context.ts';
+import { forbiddenWrite } from '../registry/refusals.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
@@ -39,6 +41,10 @@ export const admitOperation: AdmissionRule = (request, deps) => {
   const [before, after] = [request.stored, request.object] as unknown as (Operation | undefined)[]; // validated before admission
   const spec = (before ?? after)?.spec;
   if (spec !== undefined) checkRights(request, deps, spec);
+  // Deleting cancels, but the member would still carry out a request in the spec.
+  const isDue = before?.spec.request !== undefined && before.status?.outcome === undefined;
+  if (after === undefined && isDue && user.name !== controllerUser.name)
+    throw forbiddenWrite(request.kind, place.name, explainCancel(before.spec));
   if (after === undefined) return undefined;
   const target = viewStore(deps.store).get<Instance | StorageVolume>(snapshotSources[after.spec.of.kind], {
     ...place,
@@ -123,11 +129,10 @@ function checkUpdate(before: OperationSpec, after: OperationSpec): readonly Stat
   if (before.cancel === true && after.cancel !== true)
     return [fieldCause.forbidden('spec.cancel', 'a cancellation cannot be undone')];
   if (after.cancel === true && after.request !== undefined)
-    return [
-      fieldCause.forbidden(
-        'spec.cancel',
-        `remove spec.${after.action.toLowerCase()} from ${nameSource(after.of)} instead`,
-      ),
-    ];
+    return [fieldCause.forbidden('spec.cancel', explainCancel(after))];
   return [];
+}
+
+function explainCancel({ action, of }: OperationSpec): string {
+  return `remove spec.${action.toLowerCase()} from ${nameSource(of)} instead`;
 }
