@@ -56,15 +56,15 @@ export async function followOperation(
   const { to, of } = created.spec;
   // The commands after "copy --no-wait" may use the copy.
   if (wait === false && to === undefined) return '';
-  using interrupt = to === undefined ? undefined : deferInterrupt();
+  // A copy that runs in this process cannot outlive it, so every signal cancels that.
+  const isLocal = created.metadata.resourceVersion === undefined;
+  using interrupt = deferSignals(to === undefined ? [] : isLocal ? endingSignals : ['SIGINT']);
   using line = openProgressLine();
   let operation = created;
   let last = { progress: '', sinceMs: performance.now() };
   for (let pauseMs = firstPauseMs; !hasFinished(operation); pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
     await sleep(pauseMs, undefined, { signal: connection.signal });
-    operation = await outlastElection(() =>
-      refresh(connection, operation, interrupt?.isRequested() === true),
-    );
+    operation = await outlastElection(() => refresh(connection, operation, interrupt.signal.aborted));
     const { progress = '', applied } = operation.status ?? {};
     if (wait === false && applied === true) return '';
     if (progress !== last.progress) last = { progress, sinceMs: performance.now() };
@@ -143,10 +143,17 @@ async function beginLocally(
   };
 }
 
-/** Records a Ctrl-C instead of exiting. A second one ends the program. */
-export function deferInterrupt(): Disposable & { readonly isRequested: () => boolean } {
-  let isRequested = false;
-  const note = (): void => void (isRequested = true);
-  process.once('SIGINT', note);
-  return { isRequested: () => isRequested, [Symbol.dispose]: () => void process.off('SIGINT', note) };
+export const endingSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+/** Aborts `signal` instead of exiting. The same signal again ends the program. */
+export function deferSignals(
+  names: readonly NodeJS.Signals[],
+): Disposable & { readonly signal: AbortSignal } {
+  const interrupted = new AbortController();
+  const note = (): void => interrupted.abort(new Error('interrupted'));
+  for (const name of names) process.once(name, note);
+  return {
+    signal: interrupted.signal,
+    [Symbol.dispose]: () => names.forEach((name) => process.off(name, note)),
+  };
 }

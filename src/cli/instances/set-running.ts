@@ -11,7 +11,7 @@ import {
 } from '../../api/instance/instance-progress.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitForInstance } from './wait-for-instance.ts';
-import { createOperation, deferInterrupt, followOperation } from '../run-operation.ts';
+import { createOperation, followOperation } from '../run-operation.ts';
 
 type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
 
@@ -50,13 +50,13 @@ export async function restart(connection: Connection, instance: Instance, flags:
 
 /** For where no Operation can be created. A member finishes a shutdown that it has begun, and then starts the instance. */
 async function stopAndStart(connection: Connection, instance: Instance, flags: StateFlags): Promise<void> {
-  {
-    using _interrupt = deferInterrupt();
-    await writeRunning(connection, instance, false, flags);
-    await waitForInstance(connection, instance, {
-      evaluate: evaluateStopBegun,
-      done: 'can be restarted',
-    }).finally(() => writeRunning(connection, instance, true));
+  // An interruption ends only the waiting, so that the instance does not stay stopped.
+  const lasting = { ...connection, signal: new AbortController().signal };
+  try {
+    await writeRunning(lasting, instance, false, flags);
+    await waitForInstance(connection, instance, { evaluate: evaluateStopBegun, done: 'can be restarted' });
+  } finally {
+    await writeRunning(lasting, instance, true);
   }
   if (flags.wait !== false) await waitUntilRunning(connection, instance, true);
 }

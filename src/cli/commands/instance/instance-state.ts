@@ -9,6 +9,7 @@ import { freeze, restart, setRunning, type StateFlags } from '../../instances/se
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { deleteSnapshot } from './instance-snapshots.ts';
 import { warnOfGit } from '../../instances/warn-of-git.ts';
+import { deferSignals, endingSignals } from '../../run-operation.ts';
 import { UsageError } from '../../usage-error.ts';
 import { findNameReferences } from '../../instances/find-name-references.ts';
 import { inBootOrder } from '../../instances/in-boot-order.ts';
@@ -71,8 +72,14 @@ export async function restartInstances(
 ): Promise<void> {
   const found = await chooseInstances(connection, names, flags, (one) => wantsRunning(one.spec) && isUp(one));
   refuseStopped(found);
-  await inBootOrder(connection, found, { ...flags, direction: 'start' }, (one) =>
-    restart(connection, one, flags),
+  using interrupt = deferSignals(endingSignals);
+  const own = { ...connection, signal: AbortSignal.any([connection.signal, interrupt.signal]) };
+  await inBootOrder(own, found, { ...flags, direction: 'start' }, (one) => restart(own, one, flags)).catch(
+    (error: unknown) => {
+      throw interrupt.signal.aborted
+        ? new Error('interrupted; any instance that was stopped is started again by its member')
+        : error;
+    },
   );
 }
 

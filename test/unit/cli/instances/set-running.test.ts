@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { apiError } from '../../../../src/api/api-error.ts';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { instances } from '../../../../src/api/generated/resources.ts';
+import { restartInstances } from '../../../../src/cli/commands/instance/instance-state.ts';
 import { restart, setRunning } from '../../../../src/cli/instances/set-running.ts';
 import { buildCondition, buildInstance, neverAborted } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
@@ -10,8 +11,10 @@ import { inBootOrder } from '../../../../src/cli/instances/in-boot-order.ts';
 type Conditions = NonNullable<NonNullable<Instance['status']>['conditions']>;
 
 /** As below feature level 4, where no Operation can be created. */
+const refuseOperation = () => Promise.reject(apiError('Forbidden', 'needs feature level 4'));
+
 function restartEach(connection: Parameters<typeof restart>[0], found: readonly Instance[]) {
-  connection.clusterApi.create = () => Promise.reject(apiError('Forbidden', 'needs feature level 4'));
+  connection.clusterApi.create = refuseOperation;
   return inBootOrder({ ...connection, namespace: 'default' }, found, { direction: 'start' }, (one) =>
     restart(connection, one, {}),
   );
@@ -53,6 +56,20 @@ describe('cli/instances/set-running', () => {
     await assert.rejects(restarted, /^Error: interrupted$/);
     assert.deepEqual(await listWanted(connection), [true, true]);
   });
+
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    it(`leaves nothing stopped, and fails, after ${signal} during a restart without an Operation`, async () => {
+      const found = [build('deaf', [running])];
+      const connection = connect(found);
+      const others = process.listeners(signal);
+      connection.clusterApi.create = refuseOperation;
+      const restarted = restartInstances({ ...connection, namespace: 'default' } as never, ['deaf'], {});
+      await new Promise(setImmediate);
+      for (const listener of process.listeners(signal)) if (!others.includes(listener)) listener(signal);
+      await assert.rejects(restarted, /interrupted/);
+      assert.deepEqual(await listWanted(connection), [true]);
+    });
+  }
 
   it('has done what it was asked for, whatever else is wrong', async () => {
     const [one, other] = [build('one', [stopped, stalled]), build('other', [running, stalled])];
