@@ -17,7 +17,7 @@ export interface ClusterApiOptions extends ApiEndpoint {
 }
 
 /** A `ClusterApi` that releases its connections when it is closed. */
-export interface ClusterApiConnection extends ClusterApi {
+export interface ClusterApiConnection extends ClusterApi, Disposable {
   close(): Promise<void>;
 }
 
@@ -114,6 +114,7 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
       connection.close();
       return Promise.resolve();
     },
+    [Symbol.dispose]: () => connection.close(),
   };
 }
 

@@ -8,10 +8,9 @@ export interface ChangeSource {
 }
 
 /** Lets a loop sleep until something changes. */
-export interface Changes {
+export interface Changes extends Disposable {
   /** Resolves after about this time, on a change since the last call, or on abort. */
   wait(ms: number, signal: AbortSignal): Promise<void>;
-  close(): void;
 }
 
 export function followChanges(sources: readonly ChangeSource[], clock: Clock): Changes {
@@ -29,7 +28,7 @@ export function followChanges(sources: readonly ChangeSource[], clock: Clock): C
       }
       state.hasChanged = false;
     },
-    close() {
+    [Symbol.dispose]() {
       for (const unsubscribe of unsubscribes) unsubscribe();
     },
   };

@@ -29,27 +29,23 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     return name === memberName ? endpoint : peer && { ...remote, server: `https://${peer.address}` };
   };
   const own = { store, clusterId, memberName, version, featureLevel: context.featureLevels.newest, clock };
-  const clusterApi = createClusterApi(endpoint);
+  using clusterApi = createClusterApi(endpoint);
   let trying = Promise.resolve();
-  try {
-    await reconcileBackups(
-      {
-        ...{ clusterApi, findEndpoint, member, clusterId, events, clock, random },
-        logger: context.logger.child({ part: 'backups' }),
-        packStore: async (until) =>
-          (await packStore({ ...own, authority: context.identity.authority }, until)).chunks,
-        // One at a time, and always in the same place: what a crash leaves there goes with the next one.
-        tryStore(archive) {
-          const next = () =>
-            tryStore(context, `dqlite.trying-as-${member === undefined ? 'leader' : 'member'}`, archive);
-          return (trying = trying.then(next, next));
-        },
+  await reconcileBackups(
+    {
+      ...{ clusterApi, findEndpoint, member, clusterId, events, clock, random },
+      logger: context.logger.child({ part: 'backups' }),
+      packStore: async (until) =>
+        (await packStore({ ...own, authority: context.identity.authority }, until)).chunks,
+      // One at a time, and always in the same place: what a crash leaves there goes with the next one.
+      tryStore(archive) {
+        const next = () =>
+          tryStore(context, `dqlite.trying-as-${member === undefined ? 'leader' : 'member'}`, archive);
+        return (trying = trying.then(next, next));
       },
-      signal,
-    );
-  } finally {
-    await clusterApi.close();
-  }
+    },
+    signal,
+  );
 }
 
 /** Loads it into a new database as a restore does, and opens that again as a member would. */

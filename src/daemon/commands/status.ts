@@ -31,14 +31,12 @@ export async function printStatus({ dataDir: directory, output }: StatusFlags): 
 }
 
 async function askApi(dataDir: DataDir): Promise<Pick<Status, 'members' | 'problem'>> {
-  const clusterApi = createClusterApi({ ...(await readAdminEndpoint(dataDir)), deadlineMs: 5_000 });
+  using clusterApi = createClusterApi({ ...(await readAdminEndpoint(dataDir)), deadlineMs: 5_000 });
   try {
     const { items } = await clusterApi.list(members, {}, AbortSignal.timeout(10_000));
     return { members: items.map(summarize) };
   } catch (error) {
     return { problem: describeError(error) };
-  } finally {
-    await clusterApi.close();
   }
 }
 

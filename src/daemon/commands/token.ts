@@ -14,7 +14,7 @@ export async function printToken(directory: string, name: string): Promise<void>
   const dataDir = describeDataDir(directory);
   await requireConfig(dataDir);
   const endpoint = await readAdminEndpoint(dataDir);
-  const clusterApi = createClusterApi(endpoint);
+  using clusterApi = createClusterApi(endpoint);
   try {
     const signal = AbortSignal.timeout(30_000);
     const caPem = await fetchSigningAuthority(endpoint, systemClock, signal);
@@ -23,7 +23,5 @@ export async function printToken(directory: string, name: string): Promise<void>
   } catch (error) {
     if (isApiError(error)) throw new OperatorError('cannot create a token', { cause: error });
     throw error;
-  } finally {
-    await clusterApi.close();
   }
 }

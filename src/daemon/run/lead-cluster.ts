@@ -54,7 +54,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
   const { clock, random, config, paths, featureLevels, dataDir } = context;
   const { authority } = context.identity;
   const { peers } = membership;
-  const clusterApi = createClusterApi({ ...endpoint, extraHeaders: leaderHeaders(term) });
+  using clusterApi = createClusterApi({ ...endpoint, extraHeaders: leaderHeaders(term) });
   using clusters = openClusters(endpoint, term);
   const common = { clusterApi, store, peers, clock, random, logger: context.logger };
   const connectAs = (user: string): ClusterApiConnection =>
@@ -62,63 +62,57 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       ...endpoint,
       extraHeaders: { ...leaderHeaders(term), 'Impersonate-User': user },
     });
-  try {
-    const syncCrds = createCrdSync({ ...common, featureLevel: featureLevels.newest });
-    const syncDefinitions = async (until: AbortSignal): Promise<void> =>
-      syncCrds(await readCrds(paths.crds), until);
-    await syncDefinitions(signal);
-    await createEssentialObjects(clusterApi, peers, signal);
-    await createGivenPool(clusterApi, { dataDir, logger: context.logger }, signal);
-    // Those of an earlier term still run, and a second start changes nothing.
-    for (const informer of Object.values<Startable>({ ...informers })) informer.start(deps.signal);
+  const syncCrds = createCrdSync({ ...common, featureLevel: featureLevels.newest });
+  const syncDefinitions = async (until: AbortSignal): Promise<void> =>
+    syncCrds(await readCrds(paths.crds), until);
+  await syncDefinitions(signal);
+  await createEssentialObjects(clusterApi, peers, signal);
+  await createGivenPool(clusterApi, { dataDir, logger: context.logger }, signal);
+  // Those of an earlier term still run, and a second start changes nothing.
+  for (const informer of Object.values<Startable>({ ...informers })) informer.start(deps.signal);
 
-    const control = (until: AbortSignal): Promise<void> =>
-      createControllers({
-        ...{
-          ...common,
-          informers,
-          database: membership,
-          memberName: config.name,
-          clusterId: config.clusterId,
-        },
-        compileExpression: compilePlacementExpression,
-        offerJoinToken: (name, either) =>
-          ensureJoinToken({ ...common, caPem: authority.certPem }, name, either),
-        revokeJoinTokens: (name, either) => revokeJoinTokens(common, name, either),
-        clusters,
-        connectAsRequester: (user) =>
-          createClusterApi({
-            ...endpoint,
-            connectInside: () => deps.connectInside(user),
-            extraHeaders: leaderHeaders(term),
-          }),
-        ovnSigner,
-        runHook: deps.runHook,
-        authority: createAuthorityControl(record, { peers, term, clock }),
-        logger: context.logger.child({ part: 'controllers' }),
-      }).run(until);
-    const seeds = { id: 'default', directory: paths.defaultManifests, policy: 'seed' as const };
-    const hasArrived = (name: string): boolean => membership.lastHeard().has(name);
-    const dnsHook = openDnsHook(dataDir.root, deps.runHook);
-    const loops: Record<keyof typeof leaderLoops, Run> = {
-      leakedKeys: (until) => replaceLeakedKeys({ ...common, record, authority, term }, until),
-      controllers: (until) => runBetweenRenamings({ ...common, members: informers.members }, control, until),
-      defaultManifests: (until) =>
-        reconcileManifests({ ...common, events, revision: () => store.revision }, seeds, until),
-      clusterLinks: (until) =>
-        reconcileLinks({ ...common, members: informers.members, memberName: config.name }, until),
-      gitRepositories: (until) =>
-        reconcileRepositories({ ...common, events, connectAs, git: deps.git }, until),
-      acme: (until) =>
-        reconcileAcme({ ...common, clusters: informers.clusters, memberName: config.name, dnsHook }, until),
-      essentials: (until) =>
-        reconcileEssentials({ ...common, syncDefinitions, hasArrived, authority }, until),
-      backups: (until) => runBackups({ ...deps, member: undefined }, until),
-    };
-    await runTogether(signal, Object.values(loops));
-  } finally {
-    await clusterApi.close();
-  }
+  const control = (until: AbortSignal): Promise<void> =>
+    createControllers({
+      ...{
+        ...common,
+        informers,
+        database: membership,
+        memberName: config.name,
+        clusterId: config.clusterId,
+      },
+      compileExpression: compilePlacementExpression,
+      offerJoinToken: (name, either) =>
+        ensureJoinToken({ ...common, caPem: authority.certPem }, name, either),
+      revokeJoinTokens: (name, either) => revokeJoinTokens(common, name, either),
+      clusters,
+      connectAsRequester: (user) =>
+        createClusterApi({
+          ...endpoint,
+          connectInside: () => deps.connectInside(user),
+          extraHeaders: leaderHeaders(term),
+        }),
+      ovnSigner,
+      runHook: deps.runHook,
+      authority: createAuthorityControl(record, { peers, term, clock }),
+      logger: context.logger.child({ part: 'controllers' }),
+    }).run(until);
+  const seeds = { id: 'default', directory: paths.defaultManifests, policy: 'seed' as const };
+  const hasArrived = (name: string): boolean => membership.lastHeard().has(name);
+  const dnsHook = openDnsHook(dataDir.root, deps.runHook);
+  const loops: Record<keyof typeof leaderLoops, Run> = {
+    leakedKeys: (until) => replaceLeakedKeys({ ...common, record, authority, term }, until),
+    controllers: (until) => runBetweenRenamings({ ...common, members: informers.members }, control, until),
+    defaultManifests: (until) =>
+      reconcileManifests({ ...common, events, revision: () => store.revision }, seeds, until),
+    clusterLinks: (until) =>
+      reconcileLinks({ ...common, members: informers.members, memberName: config.name }, until),
+    gitRepositories: (until) => reconcileRepositories({ ...common, events, connectAs, git: deps.git }, until),
+    acme: (until) =>
+      reconcileAcme({ ...common, clusters: informers.clusters, memberName: config.name, dnsHook }, until),
+    essentials: (until) => reconcileEssentials({ ...common, syncDefinitions, hasArrived, authority }, until),
+    backups: (until) => runBackups({ ...deps, member: undefined }, until),
+  };
+  await runTogether(signal, Object.values(loops));
 }
 
 type Startable = Pick<ControllerInformers['members'], 'start'>;

@@ -21,7 +21,7 @@ import { evacuateServiceCgroup } from '../../hostagent/cgroup/evacuate-service-c
 import { isHostShuttingDown } from '../../hostagent/shutdown/is-host-shutting-down.ts';
 import { shutDownHost } from '../../hostagent/shutdown/shut-down-host.ts';
 import { openRemoteSource } from '../../hostagent/transfer/remote-source.ts';
-import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
+import { openApiConnection, type ApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
 import { isAborted, pause } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
@@ -290,7 +290,7 @@ async function runAgent(
   const logger = context.logger.child({ part: 'hostagent' });
   const memberName = config.name;
   const events = createAgentEvents(context, clusterApi);
-  const readiness = openReadyCheck(endpoint, clock);
+  using readiness = openApiConnection(endpoint);
   const deps: AgentDeps = {
     ...{ memberName, clusterApi, events, clock, random, logger, ...own, version, featureLevels },
     createInformer: (resource, scope) =>
@@ -308,17 +308,13 @@ async function runAgent(
     openLinkedSource: (link, resource, metadata) =>
       openRemoteSource(linkEndpoint(endpoint, link), resource, { metadata }),
     askLinked: (link, path) => askLinked(endpoint, link, path, clock),
-    isReady: (until) => readiness.isReady(until),
+    isReady: (until) => isReady(readiness, clock, until),
     databaseDisk: {
       level: () => disk.report.level,
       subscribe: (changed) => disk.subscribe(changed),
     },
   };
-  try {
-    await runTogether(signal, [(either) => runHostAgent(deps, either), (either) => events.run(either)]);
-  } finally {
-    readiness.close();
-  }
+  await runTogether(signal, [(either) => runHostAgent(deps, either), (either) => events.run(either)]);
 }
 
 function createAgentEvents(
@@ -339,20 +335,11 @@ function createAgentEvents(
 const readyMs = 2_000;
 
 /** An API that hangs is as good as none. */
-function openReadyCheck(endpoint: ApiEndpoint, clock: Clock) {
-  const connection = openApiConnection(endpoint);
-  return {
-    async isReady(signal: AbortSignal): Promise<boolean> {
-      using deadline = createDeadline(clock, readyMs, 'checking whether this member is ready', signal);
-      const request = { method: 'GET', path: '/readyz', headers: {} };
-      const response = await connection.send(request, deadline.signal);
-      response.resume();
-      return response.statusCode === 200;
-    },
-    close() {
-      connection.close();
-    },
-  };
+async function isReady(connection: ApiConnection, clock: Clock, signal: AbortSignal): Promise<boolean> {
+  using deadline = createDeadline(clock, readyMs, 'checking whether this member is ready', signal);
+  const response = await connection.send({ method: 'GET', path: '/readyz', headers: {} }, deadline.signal);
+  response.resume();
+  return response.statusCode === 200;
 }
 
 function findEndpoint(

@@ -69,26 +69,22 @@ async function work(
     state.refusal = undefined;
     return describeRest(repository);
   }
-  const accountApi = deps.connectAs(`system:serviceaccount:${namespace}:${name}`);
-  try {
-    const acting = {
-      ...deps,
-      accountApi,
-      findings,
-      findOwner: createOwnerFinder(clusterApi, nameSource(repository)),
-    };
-    const fetched = state.fetched?.generation === metadata.generation ? state.fetched : undefined;
-    state.refusal = fetched && (await takeCommit(acting, state, fetched, signal));
-    const { kept } = state;
-    const objects = kept?.plan.objects ?? [];
-    watches.follow(keyOf(repository), objects);
-    const keys = new Set(objects.map(({ key }) => key));
-    for (const key of findings.keys()) if (!keys.has(key)) findings.delete(key);
-    const problems = kept === undefined ? [] : await enforceCommit(acting, state, kept, signal);
-    return { ...describeStatus(state, { fetched, problems }), isTroubled: problems.length > 0 };
-  } finally {
-    await accountApi.close();
-  }
+  using accountApi = deps.connectAs(`system:serviceaccount:${namespace}:${name}`);
+  const acting = {
+    ...deps,
+    accountApi,
+    findings,
+    findOwner: createOwnerFinder(clusterApi, nameSource(repository)),
+  };
+  const fetched = state.fetched?.generation === metadata.generation ? state.fetched : undefined;
+  state.refusal = fetched && (await takeCommit(acting, state, fetched, signal));
+  const { kept } = state;
+  const objects = kept?.plan.objects ?? [];
+  watches.follow(keyOf(repository), objects);
+  const keys = new Set(objects.map(({ key }) => key));
+  for (const key of findings.keys()) if (!keys.has(key)) findings.delete(key);
+  const problems = kept === undefined ? [] : await enforceCommit(acting, state, kept, signal);
+  return { ...describeStatus(state, { fetched, problems }), isTroubled: problems.length > 0 };
 }
 
 function describeRest({ metadata, spec }: GitRepository): Report & { readonly isTroubled: boolean } {

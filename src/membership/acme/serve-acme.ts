@@ -37,7 +37,7 @@ export async function serveAcme(deps: ServeAcmeDeps, signal: AbortSignal): Promi
   const member = follow(deps, members, { name: config.name }, signal);
   const account = follow(deps, secrets, accountPlace, signal);
   const issued = follow(deps, secrets, issuedPlace, signal);
-  const changes = followChanges([cluster, member, issued], clock);
+  using changes = followChanges([cluster, member, issued], clock);
   const listener = createChallengeListener(() => readThumbprint(account.get()));
   try {
     // Before the first lists it would look as if nothing were asked for.
@@ -59,7 +59,6 @@ export async function serveAcme(deps: ServeAcmeDeps, signal: AbortSignal): Promi
       await changes.wait(isTold && closed === undefined ? lookEveryMs : retryMs, signal);
     }
   } finally {
-    changes.close();
     await listener.listenAt(undefined);
   }
 }

@@ -39,7 +39,7 @@ export async function reconcileAddresses(deps: AddressesDeps, signal: AbortSigna
         if (key === config.name) changed();
       }),
   };
-  const changes = followChanges([own, clusters], clock);
+  using changes = followChanges([own, clusters], clock);
   try {
     while (!isAborted(signal)) {
       const isSettled = await look(deps, at, signal).catch((error: unknown) => {
@@ -49,7 +49,6 @@ export async function reconcileAddresses(deps: AddressesDeps, signal: AbortSigna
       await changes.wait(isSettled ? settledLookMs : lookEveryMs, signal);
     }
   } finally {
-    changes.close();
     at.listeners.close();
   }
 }

@@ -27,17 +27,13 @@ const lookEveryMs = 60_000;
 
 /** Keeps the administrator's kubeconfig of this host up to date, as members come, go and move. Works until the abort. */
 export async function reconcileKubeconfig(deps: KubeconfigDeps, signal: AbortSignal): Promise<void> {
-  const changes = followChanges([deps.members, deps.clusters], deps.clock);
-  try {
-    for (let written = ''; !isAborted(signal);) {
-      const cluster = describeReachable(deps);
-      const key = JSON.stringify(cluster);
-      // Before the first list it would look as if everybody were gone.
-      if (key !== written && cluster.members.length > 0 && (await tryRefresh(deps, cluster))) written = key;
-      await changes.wait(key === written ? lookEveryMs : retryMs, signal);
-    }
-  } finally {
-    changes.close();
+  using changes = followChanges([deps.members, deps.clusters], deps.clock);
+  for (let written = ''; !isAborted(signal);) {
+    const cluster = describeReachable(deps);
+    const key = JSON.stringify(cluster);
+    // Before the first list it would look as if everybody were gone.
+    if (key !== written && cluster.members.length > 0 && (await tryRefresh(deps, cluster))) written = key;
+    await changes.wait(key === written ? lookEveryMs : retryMs, signal);
   }
 }
 

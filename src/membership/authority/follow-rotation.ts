@@ -29,20 +29,16 @@ export async function followRotation(deps: FollowRotationDeps, signal: AbortSign
   const { context, record } = deps;
   const { clock } = context;
   const logger = context.logger.child({ part: 'authority' });
-  const changes = followChanges([record], clock);
+  using changes = followChanges([record], clock);
   const done: Done = { duty: '', isCurrent: false };
-  try {
-    while (!isAborted(signal)) {
-      const isDone = await look(deps, done, signal).catch((error: unknown) => {
-        if (!isAborted(signal)) {
-          logger.warn({ reason: describeError(error) }, 'a step of the CA rotation failed, retrying');
-        }
-        return false;
-      });
-      await changes.wait(isDone ? inStep(clock, lookEveryMs) : retryMs, signal);
-    }
-  } finally {
-    changes.close();
+  while (!isAborted(signal)) {
+    const isDone = await look(deps, done, signal).catch((error: unknown) => {
+      if (!isAborted(signal)) {
+        logger.warn({ reason: describeError(error) }, 'a step of the CA rotation failed, retrying');
+      }
+      return false;
+    });
+    await changes.wait(isDone ? inStep(clock, lookEveryMs) : retryMs, signal);
   }
 }
 

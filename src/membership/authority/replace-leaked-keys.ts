@@ -43,15 +43,11 @@ export async function replaceLeakedKeys(deps: ReplaceKeysDeps, signal: AbortSign
     subscribe: (changed: () => void) =>
       followPrefix(store, tombstonesPrefix, { reset: changed, change: changed }),
   };
-  const changes = followChanges([source], clock);
-  try {
-    while (!isAborted(signal)) {
-      const leaks = findLeaks(store);
-      if (leaks.length === 0) await changes.wait(lookEveryMs, signal);
-      else if (!(await tryToReplace(deps, leaks, signal))) await changes.wait(retryMs, signal);
-    }
-  } finally {
-    changes.close();
+  using changes = followChanges([source], clock);
+  while (!isAborted(signal)) {
+    const leaks = findLeaks(store);
+    if (leaks.length === 0) await changes.wait(lookEveryMs, signal);
+    else if (!(await tryToReplace(deps, leaks, signal))) await changes.wait(retryMs, signal);
   }
 }
 

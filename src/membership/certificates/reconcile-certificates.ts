@@ -58,27 +58,20 @@ export async function reconcileCertificates(deps: CertificatesDeps, signal: Abor
     ...{ clusterApi, component: agentComponent, host: config.name, clock, random, logger },
   });
   const telling = events.run(signal);
-  const changes = followChanges([informer], clock);
+  using changes = followChanges([informer], clock);
   const shown: Shown = {};
-  try {
-    // Before the first list it would look as if nobody had brought any.
-    await Promise.race([informer.synced, changes.wait(lookEveryMs, signal)]);
-    while (!isAborted(signal)) {
-      const isDone = await look(
-        deps,
-        { brought: informer.get(`${namespace}/${name}`), shown, events },
-        signal,
-      ).catch((error: unknown) => {
-        logger.debug(
-          { reason: describeError(error) },
-          'cannot report the state of the certificates, retrying',
-        );
-        return false;
-      });
-      await changes.wait(isDone ? lookEveryMs : retryMs, signal);
-    }
-  } finally {
-    changes.close();
+  // Before the first list it would look as if nobody had brought any.
+  await Promise.race([informer.synced, changes.wait(lookEveryMs, signal)]);
+  while (!isAborted(signal)) {
+    const isDone = await look(
+      deps,
+      { brought: informer.get(`${namespace}/${name}`), shown, events },
+      signal,
+    ).catch((error: unknown) => {
+      logger.debug({ reason: describeError(error) }, 'cannot report the state of the certificates, retrying');
+      return false;
+    });
+    await changes.wait(isDone ? lookEveryMs : retryMs, signal);
   }
   await telling;
 }

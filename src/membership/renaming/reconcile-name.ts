@@ -42,16 +42,12 @@ const mostLooks = 100;
  */
 export async function reconcileName(deps: NameDeps, signal: AbortSignal): Promise<string | undefined> {
   const { peers, members: informer, clock } = deps;
-  const changes = followChanges([peers, informer], clock);
-  try {
-    while (!isAborted(signal)) {
-      const name = await look(deps, changes, signal);
-      if (name !== undefined) return name;
-    }
-    return undefined;
-  } finally {
-    changes.close();
+  using changes = followChanges([peers, informer], clock);
+  while (!isAborted(signal)) {
+    const name = await look(deps, changes, signal);
+    if (name !== undefined) return name;
   }
+  return undefined;
 }
 
 /** Answers the name under which this member has to be started again, or waits until another look is due. */

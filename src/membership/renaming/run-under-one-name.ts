@@ -68,9 +68,8 @@ export function runUnderOwnName(
     return own === undefined || (own.name === self.name && own.formerName === undefined);
   };
   const settle = async (until: AbortSignal): Promise<void> => {
-    const changes = followChanges([peers], clock);
+    using changes = followChanges([peers], clock);
     await changes.wait(lookEveryMs, until);
-    changes.close();
   };
   return runWhileSettled({ peers, isSettled, settle }, run, signal);
 }

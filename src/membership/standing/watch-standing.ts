@@ -3,7 +3,7 @@ import { inStep } from '../../base/in-step.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import type { LeadershipView } from '../../consensus/store/store.ts';
 import { isAborted, pause } from '../../runtime/backoff.ts';
-import { followChanges, type Changes } from '../../runtime/follow-changes.ts';
+import { followChanges } from '../../runtime/follow-changes.ts';
 import type { DataDir } from '../files/data-dir.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { askStanding, type AskDeps } from './ask-standing.ts';
@@ -32,20 +32,8 @@ export async function watchStanding(
   deps: WatchDeps,
   signal: AbortSignal,
 ): Promise<OperatorError | undefined> {
-  const changes = followChanges([deps.leadership], deps.clock);
-  try {
-    return await lookWhileLeaderless(deps, changes, signal);
-  } finally {
-    changes.close();
-  }
-}
-
-async function lookWhileLeaderless(
-  deps: WatchDeps,
-  changes: Changes,
-  signal: AbortSignal,
-): Promise<OperatorError | undefined> {
   const { leadership, peers, config, clock, dataDir, random } = deps;
+  using changes = followChanges([leadership], clock);
   let quiet = 0;
   while (!isAborted(signal)) {
     if (leadership.leader === undefined) await pause(clock, inStep(clock, lookEveryMs), signal);

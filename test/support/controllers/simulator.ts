@@ -82,7 +82,8 @@ export async function startSimulator(
     ...options,
     ...buildSurroundings(),
     clusters: { own: options.clusterApi, linked: () => options.clusterApi },
-    connectAsRequester: () => Object.assign(api, { close: () => Promise.resolve() }),
+    connectAsRequester: () =>
+      Object.assign(api, { close: () => Promise.resolve(), [Symbol.dispose]: () => undefined }),
     informers,
     database,
     memberName: leader,

@@ -67,7 +67,7 @@ describe('followChanges', () => {
 
   it('lets go of its sources', () => {
     const { source, listeners } = buildSource();
-    followChanges([source], new FakeClock()).close();
+    followChanges([source], new FakeClock())[Symbol.dispose]();
     assert.equal(listeners.size, 0);
   });
 });
