@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from './backoff.ts';
@@ -31,67 +32,19 @@ export function leaderHeaders(term: number): Readonly<Record<string, string>> {
  */
 export async function runWhileLeading(options: LeaderRunOptions, signal: AbortSignal): Promise<void> {
   const { leadership, logger } = options;
-  const terms = followTerms(leadership, signal);
-  try {
-    while (!signal.aborted) {
-      const term = leadership.leadingTerm;
-      if (term === undefined) {
-        await terms.changed();
-        continue;
-      }
+  while (!signal.aborted) {
+    const term = leadership.leadingTerm;
+    const changed = new AbortController();
+    const unsubscribe = leadership.subscribe(() => {
+      if (leadership.leadingTerm !== term) changed.abort(new Error(`term ${term} is over`));
+    });
+    // A run that hangs may go on, because its writes carry a term that is over.
+    const ofTerm = AbortSignal.any([signal, changed.signal]);
+    if (term !== undefined) {
       logger.info({ term }, 'this member is the leader: starting the controllers');
-      // A run that hangs may go on, because its writes carry a term that is over.
-      const ofTerm = AbortSignal.any([signal, terms.endOf(term)]);
       await restartOnExit('controllers', (until) => options.run(term, until), options, ofTerm);
       logger.info({ term }, 'controllers have stopped');
-    }
-  } finally {
-    terms.close();
+    } else if (!ofTerm.aborted) await once(ofTerm, 'abort');
+    unsubscribe();
   }
-}
-
-interface TermChanges {
-  /** Resolves at the next change, and at the stop. */
-  changed(): Promise<void>;
-  /** Aborts as soon as another term, or none, leads here. */
-  endOf(term: number): AbortSignal;
-  close(): void;
-}
-
-function followTerms(leadership: TermView, signal: AbortSignal): TermChanges {
-  const listeners = new Set<() => void>();
-  const report = (): void => {
-    for (const listener of [...listeners]) listener();
-  };
-  const unsubscribe = leadership.subscribe(report);
-  signal.addEventListener('abort', report, { once: true });
-
-  return {
-    changed() {
-      const { promise, resolve } = Promise.withResolvers<undefined>();
-      const listener = (): void => {
-        listeners.delete(listener);
-        resolve(undefined);
-      };
-      listeners.add(listener);
-      if (signal.aborted || leadership.leadingTerm !== undefined) listener();
-      return promise;
-    },
-    endOf(term) {
-      const ended = new AbortController();
-      const listener = (): void => {
-        if (!signal.aborted && leadership.leadingTerm === term) return;
-        listeners.delete(listener);
-        ended.abort(new Error(`term ${term} is over`));
-      };
-      listeners.add(listener);
-      listener();
-      return ended.signal;
-    },
-    close() {
-      unsubscribe();
-      signal.removeEventListener('abort', report);
-      listeners.clear();
-    },
-  };
 }
