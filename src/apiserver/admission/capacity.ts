@@ -47,7 +47,7 @@ export const admitCapacity: AdmissionRule = ({ kind, place, object, stored, subr
   // An instance may have named a profile before it existed.
   if (stored === undefined && plural !== profiles.plural) return undefined;
   if (isDeepStrictEqual(pickDemanding(stored), pickDemanding(object))) return undefined;
-  const [before, after] = [viewStore(store), viewStore(store, { plural, place, object })];
+  const [before, after] = [viewStore(store), viewStore(store, { prefix: kind.prefix, place, object })];
   const raises = findRaises(listConcerned(before, plural, place), listConcerned(after, plural, place));
   if (raises.length === 0) return undefined;
   const reservations = new Reservations();

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { formatBytes, parseBytes } from '../../api/formats/quantity.ts';
+import { profiles } from '../../api/generated/resources.ts';
 import { resourcesOf, type ProfileClaim } from '../quota/compute-ledger.ts';
 import { instancePrefix, limitRangePrefix, profilePrefix } from '../quota/prefixes.ts';
 import { describeWhomToAsk } from '../quota/whom-to-ask.ts';
@@ -9,6 +10,7 @@ import { decodeStoredJson } from '../schema/decode-json.ts';
 import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 import { nanosPerUnit, parseQuantity } from '../../api/formats/parse-quantity.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
+import { viewStore } from './store-view.ts';
 
 type ResourceName = 'cpu' | 'memory';
 type Resources = NonNullable<InstanceSpec['resources']>;
@@ -36,10 +38,8 @@ export const admitLimitRange: AdmissionRule = (request, deps) => {
     checkBounds(request, ranges, spec.resources ?? {});
     return undefined;
   }
-  const getProfile = (name: string): ProfileClaim | undefined => {
-    const entry = deps.store.get(`${profilePrefix}${place.namespace ?? ''}/${name}`);
-    return entry === undefined ? undefined : specOf(decodeStoredJson(entry.value) as JsonObject);
-  };
+  const getProfile = (name: string): ProfileClaim | undefined =>
+    viewStore(deps.store).get(profiles, { ...place, name })?.spec;
   const given = resourcesOf(spec, getProfile);
   if (stored !== undefined) {
     const isChanged = !isDeepStrictEqual(resourcesOf(specOf(stored), getProfile), given);

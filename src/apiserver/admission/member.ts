@@ -5,8 +5,9 @@ import { musterGroup } from '../../api/meta.ts';
 import { cloudNames, clusterName, nameHostRecord, renameAnnotation } from '../../api/names.ts';
 import { checkRight } from '../authz/authorizer.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import { storageKey, storagePrefix } from '../registry/storage-key.ts';
+import { storagePrefix } from '../registry/storage-key.ts';
 import type { AdmissionRule } from './admission-rule.ts';
+import { viewStore } from './store-view.ts';
 
 const memberPrefix = storagePrefix(musterGroup, members.plural);
 
@@ -37,7 +38,7 @@ export const admitMemberChange: AdmissionRule = (
   if (
     is !== undefined &&
     is !== was &&
-    store.get(storageKey(storagePrefix('', configMaps.plural), nameHostRecord(place.name))) !== undefined
+    viewStore(store).get(configMaps, nameHostRecord(place.name)) !== undefined
   )
     throw forbiddenWrite(
       kind,

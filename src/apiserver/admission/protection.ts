@@ -1,20 +1,19 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import type { Profile } from '../../api/generated/profile.ts';
+import { instances, profiles } from '../../api/generated/resources.ts';
 import { expandInstance } from '../../api/instance/expand-instance.ts';
 import { findOwningSet } from '../../api/instance/instance-set.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
-import { instancePrefix, instanceSetPrefix, profilePrefix } from '../quota/prefixes.ts';
+import { instancePrefix, instanceSetPrefix } from '../quota/prefixes.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { namespacePrefix } from '../registry/storage-key.ts';
-import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
+import { viewStore } from './store-view.ts';
 
 /** An instance that is protected from deletion stays, and with it its namespace and its set. */
 export const admitProtection: AdmissionRule = (request, { store }) => {
   const { operation, kind, place } = request;
   if (operation !== 'delete') return undefined;
-  const instances = listDoomed(request, store);
-  const isProtected = instances.find((instance) => isProtectedFromDeletion(instance, store));
+  const isProtected = listDoomed(request, store).find((instance) => isProtectedFromDeletion(instance, store));
   if (isProtected === undefined) return undefined;
   const { name, namespace = '' } = isProtected.metadata;
   const problem =
@@ -25,10 +24,7 @@ export const admitProtection: AdmissionRule = (request, { store }) => {
 
 /** The instances that go if the object is deleted. */
 function listDoomed({ kind, place, stored }: AdmissionRequest, store: StoreReader): readonly Instance[] {
-  const listIn = (namespace = ''): readonly Instance[] =>
-    store
-      .range(`${instancePrefix}${namespace}/`)
-      .entries.map(({ value }) => decodeStoredJson(value) as Instance); // validated when written
+  const listIn = (namespace = ''): readonly Instance[] => viewStore(store).list(instances, namespace);
   switch (kind.prefix) {
     case instancePrefix:
       return [stored as unknown as Instance]; // validated when written
@@ -44,10 +40,7 @@ function listDoomed({ kind, place, stored }: AdmissionRequest, store: StoreReade
 export function isProtectedFromDeletion(instance: Instance, store: StoreReader): boolean {
   const { deletionTimestamp, namespace = '' } = instance.metadata;
   if (deletionTimestamp !== undefined) return false;
-  const expansion = expandInstance(instance, (name) => {
-    const entry = store.get(`${profilePrefix}${namespace}/${name}`);
-    return entry === undefined ? undefined : (decodeStoredJson(entry.value) as Profile); // -- validated when written
-  });
+  const expansion = expandInstance(instance, (name) => viewStore(store).get(profiles, { namespace, name }));
   const { security } = expansion.kind === 'expanded' ? expansion.instance : instance.spec;
   return security?.protectedFromDeletion === true;
 }

@@ -1,14 +1,10 @@
 import type { Identity } from '../../api/generated/identity.ts';
+import { clusterLinks, identities } from '../../api/generated/resources.ts';
 import { linkUserName } from '../../api/link/link.ts';
 import { mastersGroup } from '../../api/names.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
-import { metadataOf } from '../registry/metadata-of.ts';
-import { storagePrefix } from '../registry/storage-key.ts';
-import { decodeStoredJson } from '../schema/decode-json.ts';
-import type { JsonObject } from '../../base/json-object.ts';
+import { viewStore } from '../admission/store-view.ts';
 import { type User, authenticatedGroup } from './user.ts';
-
-const prefix = storagePrefix('muster.dev', 'identities');
 
 export interface Identities {
   /** Returns the user if an Identity with that name and uid exists. */
@@ -19,30 +15,24 @@ export interface Identities {
 export function createIdentities(store: StoreReader): Identities {
   return {
     find(name, uid) {
-      const entry = store.get(prefix + name);
-      if (entry === undefined) return undefined;
-      const object = decodeStoredJson(entry.value) as JsonObject;
-      const metadata = metadataOf(object);
-      if (metadata.uid !== uid || metadata.deletionTimestamp !== undefined) return undefined;
-      return { name, uid, groups: [...groupsOf(object), authenticatedGroup] };
+      const identity = viewStore(store).get(identities, { name });
+      if (identity?.metadata.uid !== uid || identity.metadata.deletionTimestamp !== undefined)
+        return undefined;
+      return { name, uid, groups: [...groupsOf(identity), authenticatedGroup] };
     },
   };
 }
 
 /** The groups of each login, and of each link by which another cluster logs in, by the name of the user. */
 export function listLogins(store: StoreReader): ReadonlyMap<string, readonly string[]> {
-  const list = (below: string, nameUser: (name: string) => string) =>
-    store.range(below).entries.map(({ value }) => {
-      const object = decodeStoredJson(value) as JsonObject;
-      return [nameUser(metadataOf(object).name), groupsOf(object)] as const;
-    });
+  const { list } = viewStore(store);
   return new Map([
-    ...list(prefix, String),
-    ...list(storagePrefix('muster.dev', 'clusterlinks'), linkUserName),
+    ...list(identities).map((one) => [one.metadata.name, groupsOf(one)] as const),
+    ...list(clusterLinks).map((one) => [linkUserName(one.metadata.name), groupsOf(one)] as const),
   ]);
 }
 
-export function groupsOf({ spec }: JsonObject): readonly string[] {
+export function groupsOf({ spec }: { readonly spec?: unknown }): readonly string[] {
   const { groups = [] } = (spec ?? {}) as Identity['spec']; // the schema has checked it
   const own = (group: string): boolean => group.startsWith('system:') && group !== mastersGroup;
   // The schema refuses them; nobody becomes a member or a controller through an object all the same.

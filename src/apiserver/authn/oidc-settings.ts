@@ -1,9 +1,11 @@
+import { secrets } from '../../api/builtin.ts';
 import { decodeSecretText } from '../../api/formats/secret-text.ts';
 import { systemNamespace } from '../../api/names.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
-import { storageKey, storagePrefix } from '../registry/storage-key.ts';
+import { viewStore } from '../admission/store-view.ts';
+import { storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import { asText, isJsonObject, valueAt } from '../../base/json-object.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import type { OidcSettings } from './oidc.ts';
 
 const clusterKey = `${storagePrefix('muster.dev', 'clusters')}cluster`;
@@ -28,9 +30,8 @@ export function readClientSecret(
   { clientSecretName: name }: OidcSettings,
 ): string | undefined {
   if (name === undefined) return undefined;
-  const entry = store.get(storageKey(storagePrefix('', 'secrets'), { namespace: systemNamespace, name }));
-  const encoded = valueAt(entry && decodeStoredJson(entry.value), ['data', 'clientSecret']);
-  const secret = decodeSecretText(asText(encoded)).trim();
+  const stored = viewStore(store).get(secrets, { namespace: systemNamespace, name });
+  const secret = decodeSecretText(stored?.data?.['clientSecret']).trim();
   if (secret !== '') return secret;
   throw new Error(
     `spec.oidc.clientSecretName: no Secret ${name} in ${systemNamespace} has the key "clientSecret"`,

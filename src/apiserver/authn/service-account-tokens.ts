@@ -1,11 +1,12 @@
 import { hkdfSync, randomUUID } from 'node:crypto';
 import { SignJWT, jwtVerify } from 'jose';
+import { secrets, serviceAccounts, type Secret } from '../../api/builtin.ts';
+import { encodeSecretText } from '../../api/formats/secret-text.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import type { Resource } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
-import { metadataOf } from '../registry/metadata-of.ts';
-import { storageKey, storagePrefix } from '../registry/storage-key.ts';
-import { decodeStoredJson } from '../schema/decode-json.ts';
-import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
+import { viewStore } from '../admission/store-view.ts';
 import { type User, unauthorized, userOfAccount } from './user.ts';
 
 export const serviceAccountIssuer = 'https://kubernetes.default.svc';
@@ -61,11 +62,6 @@ export function deriveTokenKey(authorityKeyPem: string): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', authorityKeyPem, '', 'muster service account tokens', 32));
 }
 
-const prefixes = {
-  secrets: storagePrefix('', 'secrets'),
-  serviceAccounts: storagePrefix('', 'serviceaccounts'),
-};
-
 /** The first key signs, and each of them counts: there is a second one while the CA is exchanged. */
 export type TokenKeys = () => readonly [Uint8Array, ...Uint8Array[]];
 
@@ -91,8 +87,8 @@ export function createServiceAccountTokens(
     async verify(token, audiences = [serviceAccountIssuer]) {
       const { claims, isLasting } = await readToken(token, keys(), audiences, clock);
       const { namespace, serviceaccount, secret } = claims;
-      const account = find(store, prefixes.serviceAccounts, namespace, serviceaccount);
-      const holder = secret === undefined ? undefined : find(store, prefixes.secrets, namespace, secret);
+      const account = find(store, serviceAccounts, namespace, serviceaccount);
+      const holder = secret === undefined ? undefined : find(store, secrets, namespace, secret);
       const isRevoked = account === undefined || (secret !== undefined && holder === undefined);
       if (isRevoked || (isLasting && !holds(holder, token))) throw unauthorized();
       return { ...userOfAccount(namespace, serviceaccount.name), uid: serviceaccount.uid };
@@ -144,21 +140,17 @@ async function readToken(
 }
 
 /** The very object, and not a later one of the same name, nor one that is being deleted. */
-function find(
+function find<T extends KubernetesObject>(
   store: StoreReader,
-  prefix: string,
+  resource: Resource<T>,
   namespace: string,
-  { name, uid }: { readonly name: string; readonly uid: string },
-): JsonObject | undefined {
-  const entry = store.get(storageKey(prefix, { namespace, name }));
-  if (entry === undefined) return undefined;
-  const object = decodeStoredJson(entry.value) as JsonObject;
-  const metadata = metadataOf(object);
-  return metadata.uid === uid && metadata.deletionTimestamp === undefined ? object : undefined;
+  { name, uid }: SecretName,
+): T | undefined {
+  const object = viewStore(store).get(resource, { namespace, name });
+  return object?.metadata.uid === uid && object.metadata.deletionTimestamp === undefined ? object : undefined;
 }
 
 /** Taking the token out of its Secret voids it: there is no other way to exchange one that has leaked. */
-function holds(secret: JsonObject | undefined, token: string): boolean {
-  const data = secret?.['data'];
-  return isJsonObject(data) && data['token'] === Buffer.from(token).toString('base64');
+function holds(secret: Secret | undefined, token: string): boolean {
+  return secret?.data?.['token'] === encodeSecretText(token);
 }

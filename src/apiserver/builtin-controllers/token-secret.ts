@@ -1,11 +1,13 @@
+import { serviceAccounts } from '../../api/builtin.ts';
 import type { ObjectMeta } from '../../api/meta.ts';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { decodeSecretText, encodeSecretText } from '../../api/formats/secret-text.ts';
 import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
+import { viewStore } from '../admission/store-view.ts';
 import { followEntries, followPrefix } from '../registry/follow-prefix.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
-import { storageKey, storagePrefix } from '../registry/storage-key.ts';
+import { storagePrefix } from '../registry/storage-key.ts';
 import { accountNameOf, tokenSecret } from '../schema/builtin/secret.ts';
 import { type JsonObject, asObject, asText } from '../../base/json-object.ts';
 import type { ControllerContext } from './controller-context.ts';
@@ -85,15 +87,12 @@ async function reconcileTokenSecret(
 
 /** The one that the annotations name; another one of the same name is somebody else. */
 function findAccount(
-  { registry, store }: ControllerContext,
+  { store }: ControllerContext,
   { namespace, annotations }: ObjectMeta,
   name: string,
 ): ObjectMeta | undefined {
-  const kind = registry.find('', 'v1', 'serviceaccounts');
-  const entry = kind && store.get(storageKey(kind.prefix, { namespace, name }));
-  if (kind === undefined || entry === undefined) return undefined;
-  const account = metadataOf(kind.codec.decode(entry));
-  return [undefined, '', account.uid].includes(annotations?.[tokenSecret.accountUid]) ? account : undefined;
+  const account = viewStore(store).get(serviceAccounts, { namespace, name })?.metadata;
+  return [undefined, '', account?.uid].includes(annotations?.[tokenSecret.accountUid]) ? account : undefined;
 }
 
 /** Undefined where nothing is missing. */

@@ -1,19 +1,17 @@
 import { apiError } from '../../api/api-error.ts';
 import { auditEvents, type AuditPage, type AuditSources } from '../../api/access/audit.ts';
+import { namespaces } from '../../api/builtin.ts';
 import { musterGroup } from '../../api/meta.ts';
 import type { Clock } from '../../base/clock.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import { Turns } from '../../base/turns.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
+import { viewStore } from '../admission/store-view.ts';
 import { parseEntry, passes, type AuditFilter } from '../audit/audit-entry.ts';
 import type { LineFileOptions } from '../audit/line-file.ts';
 import { readLines } from '../audit/read-lines.ts';
 import { behindView, type Authorizer } from '../authz/authorizer.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
-import { metadataOf } from '../registry/metadata-of.ts';
-import { namespacePrefix } from '../registry/storage-key.ts';
-import { decodeStoredJson } from '../schema/decode-json.ts';
-import type { JsonObject } from '../../base/json-object.ts';
 import { checkVerb, findResource, type Query, type Question } from './query.ts';
 
 /** The other members, queried with the cluster's own identity. */
@@ -109,7 +107,6 @@ function readFilter(deps: AuditQueryDeps, question: Question): AuditFilter {
 function findEarliestMs({ authorizer, store, clock }: AuditQueryDeps, { user, namespace }: Question): number {
   const all = { verb: 'list', group: musterGroup, resource: auditEvents.plural };
   if (authorizer.decide(user, all).isAllowed) return 0;
-  const entry = store.get(namespacePrefix + (namespace ?? ''));
-  const created = entry && metadataOf(decodeStoredJson(entry.value) as JsonObject).creationTimestamp; // validated when written
+  const created = viewStore(store).get(namespaces, { name: namespace ?? '' })?.metadata.creationTimestamp;
   return created === undefined ? clock.now() : Date.parse(created);
 }

@@ -1,9 +1,9 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { snapshots, storageVolumes } from '../../api/generated/resources.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
-import { decodeStoredJson } from '../schema/decode-json.ts';
+import { viewStore } from '../admission/store-view.ts';
 import type { CountedWrite } from './evaluate-write.ts';
-import { instancePrefix, snapshotPrefix, volumePrefix } from './prefixes.ts';
+import { instancePrefix, volumePrefix } from './prefixes.ts';
 import { sizeOf, type UsageIndex } from './usage-index.ts';
 
 /** Returns the size of the disk whose data a new instance or volume gets by a rename or from a snapshot; otherwise 0. */
@@ -13,16 +13,13 @@ export function findOriginSize(
   usage: UsageIndex,
 ): number {
   if (stored !== undefined || ![instancePrefix, volumePrefix].includes(kind.prefix)) return 0;
-  const read = (prefix: string, name: string): unknown => {
-    const entry = store.get(`${prefix}${namespace}/${name}`);
-    return entry && decodeStoredJson(entry.value);
-  };
+  const { get } = viewStore(store);
   const { from, renamedFrom } = (object as unknown as Instance).spec; // validated before; a volume has the same `from`
   if (renamedFrom !== undefined) return usage.computeOf(namespace).storageOf(renamedFrom);
   if (from?.kind !== 'Snapshot') return 0;
-  const of = (read(snapshotPrefix, from.name) as Snapshot | undefined)?.spec.of; // validated when written
+  const of = get(snapshots, { namespace, name: from.name })?.spec.of;
   if (of === undefined) return 0;
   return of.kind === 'Instance'
     ? usage.computeOf(namespace).storageOf(of.name)
-    : sizeOf(read(volumePrefix, of.name) ?? {});
+    : sizeOf(get(storageVolumes, { namespace, name: of.name }) ?? {});
 }

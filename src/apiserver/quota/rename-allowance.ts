@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance } from '../../api/generated/instance.ts';
+import { instances } from '../../api/generated/resources.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
-import { decodeStoredJson } from '../schema/decode-json.ts';
+import { viewStore } from '../admission/store-view.ts';
 import type { CountedWrite } from './evaluate-write.ts';
 import { instancePrefix } from './prefixes.ts';
 
@@ -12,10 +13,8 @@ import { instancePrefix } from './prefixes.ts';
 export function beginsRename({ kind, object, place, stored }: CountedWrite, store: StoreReader): boolean {
   if (kind.prefix !== instancePrefix || stored !== undefined) return false;
   const { spec } = object as unknown as Instance; // validated before
-  const entry = store.get(`${instancePrefix}${place.namespace}/${spec.renamedFrom ?? ''}`);
-  if (entry === undefined) return false;
-  const former = decodeStoredJson(entry.value) as Instance; // validated when written
-  if (former.status?.imageDigest === undefined || former.metadata.deletionTimestamp !== undefined)
+  const former = viewStore(store).get(instances, { ...place, name: spec.renamedFrom ?? '' });
+  if (former?.status?.imageDigest === undefined || former.metadata.deletionTimestamp !== undefined)
     return false;
   const fields = ['devices', 'profiles', 'resources', 'type'] as const;
   return fields.every((field) => isDeepStrictEqual(spec[field], former.spec[field]));

@@ -1,6 +1,13 @@
+import type { KubernetesObject } from '../../api/meta.ts';
+import type { Resource } from '../../api/resource.ts';
+
 /** Every object of a kind lies below its prefix: `/registry/<group or core>/<plural>/[<namespace>/]<name>`. */
 export function storagePrefix(group: string, plural: string): string {
   return `/registry/${group === '' ? 'core' : group}/${plural}/`;
+}
+
+export function prefixOf({ apiVersion, plural }: Resource<KubernetesObject>): string {
+  return storagePrefix(apiVersion.replace(/\/?[^/]*$/, ''), plural);
 }
 
 export const namespacePrefix = storagePrefix('', 'namespaces');

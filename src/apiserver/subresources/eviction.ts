@@ -1,20 +1,17 @@
 import { apiError } from '../../api/api-error.ts';
 import { isChargedTo } from '../../api/placement/disruption.ts';
 import { isCordoned } from '../../api/placement/evacuation.ts';
-import type { DisruptionBudget } from '../../api/generated/disruption-budget.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import type { Member } from '../../api/generated/member.ts';
 import { disruptionBudgets, members } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { controllerComponent, controllersGroup } from '../../api/names.ts';
 import type { WriteDeps } from '../admission/admission-rule.ts';
+import { viewStore } from '../admission/store-view.ts';
 import { checkRight } from '../authz/authorizer.ts';
 import { readObject } from '../decode/decode-body.ts';
 import { withFreshState } from '../registry/fresh-state.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { conflict } from '../registry/refusals.ts';
-import { storageKey, storagePrefix } from '../registry/storage-key.ts';
-import { decodeStoredJson } from '../schema/decode-json.ts';
 import { asObject } from '../../base/json-object.ts';
 import { parseDeleteOptions } from '../verbs/write/delete-options.ts';
 import { findStored, placeOf } from '../verbs/object-place.ts';
@@ -76,8 +73,8 @@ export async function evictInstance(
 }
 
 function requireCordon({ store }: WriteDeps, name: string): void {
-  const entry = store.get(storageKey(storagePrefix(musterGroup, members.plural), { name }));
-  if (entry !== undefined && isCordoned(decodeStoredJson(entry.value) as Member)) return; // validated when written
+  const member = viewStore(store).get(members, { name });
+  if (member !== undefined && isCordoned(member)) return;
   throw apiError(
     'Conflict',
     `member ${name} is not cordoned, so the instance would return at once: use "muster move" to move it permanently`,
@@ -86,9 +83,8 @@ function requireCordon({ store }: WriteDeps, name: string): void {
 
 /** So that the client hears why it waits. Evictions that pass here together are still carried out within the budget. */
 function requireBudget({ store }: WriteDeps, instance: Instance): void {
-  const spent = store
-    .range(`${storagePrefix(musterGroup, disruptionBudgets.plural)}${instance.metadata.namespace ?? ''}/`)
-    .entries.map(({ value }) => decodeStoredJson(value) as DisruptionBudget) // validated when written
+  const spent = viewStore(store)
+    .list(disruptionBudgets, instance.metadata.namespace ?? '')
     .find((budget) => budget.status?.disruptionsAllowed === 0 && isChargedTo(budget, instance));
   if (spent !== undefined)
     throw apiError(

@@ -1,9 +1,9 @@
+import { secrets } from '../../api/builtin.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import { viewStore } from '../admission/store-view.ts';
 import type { ServiceAccountTokens } from '../authn/service-account-tokens.ts';
 import { readObject } from '../decode/decode-body.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
-import { storageKey, storagePrefix } from '../registry/storage-key.ts';
-import { decodeStoredJson } from '../schema/decode-json.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import { type JsonObject, asObject, isJsonObject } from '../../base/json-object.ts';
 import { getObject } from '../verbs/read/get-object.ts';
@@ -64,8 +64,7 @@ function readBoundSecret(
     ]);
   if (reference['kind'] !== 'Secret') throw refuse('kind', 'a token can be bound only to a Secret');
   const secretName = String(reference['name']);
-  const entry = store.get(storageKey(storagePrefix('', 'secrets'), { namespace, name: secretName }));
-  const uid = entry === undefined ? undefined : metadataOf(decodeStoredJson(entry.value) as JsonObject).uid;
+  const uid = viewStore(store).get(secrets, { namespace, name: secretName })?.metadata.uid;
   if (uid === undefined) throw refuse('name', `the Secret does not exist in namespace ${namespace}`);
   const wanted = reference['uid'];
   if (typeof wanted === 'string' && wanted !== '' && wanted !== uid) {

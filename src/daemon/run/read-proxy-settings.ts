@@ -1,10 +1,8 @@
-import type { Secret } from '../../api/builtin.ts';
+import { secrets } from '../../api/builtin.ts';
 import { decodeSecretText } from '../../api/formats/secret-text.ts';
 import { clusters } from '../../api/generated/resources.ts';
 import { clusterName, systemNamespace } from '../../api/names.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
-import { storageKey, storagePrefix } from '../../apiserver/registry/storage-key.ts';
-import { decodeStoredJson } from '../../apiserver/schema/decode-json.ts';
 import type { ProxyCredentials, ProxySettings } from '../../base/net/outbound/choose-proxy.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 
@@ -18,10 +16,10 @@ export function readProxySettings(store: StoreReader): ProxySettings {
 }
 
 function readCredentials(store: StoreReader, name: string): ProxyCredentials {
-  const entry = store.get(storageKey(storagePrefix('', 'secrets'), { namespace: systemNamespace, name }));
-  const { username, password } = (entry && (decodeStoredJson(entry.value) as Secret).data) ?? {}; // validated when written
+  const secret = viewStore(store).get(secrets, { namespace: systemNamespace, name });
+  const { username, password } = secret?.data ?? {};
   if (username === undefined || password === undefined) {
-    const problem = entry === undefined ? 'does not exist' : 'needs the keys username and password';
+    const problem = secret === undefined ? 'does not exist' : 'needs the keys username and password';
     throw new Error(`the Secret ${name} in ${systemNamespace} (spec.proxy.credentialsSecretName) ${problem}`);
   }
   return { username: decodeSecretText(username), password: decodeSecretText(password) };

@@ -1,9 +1,10 @@
+import { members } from '../../api/generated/resources.ts';
+import { viewStore } from '../../apiserver/admission/store-view.ts';
+import { eventPrefix, prefixOf } from '../../apiserver/registry/storage-key.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
 import { startConsensus } from '../../consensus/member-consensus.ts';
 import { isConsensusError } from '../../consensus/consensus-error.ts';
 import { describeError } from '../../base/describe-error.ts';
-import type { Member } from '../../api/generated/member.ts';
-import type { StoreReader } from '../../consensus/store/store.ts';
 import { writeConfig } from '../../membership/files/config.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import type { MemberContext } from './member-context.ts';
@@ -11,8 +12,7 @@ import { chooseListen } from '../../membership/addresses/choose-listen.ts';
 
 // On a full disk these are still written: the Members, by which the leader decides, and the events, which say what is
 // wrong.
-const membersPrefix = '/registry/muster.dev/members/';
-const keptPrefixes = { vital: [membersPrefix], telling: ['/registry/core/events/'] };
+const keptPrefixes = { vital: [prefixOf(members)], telling: [eventPrefix] };
 
 /** Starts this member's replica, or says in one sentence what keeps it from starting. */
 export async function openConsensus(context: MemberContext): Promise<Consensus> {
@@ -30,7 +30,7 @@ export async function openConsensus(context: MemberContext): Promise<Consensus> 
       bootstrap: isNewCluster,
       helperPath: paths.helper,
       keptPrefixes,
-      isSpare: (store) => readRole(store, name) === 'spare',
+      isSpare: (store) => viewStore(store).get(members, { name })?.status?.databaseRole === 'spare',
       ...(config.timing === undefined ? {} : { timing: config.timing }),
       clock,
       logger: logger.child({ part: 'consensus' }),
@@ -42,14 +42,6 @@ export async function openConsensus(context: MemberContext): Promise<Consensus> 
     if (!isConsensusError(error)) throw error;
     throw new OperatorError(`member ${name} cannot start: ${explain(describeError(error))}`);
   }
-}
-
-/** The role that the controllers have given this member. */
-function readRole(store: StoreReader, memberName: string): string | undefined {
-  const stored = store.get(`${membersPrefix}${memberName}`);
-  if (stored === undefined) return undefined;
-  const member = JSON.parse(Buffer.from(stored.value).toString()) as Member; // which is all that is kept there
-  return member.status?.databaseRole;
 }
 
 function explain(text: string): string {

@@ -4,10 +4,11 @@ import type { Member } from '../../../api/generated/member.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { straysCondition, straysNotReported } from '../../../api/healing/strays.ts';
 import { assumeNoStraysAnnotation } from '../../../api/names.ts';
+import { prefixOf } from '../../../apiserver/registry/storage-key.ts';
 import type { Peer } from '../../../consensus/membership/membership.ts';
 import type { StoredEntry, WriteOperation } from '../../../consensus/store/store.ts';
 
-export const membersPrefix = `/registry/${members.apiVersion.split('/')[0] ?? ''}/${members.plural}/`;
+export const membersPrefix = prefixOf(members);
 
 /**
  * The Members of a backup as they are after it is restored: nobody is in the database but `self`, which may have
