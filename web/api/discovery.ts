@@ -1,5 +1,5 @@
+import { memoize } from '../../src/base/memoize.ts';
 import { groupOf, type AnyResource } from '../model/kinds.ts';
-import { memoize } from '../model/memoize.ts';
 import { toEditable, type Schema } from '../model/schema.ts';
 import { asked, type Answer } from './asked.ts';
 

@@ -6,7 +6,7 @@ import { straysOf } from '../../src/api/healing/strays.ts';
 import { musterApiVersion, type Condition, type KubernetesObject } from '../../src/api/meta.ts';
 import { cannotMoveReason, describeMove } from '../../src/api/placement/move.ts';
 import { isJsonObject, valueAt } from '../../src/base/json-object.ts';
-import { memoize } from './memoize.ts';
+import { memoize } from '../../src/base/memoize.ts';
 
 /** The five colours of the page. `busy` ends by itself; `warn` and `bad` want a person. */
 export type Tone = 'bad' | 'busy' | 'good' | 'idle' | 'warn';

@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import { memoize } from '../../base/memoize.ts';
 import { readPeerCertificate, type Certified } from '../../base/net/read-peer-certificate.ts';
 import { controllersGroup, membersGroup } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -46,13 +47,13 @@ interface Identity {
  * is out of date, so that an expired certificate never stops the cluster; people may not.
  */
 export function createCertificateAuthenticator(deps: CertificateAuthenticatorDeps): Authenticator {
-  const findAuthorities = createAuthoritiesReader(deps.authorities);
+  const parse = memoize((pems: readonly string[]) => pems.map((pem) => new X509Certificate(pem)));
   // A connection keeps its certificate, and a signature check on each request would be most of its cost.
   const identities = new WeakMap<Certified, Identity>();
 
   return (connection) => {
     if (connection === undefined) return anonymousUser;
-    const authorities = findAuthorities();
+    const authorities = parse(deps.authorities());
     const known = recall(identities.get(connection), authorities) ?? identify(connection, authorities, deps);
     if (known === undefined) return anonymousUser;
     identities.set(connection, known);
@@ -61,19 +62,6 @@ export function createCertificateAuthenticator(deps: CertificateAuthenticatorDep
     const current = deps.identities.find(known.user.name, known.user.uid);
     if (current === undefined) throw unauthorized();
     return current;
-  };
-}
-
-/** Reads them once for each change. */
-function createAuthoritiesReader(read: () => readonly string[]): () => readonly X509Certificate[] {
-  const held: { from?: readonly string[]; certificates: readonly X509Certificate[] } = { certificates: [] };
-  return () => {
-    const from = read();
-    if (held.from !== from) {
-      held.from = from;
-      held.certificates = from.map((pem) => new X509Certificate(pem));
-    }
-    return held.certificates;
   };
 }
 

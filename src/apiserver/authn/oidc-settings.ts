@@ -1,26 +1,22 @@
 import { secrets } from '../../api/builtin.ts';
 import { decodeSecretText } from '../../api/formats/secret-text.ts';
+import type { Cluster } from '../../api/generated/cluster.ts';
 import { systemNamespace } from '../../api/names.ts';
-import type { StoreReader } from '../../consensus/store/store.ts';
+import { memoize } from '../../base/memoize.ts';
+import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
 import { viewStore } from '../admission/store-view.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import { isJsonObject } from '../../base/json-object.ts';
 import type { OidcSettings } from './oidc.ts';
 
 const clusterKey = `${storagePrefix('muster.dev', 'clusters')}cluster`;
 
 /** Reads `Cluster.spec.oidc` from this member's copy; parsed again only when the object has changed. */
 export function createOidcSettings(store: StoreReader): () => OidcSettings | undefined {
-  const held: { revision?: number; settings?: OidcSettings | undefined } = {};
+  const read = memoize(({ value }: StoredEntry) => (decodeStoredJson(value) as Cluster).spec?.oidc); // validated when written
   return () => {
     const entry = store.get(clusterKey);
-    if (entry === undefined) return undefined;
-    if (held.revision !== entry.revision) {
-      held.revision = entry.revision;
-      held.settings = readSettings(decodeStoredJson(entry.value));
-    }
-    return held.settings;
+    return entry && read(entry);
   };
 }
 
@@ -36,10 +32,4 @@ export function readClientSecret(
   throw new Error(
     `spec.oidc.clientSecretName: no Secret ${name} in ${systemNamespace} has the key "clientSecret"`,
   );
-}
-
-function readSettings(cluster: unknown): OidcSettings | undefined {
-  if (!isJsonObject(cluster) || !isJsonObject(cluster['spec'])) return undefined;
-  const { oidc } = cluster['spec'];
-  return isJsonObject(oidc) ? (oidc as unknown as OidcSettings) : undefined; // the schema has checked it
 }

@@ -1,8 +1,10 @@
+import { memoize } from '../../base/memoize.ts';
 import { parseAccept } from '../http/accept.ts';
 import { type Answer, jsonAnswer, unknownPath } from '../http/answer.ts';
 import { documentAnswer } from '../http/document.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
+import type { ResourceKind } from '../registry/resource-kind.ts';
 import type { StreamedSubresource } from '../subresources/streamed-subresource.ts';
 import {
   buildAggregated,
@@ -23,13 +25,8 @@ export function createDiscovery(
   subresources: readonly StreamedSubresource[],
 ): Discovery {
   // Every kubectl command asks; the answer changes with the kinds only.
-  let cached: { readonly generation: number; readonly versions: readonly DiscoveredVersion[] } | undefined;
-  const versions = (): readonly DiscoveredVersion[] => {
-    if (cached?.generation !== registry.generation) {
-      cached = { generation: registry.generation, versions: discoverVersions(registry, subresources) };
-    }
-    return cached.versions;
-  };
+  const discover = memoize((kinds: readonly ResourceKind[]) => discoverVersions(kinds, subresources));
+  const versions = (): readonly DiscoveredVersion[] => discover(registry.list());
   return {
     answer(exchange) {
       const [root, ...rest] = exchange.url.pathname.split('/').filter((segment) => segment !== '');

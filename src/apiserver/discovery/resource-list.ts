@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type SubresourceDocument, subresourcesOf } from '../subresources/stored-subresources.ts';
 import { isReview } from '../reviews/answer-review.ts';
-import type { KindRegistry } from '../registry/kind-registry.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import type { StreamedSubresource } from '../subresources/streamed-subresource.ts';
 
@@ -37,10 +36,10 @@ const storedVerbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'pat
 
 /** All versions in the order of the registry: the first of each group is the preferred one. */
 export function discoverVersions(
-  registry: KindRegistry,
+  all: readonly ResourceKind[],
   subresources: readonly StreamedSubresource[],
 ): readonly DiscoveredVersion[] {
-  const versions = Map.groupBy(registry.list(), ({ apiVersion }) => apiVersion);
+  const versions = Map.groupBy(all, ({ apiVersion }) => apiVersion);
   return [...versions.values()].flatMap((kinds) => {
     const served = kinds[0]?.served;
     if (served === undefined) return [];

@@ -1,4 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
+import { memoize } from '../../base/memoize.ts';
 import { parseAccept } from '../http/accept.ts';
 import { type Answer, jsonAnswer, unknownPath } from '../http/answer.ts';
 import { documentAnswer } from '../http/document.ts';
@@ -8,22 +9,17 @@ import {
   createOpenApiDocuments,
   v2ProtobufTypes,
 } from '../openapi/open-api-documents.ts';
-import { type KindRegistry, servedKindsOf } from '../registry/kind-registry.ts';
+import type { KindRegistry } from '../registry/kind-registry.ts';
+import type { ResourceKind } from '../registry/resource-kind.ts';
 import type { PathHandler } from './path-handler.ts';
 
 const v3Prefix = '/openapi/v3/';
 
 export function createOpenApiHandler(registry: KindRegistry): PathHandler {
-  let cached: { readonly generation: number; readonly documents: OpenApiDocuments } | undefined;
-  const documents = (): OpenApiDocuments => {
-    if (cached?.generation !== registry.generation) {
-      cached = {
-        generation: registry.generation,
-        documents: createOpenApiDocuments(servedKindsOf(registry)),
-      };
-    }
-    return cached.documents;
-  };
+  const build = memoize((kinds: readonly ResourceKind[]) =>
+    createOpenApiDocuments(kinds.map(({ served }) => served)),
+  );
+  const documents = (): OpenApiDocuments => build(registry.list());
   return (exchange) => {
     const path = exchange.url.pathname.replace(/\/$/, '');
     if (path === '/openapi/v2') return answerV2(exchange, documents());

@@ -2,6 +2,7 @@ import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { readBytes } from '../../api/placement/demand.ts';
+import { memoize } from '../../base/memoize.ts';
 import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
@@ -28,7 +29,7 @@ export function createUsageIndex(store: StoreReader): UsageIndex {
   const bytes = new Map<string, number>();
   const ledgers = new Map<string, ComputeLedger>();
   // Entries are immutable, so a sum decodes only those that have changed.
-  const sizes = new WeakMap<StoredEntry, number>();
+  const sizeOfEntry = memoize(({ value }: StoredEntry) => sizeOf(decodeStoredJson(value)));
   const weigh = (key: string, entry: StoredEntry | undefined, previous?: StoredEntry): void => {
     const namespace = namespaceOf(key);
     if (namespace === undefined || key.startsWith(quotaPrefix)) return;
@@ -52,11 +53,7 @@ export function createUsageIndex(store: StoreReader): UsageIndex {
     },
     bytesOf: (namespace) => bytes.get(namespace) ?? 0,
     sizeOf: (prefix, namespace) =>
-      store.range(`${prefix}${namespace}/`).entries.reduce((sum, entry) => {
-        const size = sizes.get(entry) ?? sizeOf(decodeStoredJson(entry.value));
-        sizes.set(entry, size);
-        return sum + size;
-      }, 0),
+      store.range(`${prefix}${namespace}/`).entries.reduce((sum, entry) => sum + sizeOfEntry(entry), 0),
     computeOf(namespace) {
       const known = ledgers.get(namespace);
       if (known !== undefined) return known;

@@ -27,7 +27,6 @@ export function createKindRegistry(store: StoreReader, logger: Logger): KindRegi
   const byDefinition = new Map<string, DefinitionKinds>();
   const listeners = new Set<() => void>();
   let all = index(builtIns);
-  let generation = 1;
 
   const take = (entry: StoredEntry): void => {
     const definition = asDefinition(decodeStoredJson(entry.value) as JsonObject);
@@ -38,7 +37,6 @@ export function createKindRegistry(store: StoreReader, logger: Logger): KindRegi
   };
   const publish = (): void => {
     all = index([...builtIns, ...[...byDefinition.values()].flatMap(({ kinds }) => kinds)]);
-    generation += 1;
     for (const changed of [...listeners]) changed();
   };
   const close = followPrefix(store, definitionPrefix, {
@@ -60,9 +58,6 @@ export function createKindRegistry(store: StoreReader, logger: Logger): KindRegi
   return {
     find: (group, version, plural) => all.byPath.get(`${group}/${version}/${plural}`),
     list: () => all.sorted,
-    get generation() {
-      return generation;
-    },
     subscribe(changed) {
       listeners.add(changed);
       return () => listeners.delete(changed);

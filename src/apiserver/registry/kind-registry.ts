@@ -1,20 +1,13 @@
-import type { ServedKind } from '../schema/served-kind.ts';
 import type { ResourceKind } from './resource-kind.ts';
 
 /** The kinds that are currently served. */
 export interface KindRegistry {
   find(group: string, version: string, plural: string): ResourceKind | undefined;
-  /** All kinds, in the order of discovery: groups by name, versions best first. */
+  /** All kinds, in the order of discovery: groups by name, versions best first. The array's identity changes only when they do. */
   list(): readonly ResourceKind[];
-  /** Increases with each change of the kinds, which invalidates cached documents. */
-  readonly generation: number;
   /** Calls back after each change. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
   close(): void;
-}
-
-export function servedKindsOf(registry: KindRegistry): readonly ServedKind[] {
-  return registry.list().map(({ served }) => served);
 }
 
 /** One version of each kind, for work that goes through all stored objects. */

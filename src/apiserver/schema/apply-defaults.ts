@@ -1,3 +1,4 @@
+import { memoize } from '../../base/memoize.ts';
 import { objectMetaSchema } from './builtin/object-meta-schema.ts';
 import { childSchema } from './child-schema.ts';
 import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
@@ -42,14 +43,7 @@ function fillAbsent(object: JsonObject, schema: OpenApiSchema): JsonObject {
   return filled ?? object;
 }
 
-type Properties = readonly (readonly [name: string, schema: OpenApiSchema])[];
-const defaults = new WeakMap<OpenApiSchema, Properties>();
-
 /** The few properties that have a default: every object that is read is looked through for them. */
-function defaultsOf(schema: OpenApiSchema): Properties {
-  const known = defaults.get(schema);
-  if (known !== undefined) return known;
-  const found = Object.entries(schema.properties ?? {}).filter(([, child]) => child.default !== undefined);
-  defaults.set(schema, found);
-  return found;
-}
+const defaultsOf = memoize(({ properties = {} }: OpenApiSchema) =>
+  Object.entries(properties).filter(([, child]) => child.default !== undefined),
+);

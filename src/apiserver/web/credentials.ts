@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { decodeJwt, type JWTPayload } from 'jose';
 import { apiError, ignoreReasons } from '../../api/api-error.ts';
 import { controllersGroup, membersGroup } from '../../api/names.ts';
+import { memoize } from '../../base/memoize.ts';
 import type { TokenAuthenticator } from '../authn/bearer-token.ts';
 import { keyFingerprint } from '../authn/client-certificate.ts';
 import type { Identities } from '../authn/identities.ts';
@@ -83,11 +84,6 @@ function checkClaims(
 }
 
 // Reading certificates costs more than most requests do.
-const knownKeys = new WeakMap<readonly string[], readonly string[]>();
-
-function listKeys(authorities: readonly string[]): readonly string[] {
-  const keys =
-    knownKeys.get(authorities) ?? authorities.map((pem) => keyFingerprint(new X509Certificate(pem)));
-  knownKeys.set(authorities, keys);
-  return keys;
-}
+const listKeys = memoize((pems: readonly string[]) =>
+  pems.map((pem) => keyFingerprint(new X509Certificate(pem))),
+);

@@ -5,7 +5,8 @@ import { musterGroup } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
 import { storageKey, storagePrefix } from '../../apiserver/registry/storage-key.ts';
 import { decodeStoredJson } from '../../apiserver/schema/decode-json.ts';
-import type { StoreReader } from '../../consensus/store/store.ts';
+import { memoize } from '../../base/memoize.ts';
+import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
 
 const key = storageKey(storagePrefix(musterGroup, clusters.plural), { name: clusterName });
 
@@ -14,18 +15,14 @@ export function createReleaseCheck(
   store: Pick<StoreReader, 'get'>,
   { version, featureLevels }: { readonly version: string; readonly featureLevels: FeatureLevels },
 ): () => string | undefined {
-  const held: { revision: number; problem?: string | undefined } = { revision: 0 };
+  // The API server asks with every request.
+  const check = memoize(({ value }: StoredEntry) => {
+    const level = (decodeStoredJson(value) as Cluster).status?.featureLevel; // validated when written
+    const problem = level === undefined ? undefined : findLevelProblem(featureLevels, level);
+    return problem === undefined ? undefined : `its Muster ${version} ${problem}`;
+  });
   return () => {
     const entry = store.get(key);
-    if (entry === undefined) return undefined;
-    // The API server asks with every request.
-    if (held.revision !== entry.revision) {
-      const { status } = decodeStoredJson(entry.value) as Cluster; // as it was checked when it was written
-      const level = status?.featureLevel;
-      const problem = level === undefined ? undefined : findLevelProblem(featureLevels, level);
-      held.problem = problem === undefined ? undefined : `its Muster ${version} ${problem}`;
-      held.revision = entry.revision;
-    }
-    return held.problem;
+    return entry && check(entry);
   };
 }

@@ -1,4 +1,5 @@
 import { isJsonObject, type JsonObject } from '../../../base/json-object.ts';
+import { memoize } from '../../../base/memoize.ts';
 import { emptySet, type FieldSet, leafSet } from './field-set.ts';
 import { normalizeElement, type PathElement } from './path-element.ts';
 
@@ -24,19 +25,15 @@ function encodeChildren(children: FieldSet['children']): JsonObject {
   return encoded;
 }
 
-const parsed = new WeakMap<JsonObject, FieldSet>();
-
 /** Undefined when it is no FieldsV1. Decoded objects are shared and never change, so each is parsed once. */
 export function parseFields(fields: unknown): FieldSet | undefined {
-  if (!isJsonObject(fields)) return undefined;
-  const known = parsed.get(fields);
-  if (known !== undefined) return known;
-  const children = parseChildren(fields);
-  if (children === undefined) return undefined;
-  const set: FieldSet = { isMember: false, children };
-  parsed.set(fields, set);
-  return set;
+  return isJsonObject(fields) ? parseRoot(fields) : undefined;
 }
+
+const parseRoot = memoize((fields: JsonObject): FieldSet | undefined => {
+  const children = parseChildren(fields);
+  return children && { isMember: false, children };
+});
 
 function parseNode(node: unknown): FieldSet | undefined {
   if (!isJsonObject(node)) return undefined;

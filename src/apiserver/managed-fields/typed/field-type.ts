@@ -1,3 +1,4 @@
+import { memoize } from '../../../base/memoize.ts';
 import { childSchema, keepsUnknown } from '../../schema/child-schema.ts';
 import { isJsonObject, type JsonObject } from '../../../base/json-object.ts';
 import type { OpenApiSchema } from '../../schema/open-api-schema.ts';
@@ -43,29 +44,10 @@ const leaf: LeafType = { kind: 'leaf', shape: 'any' };
 const deduced: DeducedType = { kind: 'deduced' };
 const deducedMap: MapType = { kind: 'map', schema: {}, rest: deduced };
 
-const ofRoots = new WeakMap<OpenApiSchema, FieldType>();
-const ofSchemas = new WeakMap<OpenApiSchema, FieldType>();
-
 /** The type of whole objects of a kind: apiVersion, kind and metadata are completed, at the root and in embedded ones. */
-export function typeOfObject(schema: OpenApiSchema): FieldType {
-  return remember(ofRoots, schema, () => typeOf(withResourceFields(schema)));
-}
+export const typeOfObject = memoize((schema: OpenApiSchema) => typeOf(withResourceFields(schema)));
 
-export function typeOf(schema: OpenApiSchema): FieldType {
-  return remember(ofSchemas, schema, () => buildType(schema));
-}
-
-function remember(
-  known: WeakMap<OpenApiSchema, FieldType>,
-  schema: OpenApiSchema,
-  build: () => FieldType,
-): FieldType {
-  const found = known.get(schema);
-  if (found !== undefined) return found;
-  const built = build();
-  known.set(schema, built);
-  return built;
-}
+export const typeOf = memoize(buildType);
 
 function buildType(schema: OpenApiSchema): FieldType {
   if (schema['x-kubernetes-int-or-string'] === true) return leaf;
