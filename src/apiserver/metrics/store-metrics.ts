@@ -1,5 +1,6 @@
-import { Counter, Gauge, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import type { Store, StoreStatistics } from '../../consensus/store/store.ts';
+import { addReadMetric } from './read-metrics.ts';
 
 type NumberName = {
   [K in keyof StoreStatistics]: StoreStatistics[K] extends number ? K : never;
@@ -40,35 +41,12 @@ const counters: Descriptions = {
 
 /** The store counts by itself; its figures are read when somebody asks. */
 export function addStoreMetrics(registers: Registry[], store: Store): void {
-  const read = (field: NumberName): number =>
-    store.readStatistics()[field] * (field.endsWith('Ms') ? 0.001 : 1);
-  for (const [name, [field, help]] of Object.entries(gauges)) {
-    new Gauge({
-      ...{ name: `muster_store_${name}`, help, registers },
-      collect() {
-        this.set(read(field));
-      },
-    });
-  }
-  for (const [name, [field, help]] of Object.entries(counters)) {
-    new Counter({
-      ...{ name: `muster_store_${name}`, help, registers },
-      collect() {
-        this.reset();
-        this.inc(read(field));
-      },
-    });
-  }
-  new Gauge({
-    ...{ name: 'muster_store_leading', help: 'Whether this member is the leader.', registers },
-    collect() {
-      this.set(store.readStatistics().isLeading ? 1 : 0);
-    },
-  });
-  new Gauge({
-    ...{ name: 'muster_store_has_leader', help: 'Whether this member knows of a leader.', registers },
-    collect() {
-      this.set(store.leadership.leader === undefined ? 0 : 1);
-    },
-  });
+  const add = (name: string, help: string, read: () => number): void =>
+    addReadMetric(registers, `muster_store_${name}`, help, read);
+  for (const [name, [field, help]] of Object.entries({ ...gauges, ...counters }))
+    add(name, help, () => store.readStatistics()[field] * (field.endsWith('Ms') ? 0.001 : 1));
+  add('leading', 'Whether this member is the leader.', () => Number(store.readStatistics().isLeading));
+  add('has_leader', 'Whether this member knows of a leader.', () =>
+    Number(store.leadership.leader !== undefined),
+  );
 }
