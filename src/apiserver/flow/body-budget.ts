@@ -1,4 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
+import { Counts } from './counts.ts';
 import { tooManyRequests } from './flow-control.ts';
 
 /** Who sends a body: nobody knows, somebody who has logged in, or a member or its controllers. */
@@ -45,16 +46,12 @@ export interface BodyHold extends Disposable {
 
 /** Memory for bodies, by who sends them: neither one address nor all of them together can use up the member's. */
 export function createBodyBudget(): { open(address: string): BodyHold } {
-  const held: Readonly<Record<BodySender, Held>> = {
-    strangers: new Held(),
-    users: new Held(),
-    cluster: new Held(),
-  };
+  const held = { strangers: new Counts(), users: new Counts(), cluster: new Counts() };
   return {
     open(address) {
       const state: { sender: BodySender; bytes: number } = { sender: 'strangers', bytes: 0 };
       const giveBack = (): void => {
-        held[state.sender].add(address, -state.bytes);
+        held[state.sender].change(address, -state.bytes);
         state.bytes = 0;
       };
       return {
@@ -63,10 +60,10 @@ export function createBodyBudget(): { open(address: string): BodyHold } {
         },
         take(bytes) {
           const { perAddressBytes, totalBytes } = bodyQuotas[state.sender];
-          const { total, of } = held[state.sender].with(address);
-          if (of + bytes > perAddressBytes) throw tooManyRequests();
-          if (total + bytes > totalBytes) throw overCapacity();
-          held[state.sender].add(address, bytes);
+          const counts = held[state.sender];
+          if (counts.of(address) + bytes > perAddressBytes) throw tooManyRequests();
+          if (counts.total + bytes > totalBytes) throw overCapacity();
+          counts.change(address, bytes);
           state.bytes += bytes;
         },
         countAs(sender) {
@@ -77,23 +74,6 @@ export function createBodyBudget(): { open(address: string): BodyHold } {
       };
     },
   };
-}
-
-class Held {
-  #total = 0;
-  readonly #byAddress = new Map<string, number>();
-
-  with(address: string): { readonly total: number; readonly of: number } {
-    return { total: this.#total, of: this.#byAddress.get(address) ?? 0 };
-  }
-
-  add(address: string, bytes: number): void {
-    this.#total += bytes;
-    const rest = (this.#byAddress.get(address) ?? 0) + bytes;
-    // Addresses come from outside: those who have left must not stay behind in memory.
-    if (rest === 0) this.#byAddress.delete(address);
-    else this.#byAddress.set(address, rest);
-  }
 }
 
 function overCapacity(): Error {

@@ -9,17 +9,20 @@ export class Counts {
 
   /** The answer gives it back, once. */
   add(holder: string): () => void {
-    this.total += 1;
-    this.#byHolder.set(holder, this.of(holder) + 1);
+    this.change(holder, 1);
     const held = { isOver: false };
     return () => {
       if (held.isOver) return;
       held.isOver = true;
-      this.total -= 1;
-      const rest = this.of(holder) - 1;
-      // Names come from outside: those who have left must not stay behind in memory.
-      if (rest === 0) this.#byHolder.delete(holder);
-      else this.#byHolder.set(holder, rest);
+      this.change(holder, -1);
     };
+  }
+
+  change(holder: string, by: number): void {
+    this.total += by;
+    const rest = this.of(holder) + by;
+    // Names come from outside: those who have left must not stay behind in memory.
+    if (rest === 0) this.#byHolder.delete(holder);
+    else this.#byHolder.set(holder, rest);
   }
 }
