@@ -14,9 +14,8 @@ const alwaysSelectable = ['metadata.name', 'metadata.namespace'];
 
 /** Parses `metadata.name=a,status.phase!=b`; a backslash escapes `,`, `=` and itself in values. */
 export function parseFieldSelector(text: string): FieldSelector {
-  return splitTerms(text)
-    .filter((term) => term !== '')
-    .map((term) => parseTerm(term, text));
+  const terms = text.match(/(?:[^\\,]|\\.?)+/gs) ?? [];
+  return terms.map((term) => parseTerm(term, text));
 }
 
 /** Refuses fields that the kind cannot be selected by. */
@@ -49,24 +48,6 @@ export function requiredValue(selector: FieldSelector, field: string): string | 
   return selector.find((requirement) => requirement.isEqual && requirement.field === field)?.value;
 }
 
-function splitTerms(text: string): string[] {
-  const terms: string[] = [];
-  let term = '';
-  for (let index = 0; index < text.length; index += 1) {
-    const sign = text.charAt(index);
-    if (sign === ',') {
-      terms.push(term);
-      term = '';
-    } else if (sign === '\\') {
-      term += text.slice(index, index + 2);
-      index += 1;
-    } else {
-      term += sign;
-    }
-  }
-  return [...terms, term];
-}
-
 function parseTerm(term: string, whole: string): FieldRequirement {
   const match = /^(?<field>.*?)(?<operator>!=|==|=)(?<value>.*)$/su.exec(term);
   const { field, operator, value } = match?.groups ?? {};
@@ -77,21 +58,10 @@ function parseTerm(term: string, whole: string): FieldRequirement {
 }
 
 function unescapeValue(text: string): string {
-  let value = '';
-  for (let index = 0; index < text.length; index += 1) {
-    const sign = text.charAt(index);
-    if (sign === '=')
+  return text.replaceAll(/=|\\(.?)/gs, (_match, escaped: string | undefined) => {
+    if (escaped === undefined)
       throw apiError('BadRequest', 'invalid field selector: unescaped character in value: 61');
-    if (sign === '\\') {
-      index += 1;
-      const escaped = text.charAt(index);
-      if (!['\\', ',', '='].includes(escaped)) {
-        throw apiError('BadRequest', `invalid field selector: invalid escape sequence: \\${escaped}`);
-      }
-      value += escaped;
-    } else {
-      value += sign;
-    }
-  }
-  return value;
+    if (['\\', ',', '='].includes(escaped)) return escaped;
+    throw apiError('BadRequest', `invalid field selector: invalid escape sequence: \\${escaped}`);
+  });
 }
