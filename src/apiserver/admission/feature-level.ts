@@ -24,7 +24,7 @@ import { replicaModeLabel } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName, imageBytesResource } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
-import { isJsonObject } from '../../base/json-object.ts';
+import { valueAt } from '../../base/json-object.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
@@ -90,10 +90,6 @@ export const admitFeatureLevel: AdmissionRule = ({ kind, place, object, stored }
 };
 
 function isNew(stored: unknown, object: unknown, path: readonly string[]): boolean {
-  const [before, after] = [stored, object].map((one) => readAt(one, path));
+  const [before, after] = [stored, object].map((one) => valueAt(one, path));
   return path.length === 0 ? before === undefined : after !== undefined && !isDeepStrictEqual(before, after);
-}
-
-function readAt(object: unknown, path: readonly string[]): unknown {
-  return path.reduce((value, key) => (isJsonObject(value) ? value[key] : undefined), object);
 }

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject, ownProperty } from '../../base/json-object.ts';
+import { asObject, isJsonObject, ownProperty, valueAt, type JsonObject } from '../../base/json-object.ts';
 import { decodeJson } from '../schema/decode-json.ts';
 import { encodeSorted } from './sets/encode-sorted.ts';
 import { type FieldSet, emptySet, subtract } from './sets/field-set.ts';
@@ -55,7 +55,5 @@ function withoutOwn(configuration: JsonObject): JsonObject {
 }
 
 function annotationsOf(object: JsonObject): JsonObject {
-  const metadata = ownProperty(object, 'metadata');
-  const annotations = isJsonObject(metadata) ? ownProperty(metadata, 'annotations') : undefined;
-  return isJsonObject(annotations) ? annotations : {};
+  return asObject(valueAt(object, ['metadata', 'annotations']));
 }

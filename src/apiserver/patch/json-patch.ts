@@ -100,16 +100,14 @@ function readPointer(text: unknown): Pointer {
 function applyOperation(draft: Draft, { op, path, from, value }: Operation): void {
   switch (op) {
     case 'add':
-      addAt(draft, path, structuredClone(value));
-      return;
     case 'replace':
-      replaceAt(draft, path, structuredClone(value));
+      editAt(draft, op, path, structuredClone(value));
       return;
     case 'remove':
-      removeAt(draft, path);
+      editAt(draft, op, path);
       return;
     case 'copy':
-      addAt(draft, path, copyFrom(draft, from));
+      editAt(draft, 'add', path, copyFrom(draft, from));
       return;
     case 'move':
       if (!isPrefix(from, path)) moveTo(draft, from, path);
@@ -122,8 +120,8 @@ function applyOperation(draft: Draft, { op, path, from, value }: Operation): voi
 
 function moveTo(draft: Draft, from: Pointer, path: Pointer): void {
   const moved = valueAt(draft.root, from);
-  removeAt(draft, from);
-  addAt(draft, path, moved);
+  editAt(draft, 'remove', from);
+  editAt(draft, 'add', path, moved);
 }
 
 function isPrefix(prefix: Pointer, path: Pointer): boolean {
@@ -138,7 +136,8 @@ function valueAt(root: unknown, path: Pointer): unknown {
   }, root);
 }
 
-function addAt(draft: Draft, path: Pointer, value: unknown): void {
+/** Removing the whole document leaves `value` in its place. */
+function editAt(draft: Draft, op: 'add' | 'remove' | 'replace', path: Pointer, value: unknown = null): void {
   const last = path.at(-1);
   if (last === undefined) {
     draft.root = value;
@@ -146,40 +145,16 @@ function addAt(draft: Draft, path: Pointer, value: unknown): void {
   }
   const parent = valueAt(draft.root, path.slice(0, -1));
   if (Array.isArray(parent)) {
-    spliceAt(draft, parent, last === '-' ? parent.length : indexOf(last, parent.length), 0, value);
-  } else if (isJsonObject(parent) && last !== '__proto__') {
-    parent[last] = value;
-  } else {
-    throw inapplicable();
-  }
-}
-
-function replaceAt(draft: Draft, path: Pointer, value: unknown): void {
-  const last = path.at(-1);
-  if (last === undefined) {
-    draft.root = value;
+    if (op === 'add')
+      spliceAt(draft, parent, last === '-' ? parent.length : indexOf(last, parent.length), 0, value);
+    else if (op === 'remove') spliceAt(draft, parent, indexOf(last, parent.length - 1), 1);
+    else parent[indexOf(last, parent.length - 1)] = value;
     return;
   }
-  const parent = valueAt(draft.root, path.slice(0, -1));
-  if (Array.isArray(parent)) parent[indexOf(last, parent.length - 1)] = value;
-  else if (isJsonObject(parent) && Object.hasOwn(parent, last)) parent[last] = value;
-  else throw inapplicable();
-}
-
-function removeAt(draft: Draft, path: Pointer): void {
-  const last = path.at(-1);
-  if (last === undefined) {
-    draft.root = null;
-    return;
-  }
-  const parent = valueAt(draft.root, path.slice(0, -1));
-  if (Array.isArray(parent)) {
-    spliceAt(draft, parent, indexOf(last, parent.length - 1), 1);
-  } else if (isJsonObject(parent) && Object.hasOwn(parent, last)) {
-    Reflect.deleteProperty(parent, last);
-  } else {
+  if (!isJsonObject(parent) || (op === 'add' ? last === '__proto__' : !Object.hasOwn(parent, last)))
     throw inapplicable();
-  }
+  if (op === 'remove') Reflect.deleteProperty(parent, last);
+  else parent[last] = value;
 }
 
 function indexOf(segment: string, highest: number): number {

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { apiError, type StatusCause } from '../../api/api-error.ts';
 import { type Condition, musterGroup, type ObjectMeta } from '../../api/meta.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
-import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
+import { isJsonObject, knownOf, type JsonObject } from '../../base/json-object.ts';
 import { warnAboutFinalizers } from '../schema/object-meta.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
@@ -19,13 +19,15 @@ export interface Prepared {
 }
 
 /** Metadata that only the server writes; what a client sends for it is dropped. */
-type ServerMeta =
-  | 'creationTimestamp'
-  | 'deletionGracePeriodSeconds'
-  | 'deletionTimestamp'
-  | 'generation'
-  | 'managedFields'
-  | 'uid';
+const serverFields = [
+  'uid',
+  'generation',
+  'creationTimestamp',
+  'deletionTimestamp',
+  'deletionGracePeriodSeconds',
+  'managedFields',
+] as const;
+const droppedFields = new Set([...serverFields, 'resourceVersion', 'selfLink']);
 
 /** A new object with everything that the server adds, not yet validated. */
 export function prepareCreate(
@@ -111,32 +113,13 @@ function content(served: ServedKind, object: JsonObject): JsonObject {
   return served.statusSubresource ? rest : { ...rest, status };
 }
 
-function clientMeta(metadata: ObjectMeta): Omit<ObjectMeta, ServerMeta> {
-  const {
-    uid: _uid,
-    resourceVersion: _resourceVersion,
-    generation: _generation,
-    creationTimestamp: _creationTimestamp,
-    deletionTimestamp: _deletionTimestamp,
-    deletionGracePeriodSeconds: _grace,
-    managedFields: _managedFields,
-    ...rest
-  } = metadata;
-  const { selfLink: _selfLink, ...kept } = rest as typeof rest & { selfLink?: string };
-  return withoutEmptyLists(kept);
+function clientMeta(metadata: ObjectMeta): ObjectMeta {
+  const kept = Object.entries(metadata).filter(([field]) => !droppedFields.has(field));
+  return withoutEmptyLists(Object.fromEntries(kept) as ObjectMeta); // only optional fields were dropped
 }
 
-function serverMeta(metadata: ObjectMeta): Partial<Pick<ObjectMeta, ServerMeta>> {
-  const { uid, generation, creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds } = metadata;
-  const { managedFields } = metadata;
-  return {
-    ...(uid === undefined ? {} : { uid }),
-    ...(generation === undefined ? {} : { generation }),
-    ...(creationTimestamp === undefined ? {} : { creationTimestamp }),
-    ...(deletionTimestamp === undefined ? {} : { deletionTimestamp }),
-    ...(deletionGracePeriodSeconds === undefined ? {} : { deletionGracePeriodSeconds }),
-    ...(managedFields === undefined ? {} : { managedFields }),
-  };
+function serverMeta(metadata: ObjectMeta): Partial<ObjectMeta> {
+  return knownOf(Object.fromEntries(serverFields.map((field) => [field, metadata[field]])));
 }
 
 function orderKeys({ apiVersion, served }: ResourceKind, object: JsonObject): JsonObject {

@@ -1,5 +1,6 @@
 import type { StatusCause } from '../../api/api-error.ts';
 import { explainConfig } from '../../api/instance/config-keys.ts';
+import { encodeSorted } from '../managed-fields/sets/encode-sorted.ts';
 import { childSchema } from './child-schema.ts';
 import { fieldCause } from './field-cause.ts';
 import { childPath, indexPath } from './field-path.ts';
@@ -66,7 +67,7 @@ function duplicatesOf(items: readonly unknown[], schema: OpenApiSchema, path: st
   const seen = new Set<string>();
   return items.flatMap((item, index) => {
     const identity = type === 'set' ? item : pickKeys(item, keys);
-    const text = canonicalText(identity);
+    const text = encodeSorted(identity);
     if (seen.has(text)) return [fieldCause.duplicate(indexPath(path, index), identity)];
     seen.add(text);
     return [];
@@ -76,13 +77,4 @@ function duplicatesOf(items: readonly unknown[], schema: OpenApiSchema, path: st
 function pickKeys(item: unknown, keys: readonly string[]): unknown {
   if (!isJsonObject(item)) return item;
   return Object.fromEntries(keys.map((key) => [key, ownProperty(item, key)]));
-}
-
-/** Equal values give equal texts, whatever the order of their keys. */
-function canonicalText(value: unknown): string {
-  return JSON.stringify(value, (_key, member: unknown) => {
-    if (typeof member === 'bigint') return member.toString();
-    if (!isJsonObject(member)) return member;
-    return Object.fromEntries(Object.entries(member).toSorted(([left], [right]) => (left < right ? -1 : 1)));
-  });
 }

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject, ownProperty } from '../../base/json-object.ts';
+import { valueAt } from '../../base/json-object.ts';
 import type { PrinterColumn, ServedKind } from '../schema/served-kind.ts';
 import { builtInColumns } from './built-in-columns.ts';
 import { type Column, type ColumnDefinition, printerColumn } from './column.ts';
@@ -35,10 +35,5 @@ const nameDefinition: ColumnDefinition = {
 
 const nameColumn: Column = {
   definition: nameDefinition,
-  cell: (object) => nameOf(object),
+  cell: (object) => valueAt(object, ['metadata', 'name']) ?? '',
 };
-
-function nameOf(object: JsonObject): unknown {
-  const metadata = ownProperty(object, 'metadata');
-  return isJsonObject(metadata) ? (ownProperty(metadata, 'name') ?? '') : '';
-}

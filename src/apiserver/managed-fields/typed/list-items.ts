@@ -17,13 +17,7 @@ export function identifyItems(list: unknown, type: ListType): ListItem[] {
 
 /** A list that is older than its list type may hold an item twice. */
 export function groupItems(list: unknown, type: ListType): Map<PathElement, unknown[]> {
-  const groups = new Map<PathElement, unknown[]>();
-  for (const { element, value } of identifyItems(list, type)) {
-    const group = groups.get(element);
-    if (group === undefined) groups.set(element, [value]);
-    else group.push(value);
-  }
-  return groups;
+  return Map.groupBy<PathElement, unknown>(Array.isArray(list) ? list : [], (value) => identify(value, type));
 }
 
 /** The items of a set are owned as a whole. */
