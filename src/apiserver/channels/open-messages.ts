@@ -1,5 +1,6 @@
 import { Writable } from 'node:stream';
 import type { WebSocket } from 'ws';
+import { untilWritten } from '../../base/until-written.ts';
 import { chooseProtocol, takeWebSocket, type UpgradeRequest } from './take-connection.ts';
 
 const base64Protocol = 'base64.binary.k8s.io';
@@ -38,9 +39,5 @@ export async function openMessages(upgrade: UpgradeRequest, content: 'bytes' | '
 }
 
 async function sendAll(socket: WebSocket, messages: readonly (Buffer | string)[]): Promise<void> {
-  for (const message of messages) {
-    await new Promise<void>((resolve, reject) => {
-      socket.send(message, (error) => (error instanceof Error ? reject(error) : resolve()));
-    });
-  }
+  for (const message of messages) await untilWritten((done) => socket.send(message, done));
 }

@@ -1,6 +1,7 @@
 import type { WebSocket } from 'ws';
 import { channels } from '../../api/formats/channels.ts';
 import type { Clock } from '../../base/clock.ts';
+import { untilWritten } from '../../base/until-written.ts';
 import { askMeanwhile } from './ask-meanwhile.ts';
 import { isTrue } from '../http/request-info.ts';
 import { resizeProgram, showProgram, type ServedProgram } from './served-program.ts';
@@ -100,10 +101,6 @@ function feed(socket: WebSocket, program: ServedProgram, { query, clock }: Chann
 }
 
 function send(socket: WebSocket, channel: number, content: Buffer): Promise<void> {
-  return new Promise((resolve, reject) => {
-    socket.send(Buffer.concat([Uint8Array.of(channel), content]), { binary: true }, (error) => {
-      if (error instanceof Error) reject(error);
-      else resolve();
-    });
-  });
+  const message = Buffer.concat([Uint8Array.of(channel), content]);
+  return untilWritten((done) => socket.send(message, { binary: true }, done));
 }

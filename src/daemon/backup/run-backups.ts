@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { reconcileBackups, type BackupDeps } from '../../backup/reconcile-backups.ts';
+import { oneAtATime } from '../../base/turns.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
 import { withOfflineStore } from '../../consensus/recovery/offline-store.ts';
 import type { Store } from '../../consensus/store/store.ts';
@@ -30,7 +31,8 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
   };
   const own = { store, clusterId, memberName, version, featureLevel: context.featureLevels.newest, clock };
   using clusterApi = createClusterApi(endpoint);
-  let trying = Promise.resolve();
+  const inTurn = oneAtATime();
+  const trialDirectory = `dqlite.trying-as-${member === undefined ? 'leader' : 'member'}`;
   await reconcileBackups(
     {
       ...{ clusterApi, findEndpoint, member, clusterId, events, clock, random },
@@ -38,11 +40,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
       packStore: async (until) =>
         (await packStore({ ...own, authority: context.identity.authority }, until)).chunks,
       // One at a time, and always in the same place: what a crash leaves there goes with the next one.
-      tryStore(archive) {
-        const next = () =>
-          tryStore(context, `dqlite.trying-as-${member === undefined ? 'leader' : 'member'}`, archive);
-        return (trying = trying.then(next, next));
-      },
+      tryStore: (archive) => inTurn(() => tryStore(context, trialDirectory, archive)),
     },
     signal,
   );

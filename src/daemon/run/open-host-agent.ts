@@ -4,13 +4,14 @@ import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { GitFetcher } from '../../api/cluster/git.ts';
 import { agentComponent } from '../../api/names.ts';
 import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';
+import { readOnce } from '../../base/read-once.ts';
 import type { DiskView } from '../../consensus/consensus.ts';
 import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import type { Clock } from '../../base/clock.ts';
 import { runHostAgent } from '../../hostagent/agent.ts';
 import type { HostAgentDeps as AgentDeps } from '../../hostagent/host-agent-deps.ts';
-import { createCommandBroker, type CommandBroker } from '../../hostagent/exec/command-broker.ts';
+import { createCommandBroker } from '../../hostagent/exec/command-broker.ts';
 import type { RunHook } from '../../controllers/healing/fence-agents.ts';
 import { runHook } from '../../hostagent/exec/run-hook.ts';
 import { createGitFetcher } from '../../hostagent/git/git-fetcher.ts';
@@ -98,7 +99,9 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
     work?: Promise<void>;
     sessionEvents?: EventRecorder;
   } = {};
-  const open = openOnce(context, broker);
+  const open = readOnce(() =>
+    openHost(context.drivers, { commands: broker, clock: context.clock, dataDir: context.dataDir.root }),
+  );
   const gate = createStatusGate(context.clock);
   const stopping = new AbortController();
   const uploads = createUploads(context.clock);
@@ -243,16 +246,6 @@ async function isHealingOn(clusterApi: ClusterApi, clock: Clock): Promise<boolea
   using deadline = createDeadline(clock, readyMs, 'checking whether healing is enabled');
   const { items } = await clusterApi.list(clusters, { resourceVersion: '0' }, deadline.signal);
   return healingSettings(items[0]).thresholdMs > 0;
-}
-
-/** One host for all who ask; after a failure the next one tries again. */
-function openOnce({ dataDir, clock, drivers }: MemberContext, commands: CommandBroker): () => Promise<Host> {
-  let opening: Promise<Host> | undefined;
-  return () =>
-    (opening ??= openHost(drivers, { commands, clock, dataDir: dataDir.root }).catch((error: unknown) => {
-      opening = undefined;
-      throw error;
-    }));
 }
 
 /** On the very first start the leader still has to define our kinds; following them before would only fail. */

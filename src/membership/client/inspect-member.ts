@@ -1,10 +1,12 @@
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
 import { memberServerName } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { OperatorError } from '../../base/operator-error.ts';
+import { orAborted } from '../../base/or-aborted.ts';
 import { fingerprintOf } from '../pki/keys.ts';
 import { requireAddress } from './address.ts';
 
@@ -46,28 +48,13 @@ async function fetchChain(
     ...{ host, port, servername: memberServerName },
     rejectUnauthorized: false,
     ALPNProtocols: ['http/1.1'],
-  });
+  }).on('error', () => undefined);
   try {
-    await waitForHandshake(socket, deadline.signal);
+    await orAborted(once(socket, 'secureConnect'), deadline.signal);
     return chainOf(socket);
   } finally {
     socket.destroy();
   }
-}
-
-function waitForHandshake(socket: TLSSocket, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const give = (): void => {
-      socket.destroy(signal.reason instanceof Error ? signal.reason : new Error('stopped'));
-    };
-    socket.once('secureConnect', () => {
-      signal.removeEventListener('abort', give);
-      resolve();
-    });
-    socket.on('error', reject);
-    signal.addEventListener('abort', give, { once: true });
-    if (signal.aborted) give();
-  });
 }
 
 function chainOf(socket: TLSSocket): X509Certificate[] {

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { dump, load } from 'js-yaml';
 import { ignoreCodes } from '../../base/system-code-of.ts';
+import { oneAtATime } from '../../base/turns.ts';
 import { writeFileAtomically } from './write-file.ts';
 
 /** Serializes the edits of this host's admin kubeconfig. */
@@ -14,8 +15,7 @@ export interface KubeconfigEditor {
 }
 
 export function createKubeconfigEditor(path: string): KubeconfigEditor {
-  const last: { done: Promise<unknown> } = { done: Promise.resolve() };
-
+  const inTurn = oneAtATime();
   async function editNow<T extends object>(
     change: (file: T) => Promise<T | undefined> | T | undefined,
   ): Promise<boolean> {
@@ -27,13 +27,5 @@ export function createKubeconfigEditor(path: string): KubeconfigEditor {
     return true;
   }
 
-  return {
-    path,
-    edit(change) {
-      const done = last.done.then(() => editNow(change));
-      // Whoever asked for it hears of its failure; the next one need not.
-      last.done = done.catch(() => undefined);
-      return done;
-    },
-  };
+  return { path, edit: (change) => inTurn(() => editNow(change)) };
 }

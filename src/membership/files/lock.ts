@@ -1,5 +1,7 @@
+import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { connect, createServer, type Server } from 'node:net';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { DataDir } from './data-dir.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 
@@ -9,32 +11,29 @@ import { OperatorError } from '../../base/operator-error.ts';
  */
 export async function lockDataDir({ root, lockSocket }: DataDir): Promise<AsyncDisposable> {
   const server = await tryListen(lockSocket);
-  if (server !== undefined) return holder(server);
+  if (server !== undefined) return server;
   if (await isAnswered(lockSocket)) {
     throw new OperatorError(`another musterd is running on ${root}; stop it first`);
   }
   await rm(lockSocket, { force: true });
   const second = await tryListen(lockSocket);
   if (second === undefined) throw new OperatorError(`another musterd has just started on ${root}`);
-  return holder(second);
+  return second;
 }
 
 export async function isDataDirLocked({ lockSocket }: DataDir): Promise<boolean> {
   return isAnswered(lockSocket);
 }
 
-function tryListen(path: string): Promise<Server | undefined> {
-  return new Promise((resolve, reject) => {
-    const server = createServer((socket) => socket.destroy());
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EADDRINUSE') resolve(undefined);
-      else reject(new OperatorError(`cannot lock the data directory with ${path}`, { cause: error }));
-    });
-    server.listen(path, () => {
-      server.unref();
-      resolve(server);
-    });
-  });
+async function tryListen(path: string): Promise<Server | undefined> {
+  const server = createServer((socket) => socket.destroy()).on('error', () => undefined); // a later one costs a probe
+  try {
+    await once(server.listen(path), 'listening');
+    return server.unref();
+  } catch (cause) {
+    if (systemCodeOf(cause) === 'EADDRINUSE') return undefined;
+    throw new OperatorError(`cannot lock the data directory with ${path}`, { cause });
+  }
 }
 
 function isAnswered(path: string): Promise<boolean> {
@@ -46,13 +45,4 @@ function isAnswered(path: string): Promise<boolean> {
     });
     socket.once('error', () => resolve(false));
   });
-}
-
-function holder(server: Server): AsyncDisposable {
-  return {
-    [Symbol.asyncDispose]: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve());
-      }),
-  };
 }

@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../../base/clock.ts';
+import { untilWritten } from '../../../base/until-written.ts';
 import { askMeanwhile } from '../ask-meanwhile.ts';
 import {
   buildAcceptance,
@@ -153,12 +154,7 @@ export class SpdyConnection {
 
   /** Waits until it has left: whoever asks for answers and takes none is not read any further. */
   #send(frame: Buffer): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#connection.write(frame, (error) => {
-        if (error instanceof Error) reject(error);
-        else resolve();
-      });
-    });
+    return untilWritten((done) => this.#connection.write(frame, done));
   }
 }
 

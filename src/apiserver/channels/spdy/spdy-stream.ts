@@ -1,4 +1,5 @@
 import { Duplex } from 'node:stream';
+import { untilWritten } from '../../../base/until-written.ts';
 import type { SpdyHeaders } from './header-reader.ts';
 
 type Done = (error?: Error | null) => void;
@@ -23,12 +24,7 @@ export class SpdyStream extends Duplex {
 
   /** Resolves when it has left. */
   send(content: Uint8Array): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.write(content, (error) => {
-        if (error instanceof Error) reject(error);
-        else resolve();
-      });
-    });
+    return untilWritten((done) => this.write(content, done));
   }
 
   /** Answers whether there is room for more. */
