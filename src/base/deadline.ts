@@ -31,3 +31,19 @@ export function createDeadline(clock: Clock, ms: number, doing: string, parent?:
     },
   };
 }
+
+/** Whether the work succeeds in time. For callers that have no use for the cause of a failure. */
+export async function succeedsWithin(
+  clock: Clock,
+  ms: number,
+  work: (signal: AbortSignal) => Promise<void>,
+  parent: AbortSignal,
+): Promise<boolean> {
+  using deadline = createDeadline(clock, ms, 'waiting for the cluster', parent);
+  try {
+    await work(deadline.signal);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,4 +1,4 @@
-import { createDeadline } from '../../base/deadline.ts';
+import { succeedsWithin } from '../../base/deadline.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import { type Answer, textAnswer, unknownPath } from '../http/answer.ts';
@@ -47,13 +47,9 @@ function readinessChecks({ store, registry, clock, stopping }: HealthDeps): Reco
     leader: () => (leadership.leader === undefined ? 'this member knows of no store leader' : undefined),
     async store() {
       if (leadership.leader === undefined) return 'consistent reads need a leader';
-      using deadline = createDeadline(clock, readMs, 'reading from the store', stopping);
-      try {
-        await store.readBarrier(deadline.signal);
+      if (await succeedsWithin(clock, readMs, (until) => store.readBarrier(until), stopping))
         return undefined;
-      } catch {
-        return `the leader ${leadership.leader} does not answer this member's reads`;
-      }
+      return `the leader ${leadership.leader} does not answer this member's reads`;
     },
     kinds: () =>
       registry.list().some(({ served }) => served.group === ownGroup)

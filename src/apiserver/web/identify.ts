@@ -1,6 +1,6 @@
 import type { Session } from '../../api/generated/session.ts';
 import type { Clock } from '../../base/clock.ts';
-import { createDeadline } from '../../base/deadline.ts';
+import { succeedsWithin } from '../../base/deadline.ts';
 import { readCookie } from '../../base/net/read-cookie.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import { bearerTokenOf, type TokenAuthenticator } from '../authn/bearer-token.ts';
@@ -59,9 +59,5 @@ export async function catchUp(
   signal: AbortSignal,
 ): Promise<boolean> {
   if (store.leadership.leader === undefined) return false;
-  using deadline = createDeadline(clock, barrierMs, 'reading from the store', signal);
-  return await store.readBarrier(deadline.signal).then(
-    () => true,
-    () => false,
-  );
+  return succeedsWithin(clock, barrierMs, (until) => store.readBarrier(until), signal);
 }

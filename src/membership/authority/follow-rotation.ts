@@ -1,6 +1,6 @@
 import { setCondition } from '../../api/conditions.ts';
 import { memberRotationCondition } from '../../api/cluster/authority.ts';
-import { createDeadline } from '../../base/deadline.ts';
+import { succeedsWithin } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { inStep } from '../../base/in-step.ts';
 import { isAborted } from '../../runtime/backoff.ts';
@@ -51,7 +51,9 @@ interface Done {
 /** Answers whether there is nothing left to do. */
 async function look(deps: FollowRotationDeps, done: Done, signal: AbortSignal): Promise<boolean> {
   const { context, record } = deps;
-  if (!done.isCurrent) done.isCurrent = await catchUp(deps, signal);
+  // Without a majority nobody takes a step either, and this member goes on with what it has.
+  if (!done.isCurrent)
+    done.isCurrent = await succeedsWithin(context.clock, barrierMs, (until) => record.refresh(until), signal);
   if (!done.isCurrent) return false;
   const { revision, exchange } = record.read();
   const begun = await readRotationFile(context.dataDir);
@@ -62,18 +64,6 @@ async function look(deps: FollowRotationDeps, done: Done, signal: AbortSignal): 
   if (duty.kind !== 'rest' && !(await report(deps, duty, signal))) return false;
   done.duty = key;
   return true;
-}
-
-/** Without a majority nobody takes a step either, and this member goes on with what it has. */
-async function catchUp({ context, record }: FollowRotationDeps, parent: AbortSignal): Promise<boolean> {
-  try {
-    using deadline = createDeadline(context.clock, barrierMs, 'reading the CA rotation', parent);
-    await record.refresh(deadline.signal);
-    return true;
-  } catch {
-    // Other parts of the member tell that there is no majority.
-    return false;
-  }
 }
 
 /** Says on the Member how far this member is. Answers whether that could be written. */

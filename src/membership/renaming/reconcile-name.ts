@@ -4,7 +4,7 @@ import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import { renameAnnotation } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
-import { createDeadline } from '../../base/deadline.ts';
+import { createDeadline, succeedsWithin } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Peer, PeerDirectory } from '../../consensus/membership/membership.ts';
 import type { Store } from '../../consensus/store/store.ts';
@@ -68,8 +68,9 @@ async function look(deps: NameDeps, changes: Changes, signal: AbortSignal): Prom
 
 /** What this member remembers may be older than its name: only the cluster can say. */
 async function settle(deps: NameDeps, changes: Changes, signal: AbortSignal): Promise<string | undefined> {
-  const { peers, self, logger, stopWork } = deps;
-  if (!(await catchUp(deps, signal))) {
+  const { store, peers, self, clock, logger, stopWork } = deps;
+  // Without a majority nobody can say, and nothing is decided by names.
+  if (!(await succeedsWithin(clock, barrierLimitMs, (until) => store.readBarrier(until), signal))) {
     await changes.wait(retryMs, signal);
     return undefined;
   }
@@ -82,22 +83,6 @@ async function settle(deps: NameDeps, changes: Changes, signal: AbortSignal): Pr
   logger.warn({ from: self.name, to: current }, 'the cluster knows this member by another name');
   await stopWork();
   return current;
-}
-
-async function catchUp({ store, clock }: NameDeps, parent: AbortSignal): Promise<boolean> {
-  try {
-    using deadline = createDeadline(
-      clock,
-      barrierLimitMs,
-      "fetching this member's name from the cluster",
-      parent,
-    );
-    await store.readBarrier(deadline.signal);
-    return true;
-  } catch {
-    // Without a majority nobody can say, and nothing is decided by names.
-    return false;
-  }
 }
 
 /** The member that leads gives all objects the new name; one of an earlier release does not know that it should. */
