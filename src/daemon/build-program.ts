@@ -9,6 +9,7 @@ import { addDisasterCommands } from './commands/cluster/disaster-commands.ts';
 import type { InitFlags } from './commands/init.ts';
 import type { JoinFlags } from './commands/join.ts';
 import type { RunFlags } from './commands/run.ts';
+import type { StatusFlags } from './commands/status.ts';
 import type { StopInstancesFlags } from './commands/stop-instances.ts';
 import type { TrustFlags } from './commands/trust.ts';
 
@@ -178,7 +179,7 @@ export function buildProgram(): Command {
     .description('show whether this member is running, and its view of the cluster')
     .addOption(dataDirOption())
     .addOption(new Option('-o, --output <form>', 'output format').choices(['text', 'json']).default('text'))
-    .action(async (flags: { readonly dataDir: string; readonly output: 'json' | 'text' }) => {
+    .action(async (flags: StatusFlags) => {
       const { printStatus } = await import('./commands/status.ts');
       process.exitCode = await printStatus(flags);
     });

@@ -1,20 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import { definitionFinalizer, evaluateDefinition } from '../admission/definition.ts';
-import type { StoredEntry } from '../../consensus/store/store.ts';
 import { asDefinition, isEstablished } from '../registry/definition-kinds.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
-import type { ResourceKind } from '../registry/resource-kind.ts';
 import { definitionPrefix, storagePrefix } from '../registry/storage-key.ts';
 import { withConditions } from '../registry/with-conditions.ts';
-import type { JsonObject } from '../../base/json-object.ts';
 import type { ControllerContext } from './controller-context.ts';
-import { deleteEntries, editStored, emptyPrefix, withoutFinalizer } from './edit-stored.ts';
-
-interface StoredDefinition {
-  readonly kind: ResourceKind;
-  readonly entry: StoredEntry;
-  readonly object: JsonObject;
-}
+import {
+  deleteEntries,
+  editStored,
+  emptyPrefix,
+  withoutFinalizer,
+  type StoredObject,
+} from './edit-stored.ts';
 
 /** Deletes all objects of definitions that are to go, and then the definitions; serves those whose names got free. */
 export async function cleanUpDefinitions(context: ControllerContext): Promise<void> {
@@ -29,14 +26,14 @@ export async function cleanUpDefinitions(context: ControllerContext): Promise<vo
 }
 
 /** The definition that had the names may be gone by now. */
-async function evaluateAgain(context: ControllerContext, stored: StoredDefinition): Promise<void> {
+async function evaluateAgain(context: ControllerContext, stored: StoredObject): Promise<void> {
   const { object } = stored;
   if (isEstablished(asDefinition(object))) return;
   const judged = { ...object, status: evaluateDefinition(object, context) };
   if (!isDeepStrictEqual(judged, object)) await editStored(context, stored, judged);
 }
 
-async function removeObjects(context: ControllerContext, stored: StoredDefinition): Promise<void> {
+async function removeObjects(context: ControllerContext, stored: StoredObject): Promise<void> {
   const { object } = stored;
   const { group, names, versions } = asDefinition(object).spec;
   const prefix = storagePrefix(group, names.plural);

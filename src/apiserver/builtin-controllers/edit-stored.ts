@@ -11,6 +11,13 @@ import type { DeleteOptions, PropagationPolicy } from '../verbs/write/delete-opt
 import { removeObject } from '../verbs/write/remove-object.ts';
 import { type ControllerContext, controllerUser } from './controller-context.ts';
 
+/** An entry with its kind, decoded. */
+export interface StoredObject {
+  readonly kind: ResourceKind;
+  readonly entry: StoredEntry;
+  readonly object: JsonObject;
+}
+
 /** As managedFields name the server's own edits. */
 const manager = 'muster-apiserver';
 
@@ -20,7 +27,7 @@ const manager = 'muster-apiserver';
  */
 export async function editStored(
   { store, clock, registry, term, signal }: ControllerContext,
-  { kind, entry }: { readonly kind: ResourceKind; readonly entry: StoredEntry },
+  { kind, entry }: Omit<StoredObject, 'object'>,
   edited: JsonObject,
 ): Promise<void> {
   const self = { name: manager, operation: 'Update', apiVersion: kind.apiVersion, subresource: '' } as const;
@@ -47,7 +54,7 @@ export function withoutFinalizer(object: JsonObject, finalizer: string): JsonObj
 /** Deletes an object as it was judged: it may have changed in this very pass, and is then left alone. */
 export async function removeStored(
   context: ControllerContext,
-  { kind, object }: { readonly kind: ResourceKind; readonly object: JsonObject },
+  { kind, object }: Omit<StoredObject, 'entry'>,
   propagationPolicy: PropagationPolicy,
 ): Promise<void> {
   const { uid = '', resourceVersion = '' } = metadataOf(object);

@@ -1,20 +1,12 @@
 import type { OwnerReference } from '../../api/meta.ts';
-import type { StoredEntry } from '../../consensus/store/store.ts';
 import { storedKinds } from '../registry/kind-registry.ts';
 import { rbacGroup } from '../authz/policy-rule.ts';
 import { instancePrefix } from '../quota/prefixes.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
-import type { ResourceKind } from '../registry/resource-kind.ts';
 import { storageKey } from '../registry/storage-key.ts';
 import type { JsonObject } from '../../base/json-object.ts';
-import { editStored, removeStored, withoutFinalizer } from './edit-stored.ts';
+import { editStored, removeStored, withoutFinalizer, type StoredObject } from './edit-stored.ts';
 import type { ControllerContext } from './controller-context.ts';
-
-interface Found {
-  readonly kind: ResourceKind;
-  readonly entry: StoredEntry;
-  readonly object: JsonObject;
-}
 
 /** Deletes what has lost all its owners, and lets owners go that wait for their dependents. */
 export async function collectGarbage(context: ControllerContext): Promise<void> {
@@ -31,7 +23,7 @@ export async function collectGarbage(context: ControllerContext): Promise<void> 
   }
 }
 
-type Find = (key: string) => Found | undefined;
+type Find = (key: string) => StoredObject | undefined;
 
 function createFinder({ registry, store }: ControllerContext): Find {
   const byPrefix = new Map([...storedKinds(registry)].map((kind) => [kind.prefix, kind]));
@@ -43,12 +35,12 @@ function createFinder({ registry, store }: ControllerContext): Find {
   };
 }
 
-async function settleOwner(context: ControllerContext, owner: Found, find: Find): Promise<void> {
+async function settleOwner(context: ControllerContext, owner: StoredObject, find: Find): Promise<void> {
   const { uid = '', namespace, finalizers = [], deletionTimestamp } = metadataOf(owner.object);
   if (deletionTimestamp === undefined) return;
   const refersToOwner = ({ uid: other }: OwnerReference): boolean => other === uid;
   // What another namespace says of an owner in this one is nothing that it waits for.
-  const isNear = ({ object }: Found): boolean =>
+  const isNear = ({ object }: StoredObject): boolean =>
     namespace === undefined || metadataOf(object).namespace === namespace;
   const dependents = Array.from(context.index.dependentsOf(uid), find)
     .filter((one) => one !== undefined)
@@ -59,7 +51,7 @@ async function settleOwner(context: ControllerContext, owner: Found, find: Find)
     await editStored(context, owner, withoutFinalizer(owner.object, 'orphan'));
   } else if (finalizers.includes('foregroundDeletion')) {
     for (const dependent of dependents) await removeStored(context, dependent, 'Foreground');
-    const isBlocking = ({ object, entry }: Found): boolean =>
+    const isBlocking = ({ object, entry }: StoredObject): boolean =>
       context.store.get(entry.key) !== undefined &&
       ownersOf(object).some((reference) => refersToOwner(reference) && reference.blockOwnerDeletion === true);
     if (dependents.some(isBlocking)) return;
@@ -68,11 +60,11 @@ async function settleOwner(context: ControllerContext, owner: Found, find: Find)
 }
 
 /** Rights go by name. Who may delete an instance must not keep them for the next one that has it. */
-function isRightTo(owner: Found, dependent: Found): boolean {
+function isRightTo(owner: StoredObject, dependent: StoredObject): boolean {
   return owner.kind.prefix === instancePrefix && dependent.kind.served.group === rbacGroup;
 }
 
-async function settleDependent(context: ControllerContext, dependent: Found): Promise<void> {
+async function settleDependent(context: ControllerContext, dependent: StoredObject): Promise<void> {
   const owners = ownersOf(dependent.object);
   const { namespace, deletionTimestamp } = metadataOf(dependent.object);
   const fates = owners.map((reference) => findFate(context, reference, namespace));
@@ -107,7 +99,7 @@ function ownersOf(object: JsonObject): readonly OwnerReference[] {
 
 async function dropReferences(
   context: ControllerContext,
-  dependent: Found,
+  dependent: StoredObject,
   isDropped: (reference: OwnerReference) => boolean,
 ): Promise<void> {
   const ownerReferences = ownersOf(dependent.object).filter((reference) => !isDropped(reference));

@@ -1,13 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ConditionUpdate } from '../../api/conditions.ts';
-import type { StoredEntry } from '../../consensus/store/store.ts';
 import { storedKinds } from '../registry/kind-registry.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { qualifiedResource } from '../registry/refusals.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { namespacePrefix, storageKey } from '../registry/storage-key.ts';
 import { withConditions } from '../registry/with-conditions.ts';
-import { editStored, emptyPrefix } from './edit-stored.ts';
+import { editStored, emptyPrefix, type StoredObject } from './edit-stored.ts';
 import type { ControllerContext } from './controller-context.ts';
 
 /** Deletes the content of namespaces that are to go, and then the namespaces. */
@@ -15,18 +14,14 @@ export async function emptyNamespaces(context: ControllerContext): Promise<void>
   const kind = context.registry.find('', 'v1', 'namespaces');
   if (kind === undefined) return;
   for (const entry of context.store.range(namespacePrefix).entries) {
-    const namespace = kind.codec.decode(entry);
-    if (metadataOf(namespace).deletionTimestamp !== undefined) await emptyNamespace(context, { kind, entry });
+    const object = kind.codec.decode(entry);
+    if (metadataOf(object).deletionTimestamp !== undefined)
+      await emptyNamespace(context, { kind, entry, object });
   }
 }
 
-interface StoredNamespace {
-  readonly kind: ResourceKind;
-  readonly entry: StoredEntry;
-}
-
-async function emptyNamespace(context: ControllerContext, { kind, entry }: StoredNamespace): Promise<void> {
-  const namespace = kind.codec.decode(entry);
+async function emptyNamespace(context: ControllerContext, stored: StoredObject): Promise<void> {
+  const namespace = stored.object;
   const { name } = metadataOf(namespace);
   const remaining: string[] = [];
   const held = new Map<string, number>();
@@ -39,11 +34,11 @@ async function emptyNamespace(context: ControllerContext, { kind, entry }: Store
     countFinalizers(context, content, { prefix, held });
   }
   if (remaining.length === 0) {
-    await editStored(context, { kind, entry }, { ...namespace, spec: { finalizers: [] } });
+    await editStored(context, stored, { ...namespace, spec: { finalizers: [] } });
     return;
   }
   const told = withConditions(namespace, describeRemaining(remaining, held), context.clock.now());
-  if (!isDeepStrictEqual(told, namespace)) await editStored(context, { kind, entry }, told);
+  if (!isDeepStrictEqual(told, namespace)) await editStored(context, stored, told);
 }
 
 interface HeldContent {

@@ -4,6 +4,7 @@ import { apiError, type StatusCause } from '../../api/api-error.ts';
 import { type Condition, musterGroup, type ObjectMeta } from '../../api/meta.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import { isJsonObject, knownOf, type JsonObject } from '../../base/json-object.ts';
+import type { Pruned } from '../schema/kind-schema.ts';
 import { warnAboutFinalizers } from '../schema/object-meta.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
@@ -12,11 +13,6 @@ import { metadataOf, withMetadata, withoutEmptyLists } from './metadata-of.ts';
 import type { ResourceKind } from './resource-kind.ts';
 import type { ObjectPlace } from './storage-key.ts';
 import { encodeJson } from '../schema/encode-json.ts';
-
-export interface Prepared {
-  readonly object: JsonObject;
-  readonly unknownFields: readonly string[];
-}
 
 /** Metadata that only the server writes; what a client sends for it is dropped. */
 const serverFields = [
@@ -35,7 +31,7 @@ export function prepareCreate(
   input: JsonObject,
   place: ObjectPlace,
   nowMs: number,
-): Prepared {
+): Pruned {
   const { served, schema } = kind;
   const { object: pruned, unknownFields } = schema.prune(input);
   const defaulted = schema.applyDefaults(pruned);
@@ -62,7 +58,7 @@ export function prepareUpdate(
   input: JsonObject,
   stored: JsonObject,
   subresource: string | undefined,
-): Prepared {
+): Pruned {
   const { served, schema } = kind;
   const { object: pruned, unknownFields } = schema.prune(input);
   const defaulted = schema.applyDefaults(pruned);

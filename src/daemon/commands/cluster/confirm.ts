@@ -1,6 +1,11 @@
 import { createInterface } from 'node:readline/promises';
 import { OperatorError } from '../../../base/operator-error.ts';
 
+export interface ConfirmedFlags {
+  readonly dataDir: string;
+  readonly yes?: true;
+}
+
 /** Asks on the terminal; any other answer than "yes" ends the command. `--yes` is for scripts. */
 export async function confirmOrAbort(
   explanation: string,

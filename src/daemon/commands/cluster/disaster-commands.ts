@@ -1,4 +1,6 @@
 import { type Command, Option } from 'commander';
+import type { StatusFlags } from '../status.ts';
+import type { ConfirmedFlags } from './confirm.ts';
 import type { RestoreFlags } from './restore.ts';
 
 interface DataDirFlag {
@@ -14,7 +16,7 @@ export function addDisasterCommands(program: Command, dataDirOption: () => Optio
     .description('list the database members, as this member knows them')
     .addOption(dataDirOption())
     .addOption(new Option('-o, --output <form>', 'output format').choices(['text', 'json']).default('text'))
-    .action(async (flags: DataDirFlag & { readonly output: 'json' | 'text' }) => {
+    .action(async (flags: StatusFlags) => {
       const { listDatabase } = await import('./list-database.ts');
       await listDatabase(flags);
     });
@@ -23,7 +25,7 @@ export function addDisasterCommands(program: Command, dataDirOption: () => Optio
     .description('recover the cluster from this stopped member after quorum is permanently lost')
     .addOption(dataDirOption())
     .option('-y, --yes', 'do not ask for confirmation')
-    .action(async (flags: DataDirFlag & { readonly yes?: true }) => {
+    .action(async (flags: ConfirmedFlags) => {
       const { recoverFromQuorumLoss } = await import('./recover.ts');
       await recoverFromQuorumLoss(flags);
     });
@@ -64,7 +66,7 @@ function addEditCommands(cluster: Command, dataDirOption: () => Option): void {
     )
     .addOption(dataDirOption())
     .option('-y, --yes', 'do not ask for confirmation')
-    .action(async (flags: DataDirFlag & { readonly yes?: true }) => {
+    .action(async (flags: ConfirmedFlags) => {
       const { editCluster } = await import('./edit.ts');
       await editCluster(flags);
     });
@@ -73,7 +75,7 @@ function addEditCommands(cluster: Command, dataDirOption: () => Option): void {
     .description('remove a leftover Raft node from the running cluster')
     .addOption(dataDirOption())
     .option('-y, --yes', 'do not ask for confirmation')
-    .action(async (node: string, flags: DataDirFlag & { readonly yes?: true }) => {
+    .action(async (node: string, flags: ConfirmedFlags) => {
       const { removeRaftNode } = await import('./remove-raft-node.ts');
       await removeRaftNode(node, flags);
     });

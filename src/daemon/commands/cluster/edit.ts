@@ -10,19 +10,14 @@ import { editFileName } from '../../../membership/files/data-dir.ts';
 import { OperatorError } from '../../../base/operator-error.ts';
 import { report } from '../../report.ts';
 import { writeFileAtomically } from '../../../membership/files/write-file.ts';
-import { confirmOrAbort } from './confirm.ts';
+import { confirmOrAbort, type ConfirmedFlags } from './confirm.ts';
 import { evaluateEdit, type EditableMember, type Edited, type EditResult } from './member-edit.ts';
 import { foundEpochHere } from './new-epoch.ts';
 import { refuseWhenAnswered } from './recover.ts';
 import { requireLog, withStoppedMember, type StoppedMember } from './stopped-member.ts';
 
-export interface EditFlags {
-  readonly dataDir: string;
-  readonly yes?: true;
-}
-
 /** Changes addresses and roles while the daemon is stopped. */
-export async function editCluster({ dataDir, yes }: EditFlags): Promise<void> {
+export async function editCluster({ dataDir, yes }: ConfirmedFlags): Promise<void> {
   // Read first: in "show | sed | edit" all start at once, and "show" needs the data directory as well.
   const given = process.stdin.isTTY ? undefined : await readAll(process.stdin);
   await withStoppedMember(dataDir, async (member) => {
@@ -40,7 +35,7 @@ export async function editCluster({ dataDir, yes }: EditFlags): Promise<void> {
 }
 
 /** Prints what `edit` would edit. */
-export async function showCluster({ dataDir }: Pick<EditFlags, 'dataDir'>): Promise<void> {
+export async function showCluster({ dataDir }: Pick<ConfirmedFlags, 'dataDir'>): Promise<void> {
   await withStoppedMember(dataDir, async (member) => {
     const log = await readLog(member);
     process.stdout.write(formatEdit(listMembers(member, log), log));

@@ -4,14 +4,10 @@ import { readLogSummary } from '../../../consensus/recovery/read-log.ts';
 import { requireConfig } from '../../../membership/files/config.ts';
 import { describeDataDir } from '../../../membership/files/data-dir.ts';
 import { OperatorError } from '../../../base/operator-error.ts';
-
-export interface ListDatabaseFlags {
-  readonly dataDir: string;
-  readonly output: 'json' | 'text';
-}
+import type { StatusFlags } from '../status.ts';
 
 /** Who holds the database, as this member's own copy says it: it needs neither the daemon nor the others. */
-export async function listDatabase({ dataDir: directory, output }: ListDatabaseFlags): Promise<void> {
+export async function listDatabase({ dataDir: directory, output }: StatusFlags): Promise<void> {
   const dataDir = describeDataDir(directory);
   const config = await requireConfig(dataDir);
   const peers = await readPeersFile(dataDir.peers);

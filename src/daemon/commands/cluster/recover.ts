@@ -4,17 +4,12 @@ import { createDeadline } from '../../../base/deadline.ts';
 import { createMemberContext, connectToPeer } from '../../../consensus/peer/peer-tls.ts';
 import { OperatorError } from '../../../base/operator-error.ts';
 import { report } from '../../report.ts';
-import { confirmOrAbort } from './confirm.ts';
+import { confirmOrAbort, type ConfirmedFlags } from './confirm.ts';
 import { foundEpochHere } from './new-epoch.ts';
 import { requireLog, withStoppedMember, type StoppedMember } from './stopped-member.ts';
 
-export interface RecoverFlags {
-  readonly dataDir: string;
-  readonly yes?: true;
-}
-
 /** Makes one survivor the cluster again, after most of those that hold the database were lost for good. */
-export async function recoverFromQuorumLoss({ dataDir, yes }: RecoverFlags): Promise<void> {
+export async function recoverFromQuorumLoss({ dataDir, yes }: ConfirmedFlags): Promise<void> {
   await withStoppedMember(dataDir, async (member) => {
     const log = await requireLog(member);
     const others = othersOf(member);

@@ -5,12 +5,7 @@ import { requireConfig } from '../../../membership/files/config.ts';
 import { describeDataDir } from '../../../membership/files/data-dir.ts';
 import { OperatorError } from '../../../base/operator-error.ts';
 import { raftNodesPath } from '../../../membership/standing/raft-nodes-route.ts';
-import { confirmOrAbort } from './confirm.ts';
-
-export interface RemoveRaftNodeFlags {
-  readonly dataDir: string;
-  readonly yes?: true;
-}
+import { confirmOrAbort, type ConfirmedFlags } from './confirm.ts';
 
 const defaultPort = 8443;
 const limitMs = 30_000;
@@ -18,7 +13,7 @@ const limitMs = 30_000;
 /** Removes a node that is in the Raft configuration and no member, such as after a join that was cut short. */
 export async function removeRaftNode(
   given: string,
-  { dataDir: directory, yes }: RemoveRaftNodeFlags,
+  { dataDir: directory, yes }: ConfirmedFlags,
 ): Promise<void> {
   const dataDir = describeDataDir(directory);
   await requireConfig(dataDir);
