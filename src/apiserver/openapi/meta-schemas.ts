@@ -7,14 +7,9 @@ import {
   evictionDocument,
 } from '../subresources/stored-subresources.ts';
 import { objectMetaSchema } from '../schema/builtin/object-meta-schema.ts';
-import { field, resourceSchema } from '../schema/builtin/schema-parts.ts';
+import { field, resourceSchema, typeMeta } from '../schema/builtin/schema-parts.ts';
 import type { OpenApiSchema } from '../schema/open-api-schema.ts';
 import { groupVersionKind, metaTypes } from './schema-names.ts';
-
-const typeMeta = {
-  apiVersion: field.text('Group and version of the schema that the object follows.'),
-  kind: field.text('The kind of the object.'),
-};
 
 const listMeta = field.object('Metadata of a list.', {
   resourceVersion: field.text('The resource version of the list; a watch can resume from it.'),

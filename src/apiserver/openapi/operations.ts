@@ -99,89 +99,57 @@ export function pathsOf(kind: ServedKind): PathOperations[] {
   ];
 }
 
+function read(action: 'get' | 'list', description: string, answer: string): Operation {
+  return { method: 'get', action, description, parameters: action === 'list' ? listParameters : [], answer };
+}
+
+function write(method: 'patch' | 'post' | 'put', description: string, type: string): Operation {
+  const [parameters, body] =
+    method === 'patch' ? [patchParameters, metaTypes.patch] : [writeParameters, type];
+  return { method, action: method, description, parameters, body, answer: type };
+}
+
+function remove(action: 'delete' | 'deletecollection', description: string): Operation {
+  const parameters = action === 'delete' ? deleteParameters : [...listParameters, ...deleteParameters];
+  const { deleteOptions: body, status: answer } = metaTypes;
+  return { method: 'delete', action, description, parameters, body, answer };
+}
+
 function listOperation(kind: ServedKind): Operation {
-  return {
-    method: 'get',
-    action: 'list',
-    description: `Lists or watches ${kind.kind} objects.`,
-    parameters: listParameters,
-    answer: schemaName(kind, kind.listKind),
-  };
+  return read('list', `Lists or watches ${kind.kind} objects.`, schemaName(kind, kind.listKind));
 }
 
 function collectionOperations(kind: ServedKind): Operation[] {
-  const answer = schemaName(kind, kind.kind);
   return [
     listOperation(kind),
-    {
-      method: 'post',
-      action: 'post',
-      description: `Creates one ${kind.kind}.`,
-      parameters: writeParameters,
-      body: answer,
-      answer,
-    },
-    {
-      method: 'delete',
-      action: 'deletecollection',
-      description: `Deletes all selected ${kind.kind} objects.`,
-      parameters: [...listParameters, ...deleteParameters],
-      body: metaTypes.deleteOptions,
-      answer: metaTypes.status,
-    },
+    write('post', `Creates one ${kind.kind}.`, schemaName(kind, kind.kind)),
+    remove('deletecollection', `Deletes all selected ${kind.kind} objects.`),
   ];
 }
 
 function itemOperations(kind: ServedKind): Operation[] {
-  return [
-    ...readAndWrite(schemaName(kind, kind.kind), `one ${kind.kind}`),
-    {
-      method: 'delete',
-      action: 'delete',
-      description: `Deletes one ${kind.kind}.`,
-      parameters: deleteParameters,
-      body: metaTypes.deleteOptions,
-      answer: metaTypes.status,
-    },
-  ];
+  const what = `one ${kind.kind}`;
+  return [...readAndWrite(schemaName(kind, kind.kind), what), remove('delete', `Deletes ${what}.`)];
 }
 
 function readAndWrite(type: string, what: string): Operation[] {
   return [
-    { method: 'get', action: 'get', description: `Reads ${what}.`, parameters: [], answer: type },
-    {
-      method: 'put',
-      action: 'put',
-      description: `Replaces ${what}.`,
-      parameters: writeParameters,
-      body: type,
-      answer: type,
-    },
-    {
-      method: 'patch',
-      action: 'patch',
-      description: `Changes ${what}.`,
-      parameters: patchParameters,
-      body: metaTypes.patch,
-      answer: type,
-    },
+    read('get', `Reads ${what}.`, type),
+    write('put', `Replaces ${what}.`, type),
+    write('patch', `Changes ${what}.`, type),
   ];
 }
 
 function subresourceOperations(kind: ServedKind, { name, verbs, document }: StoredSubresource): Operation[] {
   const type = document?.schemaName ?? schemaName(kind, kind.kind);
   const what = `the ${name} of one ${kind.kind}`;
-  const create: Operation = {
-    ...{ method: 'post', action: 'post', description: `Creates ${what}.` },
-    ...{ parameters: writeParameters, body: type, answer: type },
-  };
   const actions: Readonly<Record<string, string>> = {
     get: 'get',
     patch: 'patch',
     put: 'update',
     post: 'create',
   };
-  return [...readAndWrite(type, what), create]
+  return [...readAndWrite(type, what), write('post', `Creates ${what}.`, type)]
     .filter(({ method }) => verbs.some((verb) => verb === actions[method]))
     .map((operation) => ({ ...operation, ...(document === undefined ? {} : { document }) }));
 }

@@ -1,4 +1,5 @@
 import type { JsonObject } from '../../base/json-object.ts';
+import { field, typeMeta } from '../schema/builtin/schema-parts.ts';
 import type { OpenApiSchema } from '../schema/open-api-schema.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { metaSchemas } from './meta-schemas.ts';
@@ -27,11 +28,8 @@ function publishKind(kind: ServedKind, ref: MakeRef): OpenApiSchema {
   return {
     ...schema,
     properties: {
-      apiVersion: apiVersion ?? {
-        type: 'string',
-        description: 'Group and version of the schema that the object follows.',
-      },
-      kind: kindProperty ?? { type: 'string', description: 'The kind of the object.' },
+      apiVersion: apiVersion ?? typeMeta.apiVersion,
+      kind: kindProperty ?? typeMeta.kind,
       metadata: { description, allOf: [{ $ref: ref(metaTypes.objectMeta) }] },
       ...properties,
     },
@@ -54,11 +52,7 @@ function publishList(kind: ServedKind, ref: MakeRef): OpenApiSchema {
       apiVersion: { type: 'string', description: 'Group and version of the list.' },
       kind: { type: 'string', description: 'The kind of the list.' },
       metadata: { description: 'Metadata of the list.', allOf: [{ $ref: ref(metaTypes.listMeta) }] },
-      items: {
-        type: 'array',
-        description: 'The objects.',
-        items: { allOf: [{ $ref: ref(schemaName(kind, kind.kind)) }] },
-      },
+      items: field.list('The objects.', { allOf: [{ $ref: ref(schemaName(kind, kind.kind)) }] }),
     },
     'x-kubernetes-group-version-kind': [groupVersionKind(kind, kind.listKind)],
   };

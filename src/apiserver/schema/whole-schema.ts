@@ -1,10 +1,6 @@
 import { objectMetaSchema } from './builtin/object-meta-schema.ts';
+import { typeMeta } from './builtin/schema-parts.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
-
-const typeMeta: Readonly<Record<string, OpenApiSchema>> = {
-  apiVersion: { type: 'string', description: 'Group and version of the schema that the object follows.' },
-  kind: { type: 'string', description: 'The kind of the object.' },
-};
 
 /**
  * A CRD says `type: object` for metadata, or nothing, and need not mention apiVersion and kind: every object has

@@ -47,11 +47,15 @@ export const field = {
 
 export type Fields = Readonly<Record<string, OpenApiSchema>>;
 
+export const typeMeta = {
+  apiVersion: field.text('Group and version of the schema that the object follows.'),
+  kind: field.text('The kind of the object.'),
+};
+
 /** A whole kind: apiVersion, kind and metadata besides its own fields. */
 export function resourceSchema(description: string, fields: Fields): OpenApiSchema {
   return field.object(description, {
-    apiVersion: field.text('Group and version of the schema that the object follows.'),
-    kind: field.text('The kind of the object.'),
+    ...typeMeta,
     metadata: { type: 'object', description: 'Standard metadata of the object.' },
     ...fields,
   });
