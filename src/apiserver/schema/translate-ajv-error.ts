@@ -100,35 +100,23 @@ function translateType(error: ErrorObject, path: string): StatusCause {
   return fieldCause.typeInvalid(field, found, `${path} in body must be of type ${wanted}: "${found}"`);
 }
 
-function describe(keyword: string, params: Readonly<Record<string, unknown>>, path: string): string {
-  const limit = String(params['limit']);
-  switch (keyword) {
-    case 'maximum':
-      return `${path} in body should be less than or equal to ${limit}`;
-    case 'minimum':
-      return `${path} in body should be greater than or equal to ${limit}`;
-    case 'exclusiveMaximum':
-      return `${path} in body should be less than ${limit}`;
-    case 'exclusiveMinimum':
-      return `${path} in body should be greater than ${limit}`;
-    case 'multipleOf':
-      return `${path} in body should be a multiple of ${String(params['multipleOf'])}`;
-    case 'pattern':
-      return `${path} in body should match '${String(params['pattern'])}'`;
-    case 'minLength':
-      return `${path} in body should be at least ${limit} chars long`;
-    case 'minItems':
-      return `${path} in body should have at least ${limit} items`;
-    case 'minProperties':
-      return `${path} in body should have at least ${limit} properties`;
-    case 'uniqueItems':
-      return `${path} in body shouldn't contain duplicates`;
-    default:
-      return describeJunctor(keyword, params, path);
-  }
-}
+/** By keyword: what a value should be like. `%s` stands for the keyword's parameter. */
+const expectations: ReadonlyMap<string, string> = new Map([
+  ['maximum', 'should be less than or equal to %s'],
+  ['minimum', 'should be greater than or equal to %s'],
+  ['exclusiveMaximum', 'should be less than %s'],
+  ['exclusiveMinimum', 'should be greater than %s'],
+  ['multipleOf', 'should be a multiple of %s'],
+  ['pattern', "should match '%s'"],
+  ['minLength', 'should be at least %s chars long'],
+  ['minItems', 'should have at least %s items'],
+  ['minProperties', 'should have at least %s properties'],
+  ['uniqueItems', "shouldn't contain duplicates"],
+]);
 
-function describeJunctor(keyword: string, params: Readonly<Record<string, unknown>>, path: string): string {
+function describe(keyword: string, params: Readonly<Record<string, unknown>>, path: string): string {
+  const expected = expectations.get(keyword)?.replace('%s', () => String(params['limit'] ?? params[keyword]));
+  if (expected !== undefined) return `${path} in body ${expected}`;
   switch (keyword) {
     case 'anyOf':
       return `"${path}" must validate at least one schema (anyOf)`;
