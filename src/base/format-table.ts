@@ -1,13 +1,17 @@
 import { plainLine } from './plain-line.ts';
 
 /** Left-aligned columns as kubectl prints them: two or more blanks apart, nothing after the last one. */
-export function formatTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
+export function formatTable(
+  header: readonly string[],
+  rows: readonly (readonly string[])[],
+  gap = 3,
+): string {
   const all = [header, ...rows].map((row) => row.map(plainLine));
   const widths = header.map((_, column) => Math.max(...all.map((row) => (row[column] ?? '').length)));
   return all
     .map((row) =>
       row
-        .map((cell, column) => cell.padEnd((widths[column] ?? 0) + 3))
+        .map((cell, column) => cell.padEnd((widths[column] ?? 0) + gap))
         .join('')
         .trimEnd(),
     )

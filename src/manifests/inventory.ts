@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { configMaps, type ConfigMap } from '../api/builtin.ts';
 import { managedByLabel, managedByMuster, systemNamespace } from '../api/names.ts';
+import { parseJson } from '../base/json-object.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import { manifestFieldManager } from './apply-manifest.ts';
 import { formatRef, type ObjectRef } from './object-ref.ts';
@@ -31,13 +32,9 @@ function buildInventory(source: string, directory: string, inventory: Inventory)
 
 /** A text that is not ours counts as an empty inventory: then nothing is pruned. */
 export function parseInventory(stored: ConfigMap | undefined): Inventory {
-  const text = stored?.data?.[inventoryKey];
-  if (text === undefined) return new Map();
-  try {
-    return new Map(Object.entries(JSON.parse(text) as Record<string, ObjectRef[]>));
-  } catch {
-    return new Map(); // Somebody has edited it by hand; a guess could delete what is not ours.
-  }
+  // Somebody may have edited it by hand; a guess could delete what is not ours.
+  const files = parseJson(stored?.data?.[inventoryKey] ?? '') ?? {};
+  return new Map(Object.entries(files as Record<string, ObjectRef[]>));
 }
 
 export function mergeInventories(before: Inventory, after: Inventory): Inventory {

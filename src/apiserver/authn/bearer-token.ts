@@ -1,8 +1,7 @@
 import { decodeJwt } from 'jose';
-import { apiError } from '../../api/api-error.ts';
 import { type AnyRequest, headerOf } from '../http/exchange.ts';
 import { type ServiceAccountTokens, serviceAccountIssuer } from './service-account-tokens.ts';
-import type { User } from './user.ts';
+import { unauthorized, type User } from './user.ts';
 
 /** Returns the user of a token, or undefined for another issuer's token. Throws `Unauthorized`. */
 export interface TokenIssuer {
@@ -24,7 +23,7 @@ export function createTokenAuthenticator(
   return async (token) => {
     const named = issuerOf(token);
     const issuer = issuers.find((one) => named !== undefined && one.issuer() === named);
-    if (issuer === undefined) throw apiError('Unauthorized', 'Unauthorized');
+    if (issuer === undefined) throw unauthorized();
     return issuer.verify(token);
   };
 }
@@ -43,6 +42,6 @@ export function bearerTokenOf(request: AnyRequest): string | undefined {
   const header = headerOf(request, 'authorization');
   if (header === undefined) return undefined;
   const token = /^Bearer +(\S+)$/i.exec(header.trim())?.[1];
-  if (token === undefined) throw apiError('Unauthorized', 'Unauthorized');
+  if (token === undefined) throw unauthorized();
   return token;
 }

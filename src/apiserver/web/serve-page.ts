@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { extname, join } from 'node:path';
 import { webPaths } from '../../api/access/web-session.ts';
-import { systemCodeOf } from '../../base/system-code-of.ts';
+import { ignoreCodes } from '../../base/system-code-of.ts';
 import { parseAccept } from '../http/accept.ts';
 import { type Answer, textAnswer, unknownPath } from '../http/answer.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
@@ -101,11 +101,6 @@ function describeSafety(styles: string): Record<string, string> {
 }
 
 async function readIfThere(directory: string | undefined, file: string): Promise<Buffer | undefined> {
-  try {
-    return directory === undefined ? undefined : await readFile(join(directory, file));
-  } catch (error) {
-    const code = systemCodeOf(error) ?? '';
-    if (['ENOENT', 'EISDIR', 'ENOTDIR'].includes(code)) return undefined;
-    throw error;
-  }
+  if (directory === undefined) return undefined;
+  return readFile(join(directory, file)).catch(ignoreCodes('ENOENT', 'EISDIR', 'ENOTDIR'));
 }

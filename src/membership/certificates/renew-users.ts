@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { encodeSecretText } from '../../api/formats/secret-text.ts';
+import { decodeSecretText, encodeSecretText } from '../../api/formats/secret-text.ts';
 import { isRenewalDue } from '../../reconcilers/certificate-expiry.ts';
 import { signClientCertificate, type KeyedCertificate } from '../pki/certificates.ts';
 import { isIssuedBy } from '../pki/is-member-of.ts';
@@ -42,14 +42,14 @@ export async function withRenewedUsers<T extends UsersFile>(
 async function renew(named: NamedUser, authority: SigningAuthority, nowMs: number): Promise<NamedUser> {
   const { 'client-certificate-data': certData, 'client-key-data': keyData } = named.user;
   if (certData === undefined || keyData === undefined) return named;
-  const certificate = new X509Certificate(fromBase64(certData));
+  const certificate = new X509Certificate(decodeSecretText(certData));
   const vouching = authority.trusted.find((pem) => isIssuedBy(certificate, new X509Certificate(pem)));
   const subject = readSubject(certificate);
   // What somebody else has signed, or can void, is not ours to give out.
   if (vouching === undefined || subject === undefined) return named;
   const isDue = isRenewalDue(certificate.validFromDate.getTime(), certificate.validToDate.getTime(), nowMs);
   if (vouching === authority.certPem && !isDue) return named;
-  const publicKeyPem = publicKeyPemOf(fromBase64(keyData));
+  const publicKeyPem = publicKeyPemOf(decodeSecretText(keyData));
   const certPem = await signClientCertificate(authority, { ...subject, publicKeyPem }, nowMs);
   return { ...named, user: { ...named.user, 'client-certificate-data': encodeSecretText(certPem) } };
 }
@@ -68,8 +68,4 @@ function readSubject({ subject }: X509Certificate): Subject | undefined {
   const user = entries.find(({ type }) => type === 'CN')?.value;
   const groups = entries.filter(({ type }) => type === 'O').map(({ value }) => value);
   return user === undefined ? undefined : { user, groups };
-}
-
-function fromBase64(text: string): string {
-  return Buffer.from(text, 'base64').toString();
 }

@@ -1,3 +1,4 @@
+import { formatTable } from '../../../base/format-table.ts';
 import { checkDatabase } from '../../../consensus/recovery/check-database.ts';
 import { readPeersFile } from '../../../consensus/membership/peers-file.ts';
 import { readLogSummary } from '../../../consensus/recovery/read-log.ts';
@@ -32,18 +33,7 @@ export async function listDatabase({ dataDir: directory, output }: StatusFlags):
     process.stdout.write(`${config.name} is a spare: it has no copy of the database. Members: ${others}\n`);
     return;
   }
-  const rows = [
-    ['NAME', 'ADDRESS', 'ROLE', 'ID'],
-    ...nodes.map(({ name, address, role, id }) => [name, address, role, id]),
-  ];
-  const widths = [0, 1, 2].map((column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
-  for (const row of rows) {
-    process.stdout.write(
-      `${row
-        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-        .join('  ')
-        .trimEnd()}\n`,
-    );
-  }
+  const rows = nodes.map(({ name, address, role, id }) => [name, address, role, id]);
+  process.stdout.write(`${formatTable(['NAME', 'ADDRESS', 'ROLE', 'ID'], rows, 2)}\n`);
   process.stdout.write(`last entry of ${config.name}: term ${log.lastTerm}, index ${log.lastIndex}\n`);
 }
