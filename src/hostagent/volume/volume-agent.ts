@@ -118,6 +118,13 @@ async function lookAfter(
 async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortSignal): Promise<WorkResult> {
   const { disks, records } = deps;
   const id = volumeIdOf(stored);
+  // A restore runs to its end even if it is withdrawn, and a record that is read before then would start it again.
+  const progress = disks.findReplacement(id);
+  if (progress !== undefined) {
+    if (findCondition(stored.status, readyCondition)?.reason === 'Restoring')
+      await report(deps, stored, { status: 'False', reason: 'Restoring', message: progress }, signal);
+    return { recheckMs: restoreRecheckMs };
+  }
   const record = await records.get(id);
   const pool = record?.pool ?? stored.spec.pool;
   const wasMade = record?.isMade === true || stored.status?.path !== undefined;
@@ -137,8 +144,6 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
     await report(deps, stored, await restoreVolume(deps, order, signal), signal);
     return { recheckMs: restoreRecheckMs };
   }
-  // A restore that was taken back goes on to its end. Called ready before that, the volume would be used or handed over.
-  if (disks.findReplacement(id) !== undefined) return { recheckMs: workRecheckMs };
   if (path !== undefined) {
     const ensured = await ensureRecord(deps, stored, record, signal);
     await report(

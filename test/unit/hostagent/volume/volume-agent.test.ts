@@ -36,7 +36,7 @@ function buildMember(reason: string, status: StorageVolume['status'], known?: Vo
     await createVolumeAgent(deps)('default/data', neverAborted);
     return findCondition(volume.status, 'Ready')?.reason;
   };
-  return { host, pass, volume };
+  return { deps, host, pass, volume };
 }
 
 describe('hostagent/volume/volume-agent', () => {
@@ -60,6 +60,17 @@ describe('hostagent/volume/volume-agent', () => {
       assert.equal(await pass(), 'Made');
     });
   }
+
+  it('does not act on a record that a running restore is about to change', async () => {
+    const { deps, host, pass, volume } = buildMember('Restoring', {}, made);
+    const restore = { snapshot: 'data.good', request: '1' };
+    volume.spec.restore = restore;
+    host.isBusy = true;
+    Object.assign(deps, { snapshots: { get: () => assert.fail('it would be restored again') } });
+    assert.equal(await pass(), 'Restoring');
+    Object.assign(host, { isBusy: false, record: { ...made, restored: restore } });
+    assert.equal(await pass(), 'Made');
+  });
 
   for (const [when, record] of [
     ['as it takes it up', undefined],
