@@ -6,7 +6,7 @@ import { systemClock } from '../base/clock.ts';
 import { isJsonObject } from '../base/json-object.ts';
 import { openApiConnection, type ApiEndpoint } from './api-connection.ts';
 import type { ClusterApi, ListOptions } from './cluster-api.ts';
-import { createRequester } from './request.ts';
+import { createRequester, type Query } from './request.ts';
 import { watchResource } from './watch-resource.ts';
 
 export interface ClusterApiOptions extends ApiEndpoint {
@@ -71,8 +71,8 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
 
     create(resource, object, signal, options) {
       const path = resourcePath(resource, namespaceOf(object.metadata));
-      const query = options?.isDryRun === true ? { query: { dryRun: 'All' } } : {};
-      return send({ method: 'POST', path, ...query, body: object }, signal);
+      const query = { dryRun: options?.isDryRun === true ? 'All' : undefined };
+      return send({ method: 'POST', path, query, body: object }, signal);
     },
 
     update(resource, object, signal) {
@@ -81,10 +81,7 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
 
     mergePatch(resource, name, patch, { subresource, fieldManager, isDryRun = false }, signal) {
       const path = resourcePath(resource, name) + (subresource === undefined ? '' : `/${subresource}`);
-      const query = {
-        ...(fieldManager === undefined ? {} : { fieldManager }),
-        ...(isDryRun ? { dryRun: 'All' } : {}),
-      };
+      const query = { fieldManager, dryRun: isDryRun ? 'All' : undefined };
       return send({ method: 'PATCH', path, query, body: patch }, signal);
     },
 
@@ -92,19 +89,15 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
       const path = resourcePath(resource, object.metadata);
       const query = {
         fieldManager,
-        ...(isForced ? { force: 'true' } : {}),
-        ...(isDryRun ? { dryRun: 'All' } : {}),
+        force: isForced ? 'true' : undefined,
+        dryRun: isDryRun ? 'All' : undefined,
       };
       const contentType = 'application/apply-patch+yaml';
       return send({ method: 'PATCH', path, query, body: object, contentType }, signal);
     },
 
     async delete(resource, name, { uid, resourceVersion }, signal) {
-      const preconditions = {
-        ...(uid === undefined ? {} : { uid }),
-        ...(resourceVersion === undefined ? {} : { resourceVersion }),
-      };
-      const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions };
+      const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid, resourceVersion } };
       await send({ method: 'DELETE', path: resourcePath(resource, name), body }, signal).catch(
         ignoreReasons('NotFound'),
       );
@@ -127,10 +120,6 @@ function namespaceOf({ namespace }: { readonly namespace?: string }): { readonly
   return namespace === undefined ? {} : { namespace };
 }
 
-function selectors({ labelSelector, fieldSelector, resourceVersion }: ListOptions): Record<string, string> {
-  return {
-    ...(labelSelector === undefined ? {} : { labelSelector }),
-    ...(fieldSelector === undefined ? {} : { fieldSelector }),
-    ...(resourceVersion === undefined ? {} : { resourceVersion }),
-  };
+function selectors({ labelSelector, fieldSelector, resourceVersion }: ListOptions): Query {
+  return { labelSelector, fieldSelector, resourceVersion };
 }

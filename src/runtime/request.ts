@@ -5,10 +5,13 @@ import { systemCodeOf } from '../base/system-code-of.ts';
 import { openApiConnection, type ApiConnection, type ApiEndpoint } from './api-connection.ts';
 import { refusalFrom, unreachable } from './to-api-error.ts';
 
+/** Parameters that are undefined are left out. */
+export type Query = Readonly<Record<string, string | undefined>>;
+
 export interface ApiRequest {
   readonly method: 'DELETE' | 'GET' | 'PATCH' | 'POST' | 'PUT';
   readonly path: string;
-  readonly query?: Readonly<Record<string, string>>;
+  readonly query?: Query;
   readonly body?: object;
   /** The body's type, if it is not JSON or, for PATCH, a merge patch. */
   readonly contentType?: string;
@@ -120,7 +123,8 @@ function defaultContentType(method: ApiRequest['method']): string {
   return method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
 }
 
-export function withQuery(path: string, query: Readonly<Record<string, string>>): string {
-  const encoded = new URLSearchParams(query).toString();
+export function withQuery(path: string, query: Query): string {
+  const given = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined);
+  const encoded = new URLSearchParams(given).toString();
   return encoded === '' ? path : `${path}?${encoded}`;
 }

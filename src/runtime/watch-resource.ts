@@ -7,14 +7,14 @@ import { createDeadline } from '../base/deadline.ts';
 import { inStep } from '../base/in-step.ts';
 import type { ApiConnection } from './api-connection.ts';
 import type { WatchEvent } from './cluster-api.ts';
-import { withQuery } from './request.ts';
+import { withQuery, type Query } from './request.ts';
 import { isStatus, refusalFrom, unreachable } from './to-api-error.ts';
 
 export interface WatchRequest {
   readonly connection: ApiConnection;
   readonly clock: Clock;
   readonly path: string;
-  readonly query: Readonly<Record<string, string>>;
+  readonly query: Query;
 }
 
 const answerLimitMs = 15_000;

@@ -59,12 +59,7 @@ function describeDecision({ log: { decision, isDryRun } }: Exchange): object {
 function describeUser(user: User | undefined): object {
   if (user === undefined) return {};
   const { name, uid, groups, extra } = user;
-  return {
-    username: name,
-    ...(uid === undefined ? {} : { uid }),
-    groups,
-    ...(extra === undefined ? {} : { extra }),
-  };
+  return { username: name, uid, groups, extra };
 }
 
 /** Which right was missing, or which limit was hit. Other refusals may repeat what was sent. */
@@ -77,14 +72,7 @@ function explainRefusal({ body, contentType }: AuditedAnswer): object {
 function describeObject({ info, log }: Exchange): object {
   if (info?.isResource !== true) return {};
   const { group, version, resource, subresource, namespace, name = log.createdName } = info;
-  return {
-    resource,
-    ...(namespace === undefined ? {} : { namespace }),
-    ...(name === undefined ? {} : { name }),
-    ...(group === '' ? {} : { apiGroup: group }),
-    apiVersion: version,
-    ...(subresource === undefined ? {} : { subresource }),
-  };
+  return { resource, namespace, name, apiGroup: group || undefined, apiVersion: version, subresource };
 }
 
 /** What is no JSON, such as protobuf and YAML, and what is too large, is named by its size. */
