@@ -1,5 +1,6 @@
 import type { Clock } from '../base/clock.ts';
 import { orAborted } from '../base/or-aborted.ts';
+import { repeat } from '../base/repeat.ts';
 
 const stillMinutes = 15;
 const minuteMs = 60_000;
@@ -16,13 +17,11 @@ export async function whileMoving<T>(
   const ending = new AbortController();
   const signal = AbortSignal.any([parent, ending.signal]);
   let minutes = 0;
-  const count = (): (() => void) =>
-    clock.after(minuteMs, () => {
-      minutes += 1;
-      if (minutes > stillMinutes) ending.abort(new Error(`no data transferred for ${stillMinutes} minutes`));
-      else cancel = count();
-    });
-  let cancel = count();
+  const count = (): void => {
+    minutes += 1;
+    if (minutes > stillMinutes) ending.abort(new Error(`no data transferred for ${stillMinutes} minutes`));
+  };
+  const cancel = repeat(clock, () => minuteMs, count);
   try {
     return await orAborted(
       work(() => (minutes = 0), signal),

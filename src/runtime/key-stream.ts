@@ -15,6 +15,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import { keyOf } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
 import { inStep } from '../base/in-step.ts';
+import { repeat } from '../base/repeat.ts';
 import type { ChangeSource } from './follow-changes.ts';
 import type { Informer, InformerChange } from './informer.ts';
 import type { WorkQueue } from './work-queue.ts';
@@ -95,12 +96,8 @@ export function burstKeys<T extends KubernetesObject>(
   toKeys: () => Iterable<string>,
   { quietMs, clock }: { readonly quietMs: number; readonly clock: Clock },
 ): KeyStream {
-  const marks = new Observable<string>((observer) =>
-    informer.subscribe((change) => {
-      if (matters(change)) observer.next('');
-    }),
-  );
-  return new KeyStream(inWindows(marks, quietMs, clock).pipe(mergeMap(() => from([...toKeys()]))));
+  const marks = relatedKeys(informer, (change) => (matters(change) ? [''] : []), { quietMs, clock });
+  return new KeyStream(marks.keys.pipe(mergeMap(() => from([...toKeys()]))));
 }
 
 /** The same keys again and again, for what nothing announces. */
@@ -111,17 +108,11 @@ export function periodicKeys(
 ): KeyStream {
   const nextMs = (): number => inStep(clock, typeof everyMs === 'number' ? everyMs : everyMs());
   return new KeyStream(
-    new Observable<string>((observer) => {
-      const again = (): (() => void) =>
-        clock.after(nextMs(), () => {
-          for (const key of toKeys()) observer.next(key);
-          if (!observer.closed) cancel = again();
-        });
-      let cancel = again();
-      return () => {
-        cancel();
-      };
-    }),
+    new Observable<string>((observer) =>
+      repeat(clock, nextMs, () => {
+        for (const key of toKeys()) observer.next(key);
+      }),
+    ),
   );
 }
 

@@ -5,6 +5,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { inStep } from '../base/in-step.ts';
+import { repeat } from '../base/repeat.ts';
 import type { ApiConnection } from './api-connection.ts';
 import type { WatchEvent } from './cluster-api.ts';
 import { withQuery, type Query } from './request.ts';
@@ -68,19 +69,12 @@ interface Progress {
 
 /** Looks once in a while whether anything came, which costs less than a timer that every chunk moves. */
 function endWhenSilent(response: IncomingMessage, progress: Progress, clock: Clock): () => void {
-  let cancel: () => void;
   const look = (): void => {
-    if (progress.isReading && !progress.hasHeard) {
+    if (progress.isReading && !progress.hasHeard)
       response.destroy(new Error(`no data for ${silenceLimitMs / 1_000} s`));
-      return;
-    }
     progress.hasHeard = false;
-    cancel = clock.after(inStep(clock, silenceLimitMs), look);
   };
-  cancel = clock.after(inStep(clock, silenceLimitMs), look);
-  return () => {
-    cancel();
-  };
+  return repeat(clock, () => inStep(clock, silenceLimitMs), look);
 }
 
 async function* linesOf(

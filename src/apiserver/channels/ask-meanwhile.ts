@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import { repeat } from '../../base/repeat.ts';
 
 const askMs = 15_000;
 
@@ -7,13 +8,5 @@ const askMs = 15_000;
  * then until the answer is called.
  */
 export function askMeanwhile(clock: Clock, ask: () => void): () => void {
-  let cancel = (): void => undefined;
-  const arm = (): void => {
-    cancel = clock.after(askMs, () => {
-      ask();
-      arm();
-    });
-  };
-  arm();
-  return () => cancel();
+  return repeat(clock, () => askMs, ask);
 }
