@@ -106,9 +106,11 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
   const stopping = new AbortController();
   const uploads = createUploads(context.clock);
   const findSurroundings = (): Surroundings | undefined => held.surroundings;
+  const member = { memberName: context.config.name, clock: context.clock };
   const serving = {
-    memberName: context.config.name,
-    clock: context.clock,
+    ...member,
+    findSurroundings,
+    findHost: () => held.host,
     find: () => {
       const surroundings = findSurroundings();
       return (
@@ -134,8 +136,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
           open: (...asked) => held.host?.imageStore.open(...asked) ?? Promise.resolve(undefined),
         },
         uploads,
-        memberName: context.config.name,
-        clock: context.clock,
+        ...member,
         find: findSurroundings,
       }),
       ...createExportImport({
@@ -147,24 +148,19 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       createNetworkState(serving),
       createMemberResources({
         ...serving,
-        findHost: () => held.host,
-        findSurroundings,
         isCephDisk: async (uid, signal) =>
           (await held.deps?.clusterApi.list(cephDisks, {}, signal))?.items.some(
             ({ metadata }) => metadata.uid === uid,
           ) ?? true,
       }),
-      ...createFillSubresources({ ...serving, findHost: () => held.host, findSurroundings }),
+      ...createFillSubresources(serving),
       ...createTransferSubresources({
         ...serving,
-        findHost: () => held.host,
-        findSurroundings,
         allowsLiveMoves: async (name, signal) =>
           (await held.deps?.clusterApi.get(clusterLinks, { name }, signal))?.spec.liveMoves === true,
       }),
       createSnapshotContent({
-        memberName: context.config.name,
-        clock: context.clock,
+        ...member,
         find: () => {
           const surroundings = findSurroundings();
           return (

@@ -3,7 +3,6 @@ import { createServer, type Server } from 'node:net';
 import type { ApiServer } from '../../apiserver/api-server.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import { systemCodeOf } from '../../base/system-code-of.ts';
 import { ignoreAcceptErrors } from '../../consensus/link/member-listener.ts';
 import { formatListenAddress, type ListenAddress } from './plan-listeners.ts';
 
@@ -40,7 +39,8 @@ export function createApiListeners(
           open.set(name, await openListener(listener, apiServer));
           logger.info({ address: name }, 'also listening for clients on this address');
         } catch (error) {
-          if (listener.isOptional !== true) problems.push(`it cannot listen on ${name}: ${explain(error)}`);
+          if (listener.isOptional !== true)
+            problems.push(`it cannot listen on ${name}: ${explainListenError(error)}`);
         }
       }
       return problems;
@@ -65,8 +65,9 @@ async function openListener(
   return ignoreAcceptErrors(server);
 }
 
-function explain(error: unknown): string {
-  const code = systemCodeOf(error);
-  if (code === 'EADDRINUSE') return 'the address is in use';
-  return code === 'EADDRNOTAVAIL' ? 'no interface of this host has this address' : describeError(error);
+/** By the text, because the listener of the database wraps the system's error. */
+export function explainListenError(error: unknown): string {
+  const text = describeError(error);
+  if (text.includes('EADDRNOTAVAIL')) return 'no interface of this host has this address';
+  return text.includes('EADDRINUSE') ? 'the address is in use' : text;
 }

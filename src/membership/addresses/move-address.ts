@@ -1,11 +1,11 @@
 import { members } from '../../api/generated/resources.ts';
-import { describeError } from '../../base/describe-error.ts';
 import type { NextHandler } from '../../consensus/consensus.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { isWildcard, parseAddress, requireAddress } from '../client/address.ts';
 import { tryMember } from '../client/post-to-member.ts';
 import { changeConfig } from '../files/config.ts';
 import { credentialsOf } from '../standing/ask-standing.ts';
+import { explainListenError } from './api-listeners.ts';
 import { certify } from './certificate-hosts.ts';
 import { chooseNextListen } from './choose-listen.ts';
 import type { AddressesDeps, Whereabouts } from './whereabouts.ts';
@@ -34,7 +34,7 @@ export async function moveAddress(
   try {
     next = listen === undefined ? undefined : await consensus.listen(listen);
   } catch (error) {
-    return `it cannot listen on ${to}: ${explain(error)}`;
+    return `it cannot listen on ${to}: ${explainListenError(error)}`;
   }
   let isTold = false;
   try {
@@ -114,10 +114,4 @@ async function askOthers({ context, consensus }: AddressesDeps, to: string): Pro
     }),
   );
   return answers.flat();
-}
-
-function explain(error: unknown): string {
-  const text = describeError(error);
-  if (text.includes('EADDRNOTAVAIL')) return 'no interface of this host has this address';
-  return text.includes('EADDRINUSE') ? 'the address is in use' : text;
 }
