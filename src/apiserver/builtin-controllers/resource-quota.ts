@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { commitWrite } from '../registry/commit-write.ts';
 import { encodeJson } from '../schema/encode-json.ts';
-import { isJsonObject } from '../../base/json-object.ts';
+import { valueAt } from '../../base/json-object.ts';
 import { buildStatus, type Quota, readUse } from '../quota/quotas.ts';
 import type { ControllerContext } from './controller-context.ts';
 
@@ -23,8 +23,7 @@ export async function countQuotas(context: ControllerContext): Promise<void> {
 
 /** Bytes change with every report of a host: as long as they differ by less than a hundredth, what is told stays. */
 function roundUse({ object }: Quota, { name, hard, measure }: Quota['limits'][number], use: number): number {
-  if (measure.kind !== 'bytes' || !isJsonObject(object['status'])) return use;
-  const { used } = object['status'];
-  const told = isJsonObject(used) ? Number(used[name]) : Number.NaN;
+  if (measure.kind !== 'bytes') return use;
+  const told = Number(valueAt(object, ['status', 'used', name]));
   return Math.abs(told - use) < hard / 100 ? told : use;
 }

@@ -47,18 +47,16 @@ export const flowLimits: Readonly<Record<LevelName, LevelLimits>> = {
 };
 
 export function createFlowControl(limits = flowLimits): FlowControl {
-  const levels = new Map(
-    (Object.keys(limits) as LevelName[]).map((name) => [name, new Level(name, limits[name])]),
-  );
+  const all = (Object.keys(limits) as LevelName[]).map((name) => [name, new Level(name, limits[name])]);
+  const levels = Object.fromEntries(all) as Record<LevelName, Level>; // `limits` has every level
   return {
     enter(user, info, isStream) {
-      const level = levels.get(levelOf(user, info));
-      if (level === undefined) return () => undefined;
+      const level = levels[levelOf(user, info)];
       return isStream ? level.openStream(user.name) : level.begin(user.name);
     },
-    enterUnauthenticated: (address) => levels.get('strangers')?.begin(address) ?? (() => undefined),
-    enterAsLink: (name) => levels.get('links')?.begin(name) ?? (() => undefined),
-    usage: () => [...levels.values()].map((level) => level.usage()),
+    enterUnauthenticated: (address) => levels.strangers.begin(address),
+    enterAsLink: (name) => levels.links.begin(name),
+    usage: () => Object.values(levels).map((level) => level.usage()),
   };
 }
 

@@ -8,10 +8,7 @@ const notInV2 = new Set(['allOf', 'anyOf', 'not', 'nullable', 'oneOf', 'x-kubern
 export function toV2Schema(schema: OpenApiSchema): JsonObject {
   const [reference] = schema.allOf ?? [];
   if (reference?.$ref !== undefined) {
-    return {
-      ...(schema.description === undefined ? {} : { description: schema.description }),
-      $ref: reference.$ref,
-    };
+    return { ...pick(schema, ['description']), $ref: reference.$ref };
   }
   // Old clients refuse what they find inside of an open node, and what has two types.
   if (

@@ -18,6 +18,13 @@ export function findOwners(bytes: Uint8Array, start: number): readonly [from: nu
   }
 }
 
+/** Behind the brace that closes the object whose first member begins at `start`. */
+export function findEndOfObject(bytes: Uint8Array, start: number): number {
+  let end = findEndOfMember(bytes, start);
+  while (bytes[end] === syntax.comma) end = findEndOfMember(bytes, end + 1);
+  return end + 1;
+}
+
 /** At the comma or the brace behind it. */
 function findEndOfMember(bytes: Uint8Array, start: number): number {
   let depth = 0;

@@ -5,7 +5,7 @@ import { encodeJson } from '../schema/encode-json.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { KindSchema } from '../schema/kind-schema.ts';
 import type { StoredForm } from '../schema/served-kind.ts';
-import { findOwners } from './find-owners.ts';
+import { findEndOfObject, findOwners } from './find-owners.ts';
 
 /** Converts between stored bytes and objects of one version. Decoded objects are shared and must not be modified. */
 export interface ObjectCodec {
@@ -142,22 +142,4 @@ export function withRevision(object: JsonObject, revision: number): JsonObject {
 export function dropOwners(object: JsonObject): JsonObject {
   const { managedFields: _owners, ...metadata } = object['metadata'] as JsonObject;
   return { ...object, metadata };
-}
-
-const syntax = { open: 0x7b, close: 0x7d, quote, backslash: 0x5c };
-
-/** Behind the brace that closes the object whose first member begins at `start`. */
-function findEndOfObject(bytes: Uint8Array, start: number): number {
-  let depth = 1;
-  let isInText = false;
-  for (let index = start; index < bytes.length; index += 1) {
-    const byte = bytes[index];
-    if (isInText) {
-      if (byte === syntax.backslash) index += 1;
-      else if (byte === syntax.quote) isInText = false;
-    } else if (byte === syntax.quote) isInText = true;
-    else if (byte === syntax.open) depth += 1;
-    else if (byte === syntax.close && (depth -= 1) === 0) return index + 1;
-  }
-  return bytes.length;
 }

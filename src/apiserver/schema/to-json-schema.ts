@@ -1,4 +1,4 @@
-import type { JsonObject } from '../../base/json-object.ts';
+import { knownOf, type JsonObject } from '../../base/json-object.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 import { integerFormats, stringFormats } from './value-formats.ts';
 
@@ -24,12 +24,8 @@ const sameKeywords = [
  * out: pruning, defaults and list types have code of their own, because ajv's ideas of them differ.
  */
 export function toJsonSchema(schema: OpenApiSchema): JsonObject {
-  const rewritten: JsonObject = {};
-  for (const keyword of sameKeywords) {
-    if (schema[keyword] !== undefined) rewritten[keyword] = schema[keyword];
-  }
   return {
-    ...rewritten,
+    ...knownOf(Object.fromEntries(sameKeywords.map((keyword) => [keyword, schema[keyword]]))),
     ...typeOf(schema),
     ...limitsOf(schema),
     ...childrenOf(schema),
@@ -60,14 +56,10 @@ function formatOf({ type, format }: OpenApiSchema): JsonObject {
 
 /** OpenAPI 3.0 says "exclusive" with a boolean beside the limit; JSON Schema with a limit of its own. */
 function limitsOf(schema: OpenApiSchema): JsonObject {
-  const limits: JsonObject = {};
-  if (schema.exclusiveMinimum === true && schema.minimum !== undefined) {
-    limits['exclusiveMinimum'] = schema.minimum;
-  }
-  if (schema.exclusiveMaximum === true && schema.maximum !== undefined) {
-    limits['exclusiveMaximum'] = schema.maximum;
-  }
-  return limits;
+  return knownOf({
+    exclusiveMinimum: schema.exclusiveMinimum === true ? schema.minimum : undefined,
+    exclusiveMaximum: schema.exclusiveMaximum === true ? schema.maximum : undefined,
+  });
 }
 
 function childrenOf({ properties, additionalProperties, items }: OpenApiSchema): JsonObject {

@@ -1,5 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
-import type { JsonObject } from '../../base/json-object.ts';
+import { valueAt, type JsonObject } from '../../base/json-object.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import type { ColumnDefinition } from './column.ts';
 import { columnsOf } from './columns-of.ts';
@@ -50,7 +50,7 @@ export function createTabulator(kind: ServedKind): Tabulator {
     watchTable: (object, isFirst, request) => ({
       kind: 'Table',
       apiVersion: request.apiVersion,
-      metadata: { resourceVersion: resourceVersionOf(object) },
+      metadata: { resourceVersion: valueAt(object, ['metadata', 'resourceVersion']) ?? '' },
       columnDefinitions: isFirst ? columnDefinitions : null,
       rows: [buildRow(object, request)],
     }),
@@ -85,9 +85,4 @@ function includedObject(
     case 'Metadata':
       return hidesOwners ? withoutOwners(object, apiVersion) : toPartialObjectMetadata(object, apiVersion);
   }
-}
-
-function resourceVersionOf(object: JsonObject): unknown {
-  const metadata = object['metadata'] as JsonObject | undefined; // -- every stored object has metadata.
-  return metadata?.['resourceVersion'] ?? '';
 }
