@@ -12,10 +12,9 @@ const askEveryMs = 15_000;
 export function createNameResolver({ monotonicMs }: Pick<Clock, 'monotonicMs'>): NameResolver {
   const known = new Map<string, { readonly askedMs: number; readonly ips: readonly string[] }>();
   return async (addresses) => {
-    const hosts = addresses.map(hostOf).filter((host) => host !== undefined && isIP(host) === 0);
+    const hosts = addresses.map(parseAddress).flatMap((one) => (one.problem === undefined ? [one.host] : []));
     const answers = new Map<string, readonly string[]>();
-    for (const host of hosts) {
-      if (host === undefined) continue;
+    for (const host of hosts.filter((one) => isIP(one) === 0)) {
       const last = known.get(host);
       const isFresh = last !== undefined && monotonicMs() - last.askedMs < askEveryMs;
       const ips = isFresh ? last.ips : await ask(host);
@@ -33,11 +32,6 @@ export async function findUnknownName(
 ): Promise<string | undefined> {
   const unknown = [...(await resolveNames([address]))].find(([, ips]) => ips.length === 0);
   return unknown === undefined ? undefined : `the name ${unknown[0]} does not resolve`;
-}
-
-function hostOf(address: string): string | undefined {
-  const parsed = parseAddress(address);
-  return parsed.problem === undefined ? parsed.host : undefined;
 }
 
 async function ask(host: string): Promise<readonly string[]> {

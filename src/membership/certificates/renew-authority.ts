@@ -29,7 +29,7 @@ export async function renewAuthority(
   try {
     return await takeOrMake(own, deps, signal);
   } catch (error) {
-    if (!isApiError(error, 'AlreadyExists') && !isApiError(error, 'Conflict')) throw error;
+    if (!isApiError(error, 'AlreadyExists', 'Conflict')) throw error;
     // Another member was quicker, and this one takes what that one has made.
     return takeOrMake(own, deps, signal);
   }

@@ -1,4 +1,5 @@
 import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
+import { asObject } from '../../base/json-object.ts';
 
 export const joinPath = '/muster/v1/join';
 /** Where a host hears what it may decide before it joins. That does not use its token up. */
@@ -59,16 +60,14 @@ export function parseJoinRequest(body: unknown): JoinRequest | { readonly proble
 
 function parseFeatureLevels(value: unknown): FeatureLevels | undefined {
   if (value === undefined) return { newest: 1, oldest: 1 };
-  if (typeof value !== 'object' || value === null) return undefined;
-  const { newest, oldest } = value as Readonly<Record<string, unknown>>; // checked here
+  const { newest, oldest } = asObject(value);
   return Number.isInteger(newest) && Number.isInteger(oldest)
     ? { newest: Number(newest), oldest: Number(oldest) }
     : undefined;
 }
 
 function isMemberConfigEntry(value: unknown): value is MemberConfigEntry {
-  if (typeof value !== 'object' || value === null) return false;
-  const { entity, name, key, value: setting } = value as Readonly<Record<string, unknown>>; // checked here
+  const { entity, name, key, value: setting } = asObject(value);
   const isEntity = entity === 'storage-pool' || entity === 'network';
   return isEntity && [name, key, setting].every((text) => typeof text === 'string');
 }

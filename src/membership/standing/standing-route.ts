@@ -1,11 +1,9 @@
 import { apiError } from '../../api/api-error.ts';
+import { members } from '../../api/generated/resources.ts';
+import { viewStore } from '../../apiserver/admission/store-view.ts';
 import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
-import { metadataOf } from '../../apiserver/registry/metadata-of.ts';
-import { storageKey, storagePrefix } from '../../apiserver/registry/storage-key.ts';
-import { decodeStoredJson } from '../../apiserver/schema/decode-json.ts';
-import type { JsonObject } from '../../base/json-object.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Membership, Peer } from '../../consensus/membership/membership.ts';
 import {
@@ -26,7 +24,7 @@ import {
 } from './standing-protocol.ts';
 
 export interface StandingRouteDeps {
-  readonly store: Pick<Store, 'get' | 'leadership' | 'revision'>;
+  readonly store: Store;
   readonly membership: Pick<Membership, 'add' | 'peers' | 'replace'>;
   readonly clusterId: string;
   readonly memberName: string;
@@ -70,18 +68,12 @@ async function answerRejoin(deps: StandingRouteDeps, exchange: Exchange): Promis
   if (peer === undefined)
     throw apiError('Forbidden', `this host is not a member of the cluster (${standing})`);
   // Each new id changes Raft's configuration, which the removal waits for: a member could keep itself in by asking.
-  if (isLeaving(deps, peer))
+  if (viewStore(store).get(members, { name: peer.name })?.metadata.deletionTimestamp !== undefined)
     throw apiError('Forbidden', `member ${peer.name} is being removed from the cluster`);
   logger.info({ member: peer.name, standing }, 'a member requested the database');
   const fresh = await takeBack(deps, peer, standing === 'member', exchange.signal);
   const answer: RejoinAnswer = { id: fresh.id, epoch: epochOf(store), peers: membership.peers.list() };
   return jsonAnswer(200, answer);
-}
-
-function isLeaving({ store }: Pick<StandingRouteDeps, 'store'>, { name }: Peer): boolean {
-  const entry = store.get(storageKey(storagePrefix('muster.dev', 'members'), { name }));
-  if (entry === undefined) return false;
-  return metadataOf(decodeStoredJson(entry.value) as JsonObject).deletionTimestamp !== undefined; // a stored Member
 }
 
 /** A member that asks again under its old id gets the same answer: the first one may have been lost on its way. */
