@@ -1,10 +1,8 @@
 import { ignoreReasons } from '../api/api-error.ts';
-import type { Member } from '../api/generated/member.ts';
+import type { Member, MemberStatus } from '../api/generated/member.ts';
 import { members } from '../api/generated/resources.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { commit } from '../runtime/commit.ts';
-
-export type MemberStatus = NonNullable<Member['status']>;
 
 /**
  * What this member says on its own Member. Answers the Member as it was; undefined where it is not there, or somebody

@@ -4,13 +4,7 @@ import { formatAgeOf } from './human-age.ts';
 import { compileJsonPath } from '../../api/formats/json-path.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 
-export interface ColumnDefinition {
-  readonly name: string;
-  readonly type: string;
-  readonly format: string;
-  readonly description: string;
-  readonly priority: number;
-}
+export type ColumnDefinition = Required<Omit<PrinterColumn, 'jsonPath'>>;
 
 export interface Column {
   readonly definition: ColumnDefinition;

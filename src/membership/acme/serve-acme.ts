@@ -1,7 +1,7 @@
 import { secrets, type Secret } from '../../api/builtin.ts';
 import { acmeSettings, type AcmeSettings } from '../../api/cluster/acme.ts';
 import { findCondition, setCondition, type ConditionText } from '../../api/conditions.ts';
-import type { Member } from '../../api/generated/member.ts';
+import type { Member, MemberStatus } from '../../api/generated/member.ts';
 import { clusters, members } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
@@ -14,7 +14,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import { followChanges } from '../../runtime/follow-changes.ts';
 import { parseAddress } from '../client/address.ts';
-import { editOwnStatus, type MemberStatus } from '../edit-own-status.ts';
+import { editOwnStatus } from '../edit-own-status.ts';
 import type { OwnMember } from '../files/member-identity.ts';
 import { accountPlace, issuedPlace, readIssued, readThumbprint } from './acme-secrets.ts';
 import { createChallengeListener } from './challenge-listener.ts';

@@ -1,15 +1,9 @@
 import { X509Certificate } from 'node:crypto';
-
-interface NamedCluster {
-  readonly name: string;
-  readonly cluster: { readonly 'certificate-authority-data'?: string };
-}
+import type { KubeconfigFile } from './member-contexts.ts';
 
 /** The trusted CAs of a kubeconfig file. Other fields are preserved. */
-export interface TrustingKubeconfig {
-  readonly clusters?: readonly NamedCluster[];
+export interface TrustingKubeconfig extends Omit<KubeconfigFile, 'contexts'> {
   readonly contexts?: readonly { readonly name: string; readonly context: { readonly cluster: string } }[];
-  readonly 'current-context'?: string;
 }
 
 export interface Authorities {

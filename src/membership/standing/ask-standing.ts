@@ -1,16 +1,10 @@
 import { describeError } from '../../base/describe-error.ts';
-import type { Logger } from '../../base/logger.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
-import type { MemberConfig } from '../files/config.ts';
 import { postToMember, type MemberCredentials } from '../client/post-to-member.ts';
-import type { MemberIdentity } from '../files/member-identity.ts';
+import type { MemberIdentity, OwnMember } from '../files/member-identity.ts';
 import { standingPath, type StandingAnswer, type StandingRequest } from './standing-protocol.ts';
 
-export interface AskDeps {
-  readonly config: MemberConfig;
-  readonly identity: MemberIdentity;
-  readonly logger: Logger;
-}
+export type AskDeps = Pick<OwnMember, 'config' | 'identity' | 'logger'>;
 
 // Asked at each start, so a host that is down must not cost much. A living member answers from memory.
 const limits = { connectMs: 1_000, replyMs: 2_000 };

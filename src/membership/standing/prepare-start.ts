@@ -1,26 +1,17 @@
-import type { Clock } from '../../base/clock.ts';
-import type { Logger } from '../../base/logger.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import { readPeersFile, writePeersFile } from '../../consensus/membership/peers-file.ts';
 import { checkDatabase } from '../../consensus/recovery/check-database.ts';
 import { isDatabaseLost, markDatabase } from '../../consensus/recovery/database-mark.ts';
 import { setAside } from '../../consensus/recovery/set-aside.ts';
 import { writeConfig, type MemberConfig } from '../files/config.ts';
-import type { DataDir } from '../files/data-dir.ts';
 import { OperatorError } from '../../base/operator-error.ts';
-import type { MemberIdentity } from '../files/member-identity.ts';
+import type { OwnMember } from '../files/member-identity.ts';
 import { askStanding } from './ask-standing.ts';
 import { adviseReset, ExpelledError } from './expelled-error.ts';
 import { decideStart } from './evaluate-standing.ts';
 import { askToRejoin } from './rejoin.ts';
 
-export interface PrepareDeps {
-  readonly dataDir: DataDir;
-  readonly config: MemberConfig;
-  readonly identity: MemberIdentity;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
+export type PrepareDeps = Omit<OwnMember, 'random'>;
 
 /**
  * Before the database runs: does this member still belong to the cluster, and is its database fit to vote? One that

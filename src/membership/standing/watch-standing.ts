@@ -1,21 +1,17 @@
-import type { Clock } from '../../base/clock.ts';
 import { inStep } from '../../base/in-step.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import type { LeadershipView } from '../../consensus/store/store.ts';
 import { isAborted, pause } from '../../runtime/backoff.ts';
 import { followChanges } from '../../runtime/follow-changes.ts';
-import type { DataDir } from '../files/data-dir.ts';
 import { OperatorError } from '../../base/operator-error.ts';
-import { askStanding, type AskDeps } from './ask-standing.ts';
+import type { OwnMember } from '../files/member-identity.ts';
+import { askStanding } from './ask-standing.ts';
 import { adviseReset, ExpelledError } from './expelled-error.ts';
 import { decideStart } from './evaluate-standing.ts';
 
-export interface WatchDeps extends AskDeps {
-  readonly dataDir: DataDir;
+export interface WatchDeps extends OwnMember {
   readonly leadership: Pick<LeadershipView, 'leader' | 'subscribe'>;
   readonly peers: () => readonly Peer[];
-  readonly clock: Clock;
-  readonly random: () => number;
 }
 
 const lookEveryMs = 2_000;
