@@ -35,6 +35,8 @@ export function markUnreported(
     .map(({ key, value }): WriteOperation => {
       const member = revise(JSON.parse(Buffer.from(value).toString()) as Member); // validated when it was stored
       setCondition((member.status ??= {}), { type: straysCondition, ...straysNotReported }, nowMs);
+      // The removal may have been cancelled in a lost write, and would delete the member's Ceph disks.
+      Reflect.deleteProperty(member.spec.evacuation ?? {}, 'remove');
       // It was about an earlier recovery.
       Reflect.deleteProperty(member.metadata.annotations ?? {}, assumeNoStraysAnnotation);
       return { kind: 'put', key, value: Buffer.from(JSON.stringify(member)) };

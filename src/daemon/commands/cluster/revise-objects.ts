@@ -2,6 +2,7 @@ import type { BackupSchedule } from '../../../api/generated/backup-schedule.ts';
 import type { CephCluster } from '../../../api/generated/ceph-cluster.ts';
 import type { Cluster } from '../../../api/generated/cluster.ts';
 import type { Image } from '../../../api/generated/image.ts';
+import type { Operation } from '../../../api/generated/operation.ts';
 import type { Replicator } from '../../../api/generated/replicator.ts';
 import {
   backupRestores,
@@ -9,7 +10,10 @@ import {
   cephClusters,
   clusters,
   images,
+  instances,
+  operations,
   replicators,
+  storageVolumes,
 } from '../../../api/generated/resources.ts';
 import { musterGroup, type KubernetesObject } from '../../../api/meta.ts';
 import type { Resource } from '../../../api/resource.ts';
@@ -38,6 +42,9 @@ export function reviseObjects(
     ...revise(cephClusters, doubtReport),
     ...revise(images, forgetCopies),
     ...revise(clusters, endUpgrade),
+    ...revise(operations, abandon),
+    ...revise(instances, withdrawOperation),
+    ...revise(storageVolumes, withdrawOperation),
     // An unfinished one would resume, and reassign the instances of members that have not rejoined yet.
     ...entries
       .filter(({ key }) => key.startsWith(storagePrefix(musterGroup, backupRestores.plural)))
@@ -76,6 +83,19 @@ function doubtReport({ status, ...rest }: CephCluster): CephCluster {
 /** A host that has its copy still says so at once. */
 function forgetCopies(image: Image): Image {
   return { ...image, status: { ...image.status, members: undefined } };
+}
+
+/** It would erase or delete disks that have been used since the backup. With this `finishedAt`, no cleanup is due either. */
+function abandon(operation: Operation): Operation {
+  const { metadata, spec, status } = operation;
+  if ((status?.outcome ?? spec.request) !== undefined) return operation;
+  const message = 'the cluster was restored from a backup, so its result is unknown';
+  const outcome = { phase: 'Failed', reason: 'ClusterRestored', message } as const;
+  return { ...operation, status: { ...status, outcome, finishedAt: metadata.creationTimestamp } };
+}
+
+function withdrawOperation<T extends { readonly status?: object | undefined }>(target: T): T {
+  return { ...target, status: target.status && { ...target.status, operation: undefined } };
 }
 
 function endUpgrade(cluster: Cluster): Cluster {

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import type { Member } from '../../../src/api/generated/member.ts';
+import type { Operation } from '../../../src/api/generated/operation.ts';
+import { findErasing } from '../../../src/api/storage/disk-requests.ts';
+import type { Peer } from '../../../src/consensus/membership/membership.ts';
+import type { StoredEntry, WriteOperation } from '../../../src/consensus/store/store.ts';
+import { reviseMembers } from '../../../src/daemon/commands/cluster/revise-members.ts';
+import { reviseObjects } from '../../../src/daemon/commands/cluster/revise-objects.ts';
+import { planOperation } from '../../../src/operations/plan-operation.ts';
+import { buildInstance } from '../../support/build-objects.ts';
+
+const creationTimestamp = '2030-01-01T00:00:00Z';
+const nowMs = Date.parse(creationTimestamp) + 3_600_000;
+
+function restore<T>(
+  plural: string,
+  object: T,
+  revise = (entries: StoredEntry[]): readonly WriteOperation[] => reviseObjects(entries, undefined),
+): T {
+  const value = Buffer.from(JSON.stringify(object));
+  const [write] = revise([{ key: `/registry/muster.dev/${plural}/one`, value, revision: 1 }]);
+  return write?.kind === 'put' ? (JSON.parse(Buffer.from(write.value).toString()) as T) : object;
+}
+
+describe('daemon: work that was unfinished in the backup of a restored store', () => {
+  const build = (spec: Partial<Operation['spec']>): Operation => ({
+    ...{ apiVersion: '', kind: 'Operation', metadata: { name: 'op', uid: 'own', creationTimestamp } },
+    spec: { action: 'Rebuild', of: { kind: 'Instance', name: 'web' }, ...spec },
+  });
+
+  it('does not erase a disk that has been used since', () => {
+    const request = { name: 'op', uid: 'own', action: 'Rebuild', diskID: 'd-0', phase: 'Started' } as const;
+    const status = { imageDigest: 'sha256:1', diskID: 'd-0', operation: request };
+    const target = restore('instances', buildInstance('web', { spec: { image: 'a' }, status }));
+    assert.equal(findErasing(target), undefined);
+    assert.equal(findErasing(restore('storagevolumes', { spec: {}, status })), undefined);
+    const operation = restore('operations', build({ diskID: 'd-0' }));
+    assert.equal(
+      planOperation({ operation, target, snapshot: undefined, result: undefined, nowMs }),
+      undefined,
+    );
+  });
+
+  it('does not delete a copy that has been used since', () => {
+    const operation = restore('operations', build({ action: 'Copy', to: { name: 'b' } }));
+    const { metadata, ...rest } = buildInstance('b');
+    const annotations = { 'muster.dev/created-by-operation': 'own' };
+    const result: Instance = { ...rest, metadata: { ...metadata, annotations } };
+    assert.equal(
+      planOperation({ operation, target: undefined, snapshot: undefined, result, nowMs }),
+      undefined,
+    );
+  });
+
+  it('does not remove a member, which is only offline until it rejoins', () => {
+    const member = { metadata: { name: 'n2' }, spec: { evacuation: { remove: true } } } as Member;
+    const self = { name: 'n1' } as Peer;
+    const { spec } = restore('members', member, (entries) => reviseMembers(entries, self, nowMs));
+    assert.equal(spec.evacuation?.remove, undefined);
+  });
+});
