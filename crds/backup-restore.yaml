@@ -127,7 +127,9 @@ spec:
                     maxLength: 253
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 ttlSecondsAfterFinished:
-                  description: How long the object is kept after it has finished, up to 30 days. Default 3600.
+                  description: >-
+                    How long the object is kept after it has finished, up to 30 days. Default 3600. One that was applied rather
+                    than created has no default, because a GitOps tool would apply it again.
                   type: integer
                   minimum: 0
                   maximum: 2592000

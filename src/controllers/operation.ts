@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import { controllerComponent, operationFinalizer } from '../api/names.ts';
 import { keyOf, parseKey } from '../api/resource.ts';
 import { advanceOperation, hasFinished } from '../operations/advance-operation.ts';
-import { findExpiryMs } from '../operations/find-expiry.ts';
+import { findExpiryMs } from '../api/find-expiry.ts';
 import { nameSnapshotFor } from '../operations/plan-snapshot.ts';
 import { isDeleting, removeFinalizer } from '../reconcilers/finalizers.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
@@ -91,7 +91,7 @@ async function expire(
     await commit(clusterApi, { resource, stored, draft, fieldManager: controllerComponent }, signal);
     return undefined;
   }
-  const leftMs = findExpiryMs(stored) - clock.now();
+  const leftMs = findExpiryMs(stored, stored.status?.finishedAt) - clock.now();
   if (leftMs > 0) return { recheckMs: Math.min(leftMs, longestTimerMs) };
   await clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal);
   return undefined;

@@ -1,7 +1,7 @@
 import { isApiError } from '../api/api-error.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { Operation, OperationStatus, OperationStatusOutcome } from '../api/generated/operation.ts';
-import { images, snapshots } from '../api/generated/resources.ts';
+import { images, operations, snapshots } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
 import type { Resource } from '../api/resource.ts';
@@ -66,7 +66,7 @@ async function readFacts(
   signal: AbortSignal,
 ): Promise<Facts<Target | undefined>> {
   const {
-    metadata: { namespace = '' },
+    metadata,
     spec: { action, of, to },
     status,
   } = operation;
@@ -74,7 +74,7 @@ async function readFacts(
     resource: Resource<T>,
     name: string | undefined,
   ): Promise<T | undefined> =>
-    name === undefined ? undefined : api.get(resource, { namespace, name }, signal);
+    name === undefined ? undefined : api.get(resource, { ...metadata, name }, signal);
   const [found, snapshot, result] = await Promise.all([
     get<Target>(snapshotSources[of.kind], of.name),
     get(snapshots, nameSnapshotFor(operation)),
@@ -82,7 +82,11 @@ async function readFacts(
   ]);
   const isThere =
     found?.metadata.uid === status?.targetUID && found?.metadata.deletionTimestamp === undefined;
-  return { operation, target: isThere ? found : undefined, snapshot, result, nowMs };
+  const request = found?.status?.operation;
+  // The CLI runs an operation itself if it may not read Operations, and such a one has no resourceVersion.
+  const isOther = request !== undefined && request.uid !== metadata.uid && metadata.resourceVersion !== undefined;
+  const isOrphaned = isOther && (await get(operations, request.name))?.metadata.uid !== request.uid;
+  return { operation, target: isThere ? found : undefined, snapshot, result, isOrphaned, nowMs };
 }
 
 /** A change is conditional on the version that was planned with. */

@@ -31,7 +31,8 @@ export function planOperation(facts: AnyFacts): Step | undefined {
   const { spec, status } = operation;
   if (status?.outcome !== undefined) return planCleanup(facts);
   // The member's part is over, so the next operation need not wait until the instance is ready.
-  if (target !== undefined && status?.applied === true && findHandedOver(facts) !== undefined)
+  const isOver = status?.applied === true && findHandedOver(facts) !== undefined;
+  if (target !== undefined && (isOver || facts.isOrphaned === true))
     return { kind: 'handOver', object: target, request: undefined };
   const step = followCreated(facts) ?? planAction(facts);
   if (step.kind === 'applied' || step.kind === 'end') return step;
@@ -74,6 +75,8 @@ function planAction({ target, ...rest }: AnyFacts): Step {
 function hasBegun(facts: AnyFacts): boolean {
   const { action, phase } = findHandedOver(facts) ?? {};
   const reasonOf = (type: string): string | undefined => findCondition(facts.target?.status, type)?.reason;
+  const { spec, status } = facts.operation;
+  if (spec.to?.replace === true) return status?.applied === true && !isCreatedBy(facts);
   if (action === 'Restart') return reasonOf('Running') === 'Stopping';
   return phase === 'Done' || (phase === 'Started' && reasonOf('Ready') !== 'Failed');
 }

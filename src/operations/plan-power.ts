@@ -20,6 +20,8 @@ export function planRestart(facts: Facts<Instance>): Step {
   const problem = force ? undefined : findUnresolved(target);
   if (problem !== undefined)
     return fail('Unresolved', `it was not restarted, because it might not start again: ${problem}`);
+  // A live move also ends the run, without a reboot.
+  if (target.status?.move !== undefined) return { kind: 'wait', message: 'waiting for its move to end' };
   // With either setting, the instance would not boot again.
   if (target.spec.frozen === true || target.spec.statefulStop === true)
     return { kind: 'patch', object: target, patch: { spec: { frozen: null, statefulStop: null } } };

@@ -16,6 +16,8 @@ export interface Facts<T extends Target | undefined = Target> {
   readonly snapshot: Snapshot | undefined;
   /** The object that has the name in `spec.to`. The operation may not have created it. */
   readonly result: Image | Target | undefined;
+  /** The target's `status.operation` belongs to an Operation whose finalizer was removed by force. */
+  readonly isOrphaned?: boolean;
   readonly nowMs: number;
 }
 

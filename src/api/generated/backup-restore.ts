@@ -40,7 +40,7 @@ export interface BackupRestoreSpec {
    */
   newPools?: string[] | undefined;
   /**
-   * How long the object is kept after it has finished, up to 30 days. Default 3600.
+   * How long the object is kept after it has finished, up to 30 days. Default 3600. One that was applied rather than created has no default, because a GitOps tool would apply it again.
    */
   ttlSecondsAfterFinished?: number | undefined;
 }

@@ -36,8 +36,8 @@ export const admitOperation: AdmissionRule = (request, deps) => {
     user,
     subresource,
   } = request;
-  if (served.group !== musterGroup || served.plural !== operations.plural || subresource !== undefined)
-    return undefined;
+  if (served.group !== musterGroup || served.plural !== operations.plural) return undefined;
+  if (subresource !== undefined) return checkRequester(request);
   const [before, after] = [request.stored, request.object] as unknown as (Operation | undefined)[]; // validated before admission
   const spec = (before ?? after)?.spec;
   if (spec !== undefined) checkRights(request, deps, spec);
@@ -65,6 +65,13 @@ export const admitOperation: AdmissionRule = (request, deps) => {
   };
   return { object: { ...after, metadata: { ...after.metadata, finalizers }, status } };
 };
+
+/** Otherwise the right to write this status would be the right to act as any user. */
+function checkRequester({ kind, place, object, stored }: AdmissionRequest): undefined {
+  const path = ['status', 'requester'];
+  if (isDeepStrictEqual(valueAt(object, path), valueAt(stored, path))) return undefined;
+  throw forbiddenWrite(kind, place.name, 'status.requester cannot be changed');
+}
 
 /** The controller acts as the requester, so this is only an early refusal, except for the hand-over to the member. */
 function checkRights(

@@ -4,6 +4,7 @@ import type { BackupRestore } from '../../api/generated/backup-restore.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { restoreFinalizer } from '../../api/names.ts';
+import { findExpiryMs } from '../../api/find-expiry.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import type { Draft } from '../draft.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from '../finalizers.ts';
@@ -34,7 +35,6 @@ export interface RestoreDeps {
 /** As many as a member imports for one namespace: a third upload would wait, and be dropped. */
 const atOnce = 2;
 const recheckMs = 300;
-const defaultTtlSeconds = 3_600;
 
 export const restoreFinalizerStep: Step<BackupRestore, unknown> = {
   run(draft) {
@@ -177,6 +177,5 @@ export function summarizeRestore(_stored: BackupRestore, draft: Restore, unsettl
 }
 
 export function hasExpired(restore: BackupRestore, nowMs: number): boolean {
-  const finishedMs = Date.parse(findResult(restore)?.lastTransitionTime ?? '');
-  return nowMs - finishedMs >= (restore.spec.ttlSecondsAfterFinished ?? defaultTtlSeconds) * 1_000;
+  return nowMs >= findExpiryMs(restore, findResult(restore)?.lastTransitionTime);
 }

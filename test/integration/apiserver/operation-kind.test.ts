@@ -112,6 +112,8 @@ describe('apiserver: the kind Operation', () => {
       name: 'zoe',
       groups: [group, 'system:authenticated'],
     });
+    const status = `${base}/operations/${allowed.body.metadata.name}/status`;
+    assert.match((await admin.send('PATCH', status, forged, merge)).text, /status\.requester cannot be changed/);
     const others = [
       { action: 'Restart', of: { ...web, name: 'db' } },
       { action: 'Rebuild', diskID },

@@ -3,9 +3,9 @@ import { apiError } from '../../../src/api/api-error.ts';
 import type { Instance, InstanceStatusOperation } from '../../../src/api/generated/instance.ts';
 import type { Operation } from '../../../src/api/generated/operation.ts';
 import { advanceOperation } from '../../../src/operations/advance-operation.ts';
-import { findExpiryMs } from '../../../src/operations/find-expiry.ts';
+import { findExpiryMs } from '../../../src/api/find-expiry.ts';
 import { planOperation } from '../../../src/operations/plan-operation.ts';
-import { buildCondition, buildInstance, neverAborted } from '../../support/build-objects.ts';
+import { buildCondition, buildImage, buildInstance, neverAborted } from '../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 
 const createdAt = '2030-01-01T00:00:00Z';
@@ -53,6 +53,7 @@ describe('operations/plan-operation', () => {
   const cases = [
     ['hands a restart to the member', buildOperation({}), build(), 'handOver Restart'],
     ['waits for another operation', buildOperation({}), build({ uid: 'other' }), 'wait'],
+    ['does not take a live move for the restart', buildOperation({}), build(undefined, { status: { move: { to: 'n2', reason: 'Requested' } } }), 'wait'],
     ['waits while the run lasts', buildOperation({}), build({ run }), 'wait'],
     ['records that the run has ended', buildOperation({}), build({ run: '6@' }), 'applied'],
     [
@@ -201,6 +202,18 @@ describe('operations/plan-operation', () => {
     });
   });
 
+  it('withdraws the request of an operation that is gone', () => {
+    const target = build({ uid: 'other' });
+    const step = planOperation({ operation: buildOperation({}), target, snapshot: undefined, result: undefined, nowMs, isOrphaned: true });
+    assert.deepEqual(step, { kind: 'handOver', object: target, request: undefined });
+  });
+
+  it('does not cancel the replacement of an Image that has begun', () => {
+    const operation = buildOperation({ action: 'Publish', to: { name: 'i', replace: true }, cancel: true }, { applied: true });
+    const result = buildImage('i', { spec: { refresh: 'own' } });
+    assert.equal(planOperation({ operation, target: build(), snapshot: undefined, result, nowMs })?.kind, 'wait');
+  });
+
   it('deletes no object that it did not create', () => {
     const operation = buildOperation({ action: 'Copy', to: { name: 'b' } }, ending);
     assert.equal(
@@ -217,7 +230,7 @@ describe('operations/plan-operation', () => {
     };
     const limited = { ...applied, spec: { ...applied.spec, ttlSecondsAfterFinished: 1 } };
     assert.deepEqual(
-      [created, applied, limited].map((one) => findExpiryMs(one) - Date.parse(createdAt)),
+      [created, applied, limited].map((one) => findExpiryMs(one, createdAt) - Date.parse(createdAt)),
       [3_600_000, Infinity, 1_000],
     );
   });

@@ -4,7 +4,7 @@ import type { ImportStatus } from '../../../src/api/formats/export-index.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances, snapshots, storagePools, storageVolumes } from '../../../src/api/generated/resources.ts';
 import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
-import { resourcePath } from '../../../src/api/resource.ts';
+import { resourcePath, type Resource } from '../../../src/api/resource.ts';
 import { navigate } from '../../api/address.ts';
 import { namespaceForNew } from '../../api/namespace.ts';
 import { listNames } from '../../api/objects.ts';
@@ -14,7 +14,7 @@ import { linkTo, type Query } from '../../model/links.ts';
 import type { Action, Maker } from '../../objects/view.ts';
 import { ask, type Answers } from '../../widgets/ask.tsx';
 
-type Subjects = typeof instances | typeof storageVolumes;
+type Subjects = Resource<Instance | StorageVolume>;
 
 const stayOpen = 'Keep this page open until the upload finishes.';
 

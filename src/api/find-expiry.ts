@@ -1,0 +1,14 @@
+import { valueAt } from '../base/json-object.ts';
+import type { BackupRestore } from './generated/backup-restore.ts';
+import type { Operation } from './generated/operation.ts';
+
+const defaultTtlSeconds = 3_600;
+
+/** When a finished object is deleted. One that was applied stays: its GitOps tool would create and run it again. */
+export function findExpiryMs({ metadata, spec }: BackupRestore | Operation, finishedAt = ''): number {
+  const isApplied =
+    metadata.annotations?.['kubectl.kubernetes.io/last-applied-configuration'] !== undefined ||
+    metadata.managedFields?.some((entry) => valueAt(entry, ['operation']) === 'Apply') === true;
+  const ttlSeconds = spec.ttlSecondsAfterFinished ?? (isApplied ? Infinity : defaultTtlSeconds);
+  return Date.parse(finishedAt) + ttlSeconds * 1_000;
+}
