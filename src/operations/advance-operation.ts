@@ -84,7 +84,8 @@ async function readFacts(
     found?.metadata.uid === status?.targetUID && found?.metadata.deletionTimestamp === undefined;
   const request = found?.status?.operation;
   // The CLI runs an operation itself if it may not read Operations, and such a one has no resourceVersion.
-  const isOther = request !== undefined && request.uid !== metadata.uid && metadata.resourceVersion !== undefined;
+  const isOther =
+    request !== undefined && request.uid !== metadata.uid && metadata.resourceVersion !== undefined;
   const isOrphaned = isOther && (await get(operations, request.name))?.metadata.uid !== request.uid;
   return { operation, target: isThere ? found : undefined, snapshot, result, isOrphaned, nowMs };
 }

@@ -113,7 +113,10 @@ describe('apiserver: the kind Operation', () => {
       groups: [group, 'system:authenticated'],
     });
     const status = `${base}/operations/${allowed.body.metadata.name}/status`;
-    assert.match((await admin.send('PATCH', status, forged, merge)).text, /status\.requester cannot be changed/);
+    assert.match(
+      (await admin.send('PATCH', status, forged, merge)).text,
+      /status\.requester cannot be changed/,
+    );
     const others = [
       { action: 'Restart', of: { ...web, name: 'db' } },
       { action: 'Rebuild', diskID },

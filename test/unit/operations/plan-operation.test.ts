@@ -53,7 +53,12 @@ describe('operations/plan-operation', () => {
   const cases = [
     ['hands a restart to the member', buildOperation({}), build(), 'handOver Restart'],
     ['waits for another operation', buildOperation({}), build({ uid: 'other' }), 'wait'],
-    ['does not take a live move for the restart', buildOperation({}), build(undefined, { status: { move: { to: 'n2', reason: 'Requested' } } }), 'wait'],
+    [
+      'does not take a live move for the restart',
+      buildOperation({}),
+      build(undefined, { status: { move: { to: 'n2', reason: 'Requested' } } }),
+      'wait',
+    ],
     ['waits while the run lasts', buildOperation({}), build({ run }), 'wait'],
     ['records that the run has ended', buildOperation({}), build({ run: '6@' }), 'applied'],
     [
@@ -204,14 +209,27 @@ describe('operations/plan-operation', () => {
 
   it('withdraws the request of an operation that is gone', () => {
     const target = build({ uid: 'other' });
-    const step = planOperation({ operation: buildOperation({}), target, snapshot: undefined, result: undefined, nowMs, isOrphaned: true });
+    const step = planOperation({
+      operation: buildOperation({}),
+      target,
+      snapshot: undefined,
+      result: undefined,
+      nowMs,
+      isOrphaned: true,
+    });
     assert.deepEqual(step, { kind: 'handOver', object: target, request: undefined });
   });
 
   it('does not cancel the replacement of an Image that has begun', () => {
-    const operation = buildOperation({ action: 'Publish', to: { name: 'i', replace: true }, cancel: true }, { applied: true });
+    const operation = buildOperation(
+      { action: 'Publish', to: { name: 'i', replace: true }, cancel: true },
+      { applied: true },
+    );
     const result = buildImage('i', { spec: { refresh: 'own' } });
-    assert.equal(planOperation({ operation, target: build(), snapshot: undefined, result, nowMs })?.kind, 'wait');
+    assert.equal(
+      planOperation({ operation, target: build(), snapshot: undefined, result, nowMs })?.kind,
+      'wait',
+    );
   });
 
   it('deletes no object that it did not create', () => {
