@@ -82,9 +82,9 @@ export async function followOperation(
 
 function isStuck({ spec, status }: Operation, stoodMs: number): boolean {
   const { reason = 'Running' } = findCondition(status, 'Ready') ?? {};
-  return (
-    status?.outcome === undefined && (reason !== 'Running' || (spec.to === undefined && stoodMs > patienceMs))
-  );
+  // It is `Changed` from a cancellation until the controller has seen that.
+  const isBlocked = reason !== 'Running' && reason !== 'Changed';
+  return status?.outcome === undefined && (isBlocked || (spec.to === undefined && stoodMs > patienceMs));
 }
 
 function describeRest({ metadata: { name, namespace = '', resourceVersion } }: Operation): string {
