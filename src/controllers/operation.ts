@@ -63,7 +63,9 @@ async function reconcile(
   // Not from the cache: a step that is over must not be repeated.
   const stored = await clusterApi.get(resource, parseKey(key), signal);
   if (stored === undefined) return undefined;
-  if (hasFinished(stored)) return expire(tools, stored, signal);
+  // A change of the spec, such as a new TTL, has put `Ready` in doubt, so the result is reported again.
+  const isCurrent = stored.status?.observedGeneration === stored.metadata.generation;
+  if (hasFinished(stored) && (isCurrent || isDeleting(stored.metadata))) return expire(tools, stored, signal);
   const requester = tools.connectAsRequester(
     stored.status?.requester ?? { name: 'system:anonymous', groups: [] },
   );

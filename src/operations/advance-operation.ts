@@ -99,7 +99,8 @@ async function write(api: ClusterWriter, step: Write, signal: AbortSignal): Prom
     case 'create':
       if (step.dryRunFirst !== undefined)
         await api.create(resourceOf(step.dryRunFirst), step.dryRunFirst, signal, { isDryRun: true });
-      return api.create(resourceOf(object), object, signal);
+      // A misspelled field in `spec.to.patch` must not be dropped.
+      return api.create(resourceOf(object), object, signal, { fieldValidation: 'Strict' });
     case 'delete':
       return api.delete(resourceOf(object), object.metadata, { uid }, signal);
     case 'patch': {

@@ -32,7 +32,7 @@ export interface ClusterWriter {
     resource: Resource<T>,
     object: T,
     signal: AbortSignal,
-    options?: { readonly isDryRun: boolean },
+    options?: { readonly isDryRun?: boolean; readonly fieldValidation?: 'Strict' },
   ): Promise<T>;
   /** Sends the whole object back; its resourceVersion is the precondition. */
   update<T extends KubernetesObject>(resource: Resource<T>, object: T, signal: AbortSignal): Promise<T>;

@@ -69,9 +69,9 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
       return watchResource({ connection, clock: systemClock, path, query }, signal);
     },
 
-    create(resource, object, signal, options) {
+    create(resource, object, signal, { isDryRun = false, fieldValidation } = {}) {
       const path = resourcePath(resource, namespaceOf(object.metadata));
-      const query = { dryRun: options?.isDryRun === true ? 'All' : undefined };
+      const query = { fieldValidation, dryRun: isDryRun ? 'All' : undefined };
       return send({ method: 'POST', path, query, body: object }, signal);
     },
 

@@ -152,6 +152,20 @@ describe('cluster: Operations', function () {
     await cluster().kubectl(['wait', '--for=delete', name, '--timeout=20s']);
   });
 
+  it('fails a copy whose patch has an unknown field, and keeps that result when its TTL changes', async () => {
+    const name = await create(build('Copy', 'web', { to: { name: 'typo', patch: { profile: ['small'] } } }));
+    await wait(name, 'Failed');
+    await cluster().kubectl([
+      'patch',
+      name,
+      '--type=merge',
+      '-p',
+      '{"spec":{"ttlSecondsAfterFinished":600}}',
+    ]);
+    await wait(name, 'Ready=False');
+    assert.match(await cluster().kubectl(['get', name]), /unknown field "spec.profile"/);
+  });
+
   it('works for a role that does not know Operations, and gives it no more than it had', async () => {
     const admin = readKubeconfig(path.join(cluster().lab.member(1).dataDirectory, 'admin.kubeconfig'));
     const user = await createTenant({
