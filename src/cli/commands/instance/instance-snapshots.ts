@@ -68,7 +68,7 @@ export async function restoreSnapshot(
   if (!isTrue(found.status, 'Ready')) throw new Error(`${name}/${snapshot}: ${explainSnapshot(found)}`);
   await reportVolumes(connection, instance, 'is not restored; use "muster volume restore" for it');
   await runOperation(connection, instance, { action: 'Restore', snapshot: found.metadata.name });
-  console.error(`Instance ${name} restored from snapshot ${name}/${snapshot}`);
+  console.error(`Instance ${name} restored from snapshot ${name}/${shortNameOf(found)}`);
 }
 
 interface PublishFlags {
