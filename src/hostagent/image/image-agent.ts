@@ -20,6 +20,8 @@ export interface ImageAgentDeps
     Pick<UpdateDeps, 'hasUpload' | 'jobs' | 'openSource' | 'takeUpload' | 'updateIntervalMs' | 'wake'> {
   readonly images: Informer<Image>;
   readonly store: ImageStore;
+  /** Saves what instances still need of an image that is about to be removed. */
+  readonly keepTemplates: (digest: string) => Promise<void>;
   readonly fetchContent: FetchContent;
 }
 
@@ -119,10 +121,10 @@ async function removeUnwanted(deps: Deps, signal: AbortSignal): Promise<void> {
   if (doomed.length === 0) return;
   const { items } = await clusterApi.list(resource, {}, signal);
   const wanted = digestsOf(deps, items);
-  for (const digest of doomed) {
+  for (const digest of doomed.filter((one) => !wanted.has(one))) {
+    await deps.keepTemplates(digest);
     // It may bring this very content, which is then found here and not stored again. The next look knows.
     if (arrivals.begun !== begun) return;
-    if (wanted.has(digest)) continue;
     logger.info({ digest }, 'deleting an unused image');
     await store.remove(digest);
   }

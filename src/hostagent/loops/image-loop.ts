@@ -30,13 +30,9 @@ export function createImageLoop(
   const reconcile = createImageAgent({
     ...deps,
     images: informers.images,
-    store: {
-      ...host.imageStore,
-      async remove(digest) {
-        await ofInstances.templates.keep(digest, await ofInstances.records.listImageDigests());
-        await host.imageStore.remove(digest);
-      },
-    },
+    store: host.imageStore,
+    keepTemplates: async (digest) =>
+      ofInstances.templates.keep(digest, await ofInstances.records.listImageDigests()),
     jobs: importJobs,
     updateIntervalMs: () =>
       clusterSettings(informers.clusters.get(clusterName)).imagesAutoUpdateHours * 3_600_000,

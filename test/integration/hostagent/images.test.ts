@@ -238,6 +238,7 @@ describe('hostagent/image', () => {
       const jobs = createJobs({ mostAtOnce: 2, signal });
       const uploads = createUploads(systemClock);
       const others: Image[] = [];
+      const hooks = { keepTemplates: () => Promise.resolve() };
       const reconcile = createImageAgent({
         memberName: member,
         clusterApi,
@@ -248,11 +249,12 @@ describe('hostagent/image', () => {
         images: {
           start: () => undefined,
           synced: Promise.resolve(),
-          get: () => cached.image,
+          get: (key) => (key === formatKey(place) ? cached.image : undefined),
           list: () => [cached.image, ...others],
           subscribe: () => () => undefined,
         },
         store,
+        keepTemplates: () => hooks.keepTemplates(),
         fetchContent,
         updateIntervalMs: () => 0,
         jobs,
@@ -274,6 +276,8 @@ describe('hostagent/image', () => {
         jobs,
         uploads,
         others,
+        hooks,
+        sweep: () => reconcile('default/deleted', signal),
         /** Twice: what it begins has an end, which the second look finds. */
         async run(): Promise<Image['status']> {
           for (let looks = 0; looks < 2; looks += 1) {
@@ -369,6 +373,16 @@ describe('hostagent/image', () => {
         assert.equal((await buildFor(right).run())?.members?.[0]?.state, 'Ready');
       });
     }
+
+    it('keeps an unused image that is imported again while its removal is being prepared', async () => {
+      const agent = build('again', noPeer, {}, { source: { file: 'small.tar.gz', member: 'again' } });
+      cpSync(tarball, join(directory, 'again', 'import', 'default', 'small.tar.gz'));
+      await agent.store.add(fromFile(), digest, signal);
+      agent.hooks.keepTemplates = async () => assert.equal((await agent.run())?.digest, digest);
+      await agent.sweep();
+      assert.equal((await agent.status())?.digest, digest);
+      assert.deepEqual(await agent.store.list(), [digest]);
+    });
 
     it('imports once, whatever others write into the object meanwhile', async () => {
       const agent = build('m1', noPeer);
