@@ -1,19 +1,12 @@
 import { apiError, isApiError } from '../api/api-error.ts';
 import type { OtherMembers } from '../apiserver/queries/audit-events.ts';
-import type { Clock } from '../base/clock.ts';
 import { createRequester } from '../runtime/request.ts';
-import type { Surroundings } from './forward-request.ts';
-
-export interface AskMemberDeps {
-  readonly clock: Clock;
-  /** Returns undefined until the host agent has started. */
-  readonly find: () => Surroundings | undefined;
-}
+import type { ServingDeps } from './forward-request.ts';
 
 const deadlineMs = 5_000;
 
 /** Asks in the name of the cluster: whoever passes a question on has checked the rights to it. */
-export function createAskMember({ clock, find }: AskMemberDeps): OtherMembers['ask'] {
+export function createAskMember({ clock, find }: Omit<ServingDeps, 'memberName'>): OtherMembers['ask'] {
   return async (member, path, signal) => {
     const found = find();
     const address = found?.peers.findByName(member)?.address;

@@ -20,6 +20,14 @@ export interface Surroundings {
   readonly isOffline: (member: string) => boolean;
 }
 
+/** What a subresource knows of the member that serves it. */
+export interface ServingDeps<More = unknown> {
+  readonly memberName: string;
+  readonly clock: Clock;
+  /** Returns undefined until the host agent has started. */
+  readonly find: () => (More & Surroundings) | undefined;
+}
+
 export interface ForwardDeps extends Surroundings {
   readonly memberName: string;
   readonly clock: Clock;
@@ -37,6 +45,13 @@ const ownHeaders =
   /^(?:authorization|connection|cookie|host|keep-alive|origin|transfer-encoding|upgrade|impersonate-.*|sec-fetch-.*)$/;
 /** How long a body is, and what comes with it, is said again on the way to the other member. */
 const framingHeaders = new Set(['content-length', 'expect', 'te', 'trailer']);
+
+/** Refuses the request until the host agent has started. */
+export function requireStarted<More>({ memberName, clock, find }: ServingDeps<More>): ForwardDeps & More {
+  const found = find();
+  if (found !== undefined) return { ...found, memberName, clock };
+  throw apiError('ServiceUnavailable', `member ${memberName} has just started`, { retryAfterSeconds: 1 });
+}
 
 /**
  * Hands a request on to the member that an instance is on, in the name of who asked: that member checks their rights

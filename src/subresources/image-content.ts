@@ -10,19 +10,14 @@ import type {
   StreamedSubresource,
   SubresourceRequest,
 } from '../apiserver/subresources/streamed-subresource.ts';
-import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { ImageStore } from '../hostagent/image/image-store.ts';
 import type { Uploads } from '../hostagent/image/uploads.ts';
-import { forwardRequest, type Surroundings } from './forward-request.ts';
+import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
 
-export interface ImageContentDeps {
+export interface ImageContentDeps extends ServingDeps {
   readonly imageStore: Pick<ImageStore, 'open'>;
   readonly uploads: Pick<Uploads, 'offer'>;
-  readonly memberName: string;
-  readonly clock: Clock;
-  /** Returns undefined until the host agent has started. */
-  readonly find: () => Surroundings | undefined;
 }
 
 /**
@@ -73,10 +68,9 @@ function readRangeStart({ range = '', 'if-range': mark }: IncomingHttpHeaders, s
 }
 
 async function receive(deps: ImageContentDeps, image: Image, asked: SubresourceRequest): Promise<void> {
-  const { memberName, clock, find, uploads } = deps;
+  const { memberName, uploads } = deps;
   const { name } = image.metadata;
   const member = importerOf(image);
-  const surroundings = find();
   if (image.spec.source.file === undefined)
     throw apiError('Conflict', `image ${name} does not come from a file`);
   if (member === undefined) throw apiError('Conflict', `no member has been chosen for image ${name} yet`);
@@ -84,13 +78,8 @@ async function receive(deps: ImageContentDeps, image: Image, asked: SubresourceR
   if (image.status?.digest !== undefined && image.spec.digest === undefined) {
     throw apiError('Conflict', `image ${name} already has its content`);
   }
-  if (surroundings === undefined) {
-    throw apiError('ServiceUnavailable', `member ${memberName} has just started`, { retryAfterSeconds: 1 });
-  }
-  if (member !== memberName) {
-    await forwardRequest(asked, member, { ...surroundings, memberName, clock, what: 'image' });
-    return;
-  }
+  const started = requireStarted(deps);
+  if (member !== memberName) return forwardRequest(asked, member, { ...started, what: 'image' });
   const { query, request, response, user } = asked;
   const metadataBytes = query.has('metadataBytes') ? Number(query.get('metadataBytes')) : undefined;
   if (metadataBytes !== undefined && !(Number.isSafeInteger(metadataBytes) && metadataBytes > 0)) {

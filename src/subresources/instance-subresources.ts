@@ -7,10 +7,9 @@ import type {
   StreamedSubresource,
   SubresourceRequest,
 } from '../apiserver/subresources/streamed-subresource.ts';
-import type { Clock } from '../base/clock.ts';
 import type { InstanceDriver } from '../hostagent/instance/driver.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
-import { forwardRequest, type Surroundings } from './forward-request.ts';
+import { forwardRequest, type ServingDeps } from './forward-request.ts';
 import type { UsageReader } from './read-usage.ts';
 import { serveFiles } from './serve-files.ts';
 import { serveLog } from './serve-log.ts';
@@ -18,14 +17,10 @@ import { SessionServer } from './serve-session.ts';
 import { SessionSlots } from './session-slots.ts';
 import { serveInstanceState, serveMemberState } from './serve-state.ts';
 
-export interface InstanceSubresourcesDeps {
-  readonly memberName: string;
-  readonly clock: Clock;
+export interface InstanceSubresourcesDeps extends ServingDeps<{ readonly driver: InstanceDriver }> {
   /** The usage of this host and its instances. */
   readonly usage: UsageReader;
   readonly events: Pick<EventRecorder, 'record'>;
-  /** Returns undefined until the host agent has started. */
-  readonly find: () => (Surroundings & { readonly driver: InstanceDriver }) | undefined;
 }
 
 type Serve = (asked: SubresourceRequest, driver: InstanceDriver) => Promise<void>;

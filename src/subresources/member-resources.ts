@@ -8,21 +8,15 @@ import type {
   StreamedSubresource,
   SubresourceRequest,
 } from '../apiserver/subresources/streamed-subresource.ts';
-import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';
 import { wipeDisk } from '../hostagent/disk/block-devices.ts';
 import { listDisks, readResources } from '../hostagent/disk/read-resources.ts';
 import type { Host } from '../hostagent/host.ts';
-import { forwardRequest, type Surroundings } from './forward-request.ts';
+import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
 import { sendState } from './serve-state.ts';
 
-export interface MemberResourcesDeps {
-  readonly memberName: string;
-  readonly clock: Clock;
-  /** Both return undefined until the host agent has started. */
-  readonly findHost: () => Host | undefined;
-  readonly findSurroundings: () => Surroundings | undefined;
+export interface MemberResourcesDeps extends ServingDeps<{ readonly host: Host }> {
   readonly isCephDisk: (uid: string, signal: AbortSignal) => Promise<boolean>;
 }
 
@@ -44,13 +38,8 @@ export function createMemberResources(deps: MemberResourcesDeps): StreamedSubres
     ...{ group: musterGroup, plural: members.plural, name: 'resources', verbs: ['get', 'delete'] },
     async handle(asked) {
       const { name } = (asked.object as unknown as Member).metadata; // the API server has validated it
-      const [host, surroundings] = [deps.findHost(), deps.findSurroundings()];
-      if (host === undefined || surroundings === undefined)
-        throw apiError('ServiceUnavailable', `member ${memberName} has just started`, {
-          retryAfterSeconds: 1,
-        });
-      if (name !== memberName)
-        return forwardRequest(asked, name, { ...surroundings, memberName, clock, what: 'disks' });
+      const { host, ...started } = requireStarted(deps);
+      if (name !== memberName) return forwardRequest(asked, name, { ...started, what: 'disks' });
       if (asked.verb === 'delete') return wipe(host, asked, deps);
       sendState(asked, await (looking.now ??= look(host).finally(() => (looking.now = undefined))));
     },

@@ -3,24 +3,17 @@ import type { Network } from '../api/generated/network.ts';
 import { networks } from '../api/generated/resources.ts';
 import { musterGroup } from '../api/meta.ts';
 import type { StreamedSubresource } from '../apiserver/subresources/streamed-subresource.ts';
-import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
+import type { Host } from '../hostagent/host.ts';
 import { networkInterfaceName } from '../hostagent/network/names.ts';
-import type { NetworkDrivers } from '../hostagent/network/network-agent.ts';
-import { forwardRequest, type Surroundings } from './forward-request.ts';
+import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
 import { sendState } from './serve-state.ts';
-
-export interface NetworkStateDeps {
-  readonly memberName: string;
-  readonly clock: Clock;
-  /** Returns undefined until the host agent has started. */
-  readonly find: () => (Surroundings & { readonly networks: NetworkDrivers }) | undefined;
-}
 
 const lookMs = 10_000;
 
 /** `networks/NAME/state?member=MEMBER`; without a member, that of the one which is asked. */
-export function createNetworkState({ clock, find, memberName }: NetworkStateDeps): StreamedSubresource {
+export function createNetworkState(deps: ServingDeps<{ readonly host: Host }>): StreamedSubresource {
+  const { clock, memberName } = deps;
   return {
     ...{ group: musterGroup, plural: networks.plural, name: 'state', verbs: ['get'] },
     async handle(asked) {
@@ -28,13 +21,8 @@ export function createNetworkState({ clock, find, memberName }: NetworkStateDeps
       const member = asked.query.get('member') ?? memberName;
       if (status?.members?.some(({ name }) => name === member) !== true)
         throw apiError('NotFound', `network ${metadata.name} is not on member "${member}"`);
-      const found = find();
-      if (found === undefined)
-        throw apiError('ServiceUnavailable', `member ${memberName} has just started`, {
-          retryAfterSeconds: 1,
-        });
-      if (member !== memberName)
-        return forwardRequest(asked, member, { ...found, memberName, clock, what: 'network' });
+      const { host, ...started } = requireStarted(deps);
+      if (member !== memberName) return forwardRequest(asked, member, { ...started, what: 'network' });
       if (spec.type !== 'bridge')
         throw apiError(
           'BadRequest',
@@ -42,7 +30,7 @@ export function createNetworkState({ clock, find, memberName }: NetworkStateDeps
         );
       using deadline = createDeadline(clock, lookMs, `inspecting network ${metadata.name}`, asked.signal);
       const network = { name: metadata.name, interface: networkInterfaceName(metadata.name) };
-      sendState(asked, await found.networks.bridge.readState?.(network, deadline.signal));
+      sendState(asked, await host.networks.bridge.readState?.(network, deadline.signal));
     },
   };
 }

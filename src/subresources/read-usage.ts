@@ -17,15 +17,9 @@ import { type HostUsage, UsageMeter } from '../hostagent/instance/usage/usage-me
 import { createSpaceReader } from '../hostagent/storage/space-reader.ts';
 import { pause } from '../runtime/backoff.ts';
 import { createAskMember } from './ask-member.ts';
-import type { Surroundings } from './forward-request.ts';
+import type { ServingDeps } from './forward-request.ts';
 
-export interface UsageDeps {
-  readonly memberName: string;
-  readonly clock: Clock;
-  /** Returns undefined until the host agent has started. */
-  readonly find: () =>
-    (Surroundings & { readonly driver: InstanceDriver; readonly commands: CommandRunner }) | undefined;
-}
+type UsageDeps = ServingDeps<{ readonly driver: InstanceDriver; readonly commands: CommandRunner }>;
 
 /** Reads the usage of hosts and their instances on request. */
 export interface UsageReader {

@@ -9,22 +9,15 @@ import type {
   StreamedSubresource,
   SubresourceRequest,
 } from '../apiserver/subresources/streamed-subresource.ts';
-import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import { uidOf } from '../hostagent/agent-tools.ts';
 import type { Host } from '../hostagent/host.ts';
 import { instanceHostName, volumeName } from '../hostagent/instance/names.ts';
 import { findVolumePool } from '../hostagent/storage/find-volume-pool.ts';
 import { volumeIdOf } from '../hostagent/volume/volume-id.ts';
-import { forwardRequest, type Surroundings } from './forward-request.ts';
+import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
 
-export interface FillServerDeps {
-  readonly memberName: string;
-  readonly clock: Clock;
-  /** Returns undefined until the host agent has started. */
-  readonly findHost: () => Host | undefined;
-  readonly findSurroundings: () => Surroundings | undefined;
-}
+type FillServerDeps = ServingDeps<{ readonly host: Host }>;
 
 interface Filled {
   readonly volume: string;
@@ -45,7 +38,6 @@ async function serve(
   asked: SubresourceRequest,
   beingFilled: Set<string>,
 ): Promise<void> {
-  const { memberName, clock } = deps;
   const object = asked.object as unknown as Instance | StorageVolume; // the API server has validated it
   const { metadata, spec, status } = object;
   if (!asked.user.groups.includes(mastersGroup))
@@ -56,11 +48,9 @@ async function serve(
       'Conflict',
       `${metadata.name} is not on hold for an adoption, or is not settled on a member`,
     );
-  const [host, surroundings] = [deps.findHost(), deps.findSurroundings()];
-  if (host === undefined || surroundings === undefined)
-    throw apiError('ServiceUnavailable', `member ${memberName} has just started`, { retryAfterSeconds: 1 });
-  if (status.member !== memberName)
-    return forwardRequest(asked, status.member, { ...surroundings, memberName, clock, what: 'disk' });
+  const { host, ...started } = requireStarted(deps);
+  if (status.member !== deps.memberName)
+    return forwardRequest(asked, status.member, { ...started, what: 'disk' });
   const filled = await findFilled(host, object, asked.signal);
   if (beingFilled.has(filled.volume))
     throw apiError('Conflict', `another "muster adopt" is filling the disk of ${metadata.name}`);

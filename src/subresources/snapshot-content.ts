@@ -5,22 +5,16 @@ import type { Snapshot } from '../api/generated/snapshot.ts';
 import { musterGroup } from '../api/meta.ts';
 import { idCountHeader, metadataBytesHeader } from '../api/storage/snapshot-content.ts';
 import type { StreamedSubresource } from '../apiserver/subresources/streamed-subresource.ts';
-import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Host } from '../hostagent/host.ts';
 import { openSnapshotContent } from '../hostagent/snapshot/open-content.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { forwardRequest, type Surroundings } from './forward-request.ts';
+import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
 
-export interface SnapshotContentDeps {
-  readonly memberName: string;
-  readonly clock: Clock;
-  /** Returns undefined until the host agent has started. */
-  readonly find: () => (Surroundings & { readonly host: Host; readonly clusterApi: ClusterApi }) | undefined;
-}
+type SnapshotContentDeps = ServingDeps<{ readonly host: Host; readonly clusterApi: ClusterApi }>;
 
 /** Sends the disk of a snapshot, packed as it goes, whichever member is asked. */
-export function createSnapshotContent({ memberName, clock, find }: SnapshotContentDeps): StreamedSubresource {
+export function createSnapshotContent(deps: SnapshotContentDeps): StreamedSubresource {
   return {
     ...{ group: musterGroup, plural: snapshots.plural, name: 'content', verbs: ['get'] },
     async handle(asked) {
@@ -28,23 +22,15 @@ export function createSnapshotContent({ memberName, clock, find }: SnapshotConte
       const snapshot = object as unknown as Snapshot; // the API server has validated it
       const { name } = snapshot.metadata;
       const { member, takenAt } = snapshot.status ?? {};
-      const found = find();
       if (member === undefined || takenAt === undefined) {
         throw apiError('Conflict', `snapshot ${name} has not been taken yet`);
       }
-      if (found === undefined) {
-        throw apiError('ServiceUnavailable', `member ${memberName} has just started`, {
-          retryAfterSeconds: 1,
-        });
-      }
-      if (member !== memberName) {
-        await forwardRequest(asked, member, { ...found, memberName, clock, what: 'snapshot' });
-        return;
-      }
+      const { host, clusterApi, ...started } = requireStarted(deps);
+      if (member !== deps.memberName) return forwardRequest(asked, member, { ...started, what: 'snapshot' });
       const refuse = (error: unknown): never => {
         throw apiError('Conflict', describeError(error));
       };
-      const source = await openSnapshotContent(found.host, found.clusterApi, snapshot, signal).catch(refuse);
+      const source = await openSnapshotContent(host, clusterApi, snapshot, signal).catch(refuse);
       const content = await source.open(signal).catch(refuse);
       response.statusCode = 200;
       response.setHeader('content-type', 'application/octet-stream');

@@ -112,16 +112,10 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
     findSurroundings,
     findHost: () => held.host,
     find: () => {
-      const surroundings = findSurroundings();
-      return (
-        held.host &&
-        surroundings && {
-          driver: held.host.instances,
-          networks: held.host.networks,
-          commands: held.host.commands,
-          ...surroundings,
-        }
-      );
+      const { deps, host, surroundings } = held;
+      if (deps === undefined || host === undefined || surroundings === undefined) return undefined;
+      const { instances: driver, commands } = host;
+      return { ...surroundings, host, driver, commands, clusterApi: deps.clusterApi };
     },
   };
   const usage = createUsageReader(serving);
@@ -159,17 +153,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
         allowsLiveMoves: async (name, signal) =>
           (await held.deps?.clusterApi.get(clusterLinks, { name }, signal))?.spec.liveMoves === true,
       }),
-      createSnapshotContent({
-        ...member,
-        find: () => {
-          const surroundings = findSurroundings();
-          return (
-            held.host &&
-            held.deps &&
-            surroundings && { host: held.host, clusterApi: held.deps.clusterApi, ...surroundings }
-          );
-        },
-      }),
+      createSnapshotContent(serving),
       ...createInstanceSubresources({
         ...serving,
         usage,
