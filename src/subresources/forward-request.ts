@@ -9,6 +9,7 @@ import { asUpgrade } from '../apiserver/http/upgrade.ts';
 import { sessionHeader, type SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
+import { repeat } from '../base/repeat.ts';
 import type { PeerDirectory } from '../consensus/membership/membership.ts';
 import { unreachable } from '../runtime/to-api-error.ts';
 import type { MemberConnections } from './member-connections.ts';
@@ -83,9 +84,10 @@ export async function forwardRequest(
     },
     deadline.signal,
   );
-  let stopLooking = lookOften(clock, () => {
+  const look = (): void => {
     if (isOffline(member)) outgoing.destroy(new Error(`member ${member} is offline`));
-  });
+  };
+  let stopLooking = repeat(clock, () => offlineLookMs, look);
   try {
     const answered = Promise.race([
       once(outgoing, 'response') as Promise<[IncomingMessage]>,
@@ -129,19 +131,11 @@ export async function forwardRequest(
 /** The kernel of a member that stands still keeps its connections open for ever. */
 function cutWhenSilent(socket: Socket, clock: Clock, isGivenUp: () => boolean): () => void {
   let heardBytes = 0;
-  return lookOften(clock, () => {
+  const look = (): void => {
     if (isGivenUp() && socket.bytesRead === heardBytes) socket.destroy();
     heardBytes = socket.bytesRead;
-  });
-}
-
-/** Returns what ends it. */
-function lookOften(clock: Clock, look: () => void): () => void {
-  let cancel = clock.after(offlineLookMs, function again() {
-    cancel = clock.after(offlineLookMs, again);
-    look();
-  });
-  return () => cancel();
+  };
+  return repeat(clock, () => offlineLookMs, look);
 }
 
 /**
