@@ -1,5 +1,5 @@
 import { formatTimestamp } from './formats/timestamp.ts';
-import type { Condition } from './meta.ts';
+import type { Condition, KubernetesObject } from './meta.ts';
 
 /** The fields that a condition's owner sets. The others are derived. */
 export interface ConditionUpdate {
@@ -20,6 +20,11 @@ export interface ConditionChange {
 export interface ConditionText extends Pick<Condition, 'message' | 'reason' | 'status'> {
   /** For `Ready`: the cluster cannot recover without user action. */
   readonly isStalled?: boolean | undefined;
+}
+
+/** An object of any kind that reports conditions. */
+export interface Conditioned extends KubernetesObject {
+  readonly status?: HasConditions | undefined;
 }
 
 interface HasConditions {

@@ -1,6 +1,6 @@
-import { findCondition } from './conditions.ts';
+import { findCondition, type Conditioned } from './conditions.ts';
 import type { Instance } from './generated/instance.ts';
-import type { Condition, KubernetesObject } from './meta.ts';
+import type { KubernetesObject } from './meta.ts';
 
 /*
  * What is deleted while instances use it goes on serving them, as if nobody had said anything, until the last is gone.
@@ -15,12 +15,8 @@ export function isClosedTo(
   return metadata.deletionTimestamp !== undefined && status?.imageDigest === undefined;
 }
 
-interface Used extends KubernetesObject {
-  readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
-}
-
 /** Its controller has looked since the deletion, and found nobody who still refers to it. */
-export function mayTearDown({ metadata, status }: Used): boolean {
+export function mayTearDown({ metadata, status }: Conditioned): boolean {
   const inUse = findCondition(status, 'InUse');
   if (metadata.deletionTimestamp === undefined || inUse === undefined) return false;
   // What was found before the deletion is no answer: an instance may have come in between.

@@ -1,18 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { findCondition, isTrue } from '../api/conditions.ts';
-import type { Condition, KubernetesObject } from '../api/meta.ts';
+import { findCondition, isTrue, type Conditioned } from '../api/conditions.ts';
 import type { Resource } from '../api/resource.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { isWorthShowing, openProgressLine } from './progress-line.ts';
 
-interface HasConditions extends KubernetesObject {
-  readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
-}
-
 const lookEveryMs = 300;
 
 /** Looks until the object is ready and `isDone`; throws why not, where nothing but a person can help. */
-export function waitUntilReady<T extends HasConditions>(
+export function waitUntilReady<T extends Conditioned>(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
   object: T,
@@ -22,7 +17,7 @@ export function waitUntilReady<T extends HasConditions>(
 }
 
 /** The same for what was just created, and stays also where it fails. `wayOut` is the command that deletes it. */
-export async function waitUntilMade<T extends HasConditions>(
+export async function waitUntilMade<T extends Conditioned>(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
   created: T,
@@ -41,7 +36,7 @@ export async function waitUntilMade<T extends HasConditions>(
 }
 
 /** The same for what need not be ready. */
-export async function waitUntil<T extends HasConditions>(
+export async function waitUntil<T extends Conditioned>(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
   { metadata: { name, namespace, uid }, status: before }: T,
@@ -68,11 +63,11 @@ export async function waitUntil<T extends HasConditions>(
 }
 
 /** What is said of an earlier spec does not count: the change may be what fixes it. */
-function isStalled({ metadata: { generation }, status }: HasConditions): boolean {
+function isStalled({ metadata: { generation }, status }: Conditioned): boolean {
   const said = findCondition(status, 'Stalled');
   return said?.status === 'True' && (said.observedGeneration ?? generation) === generation;
 }
 
-function explainUnready({ status }: HasConditions): string {
+function explainUnready({ status }: Conditioned): string {
   return findCondition(status, 'Ready')?.message ?? 'its member has not processed it yet';
 }

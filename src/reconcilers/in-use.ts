@@ -1,5 +1,5 @@
-import { findCondition, type ConditionText } from '../api/conditions.ts';
-import type { Condition, KubernetesObject } from '../api/meta.ts';
+import { findCondition, type ConditionText, type Conditioned } from '../api/conditions.ts';
+import type { KubernetesObject } from '../api/meta.ts';
 import { inUseFinalizer } from '../api/names.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from './finalizers.ts';
 import { settled, type Step } from './step.ts';
@@ -47,12 +47,8 @@ export const inUse: Step<KubernetesObject, InUseDeps> = {
   },
 };
 
-interface Summarized extends KubernetesObject {
-  readonly status?: { conditions?: Condition[] | undefined } | undefined;
-}
-
 /** `Ready` of what is being deleted, so that its row says what keeps it. Undefined where `inUse` has nothing to say. */
-export function summarizeDeletion({ metadata, status }: Summarized): ConditionText | undefined {
+export function summarizeDeletion({ metadata, status }: Conditioned): ConditionText | undefined {
   const condition = findCondition(status, 'InUse');
   if (!isDeleting(metadata) || condition?.status !== 'True') return undefined;
   return { status: 'False', reason: condition.reason, message: condition.message };

@@ -1,5 +1,4 @@
-import { findCondition } from '../conditions.ts';
-import type { Condition } from '../meta.ts';
+import { findCondition, type Conditioned } from '../conditions.ts';
 
 /** Says to everybody who the cluster's CA is: certificates are no secret. */
 export const authorityPath = '/muster/v1/authority';
@@ -57,13 +56,9 @@ export interface RotationAnswer {
 export const rotationCondition = 'AuthorityExchanged';
 export const memberRotationCondition = 'AuthorityTrusted';
 
-interface HasConditions {
-  readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
-}
-
 /** Whether a member says that it has carried out this very step. */
 export function hasReached(
-  { status }: HasConditions,
+  { status }: Pick<Conditioned, 'status'>,
   { step, id }: Pick<RotationView, 'id' | 'step'>,
 ): boolean {
   const said = findCondition(status, memberRotationCondition);

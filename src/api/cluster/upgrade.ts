@@ -1,18 +1,13 @@
-import { findCondition, isTrue } from '../conditions.ts';
+import { findCondition, isTrue, type Conditioned } from '../conditions.ts';
 import type { Member } from '../generated/member.ts';
-import type { Condition, KubernetesObject } from '../meta.ts';
 
 /** Of a Member. Absent until its host has needed one. */
 export const needsRebootCondition = 'NeedsReboot';
 
-/** A StoragePool or a CephCluster. */
-export interface Storage extends KubernetesObject {
-  readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
-}
-
 export interface UpgradeWorld {
   readonly members: readonly Member[];
-  readonly storage: readonly Storage[];
+  /** The StoragePools and the CephCluster. */
+  readonly storage: readonly Conditioned[];
 }
 
 /** Why no member is taken out of service, or rebooted, now. `current` is the one that is out already. */

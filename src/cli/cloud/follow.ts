@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../api/api-error.ts';
-import { findCondition } from '../../api/conditions.ts';
+import { findCondition, type Conditioned } from '../../api/conditions.ts';
 import { cloudNames } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
-import type { Conditioned } from '../doctor/evaluate-cluster.ts';
 import { openProgressLine } from '../progress-line.ts';
 import { findNamed, readObjects, type CloudObjects } from './survey.ts';
 

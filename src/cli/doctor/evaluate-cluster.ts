@@ -1,5 +1,5 @@
 import { rotationCondition, memberRotationCondition } from '../../api/cluster/authority.ts';
-import { findCondition } from '../../api/conditions.ts';
+import { findCondition, type Conditioned } from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
@@ -10,7 +10,7 @@ import { mayHideStrays, straysCondition } from '../../api/healing/strays.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
-import type { Condition, KubernetesObject } from '../../api/meta.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
@@ -34,10 +34,6 @@ export interface ClusterReading {
   readonly clockSkewMs: ReadonlyMap<string, number>;
   /** The members that are unreachable from this host, with the reason. */
   readonly unreachable: ReadonlyMap<string, string>;
-}
-
-export interface Conditioned extends KubernetesObject {
-  readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
 }
 
 const skewLimitMs = 5_000; // as LXD warns

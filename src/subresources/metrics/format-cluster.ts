@@ -1,6 +1,6 @@
 import { isOverdue } from '../../api/cluster/backup.ts';
 import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
-import { findCondition, isTrue } from '../../api/conditions.ts';
+import { findCondition, isTrue, type Conditioned } from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import {
   backupSchedules,
@@ -10,13 +10,9 @@ import {
   members,
   storagePools,
 } from '../../api/generated/resources.ts';
-import type { Condition, KubernetesObject } from '../../api/meta.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { formatMetrics, type MetricFamily } from './format-metrics.ts';
-
-interface Conditioned extends KubernetesObject {
-  readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
-}
 
 type Reading<T> = readonly [name: string, help: string, read: (object: T) => boolean | number | undefined];
 
