@@ -29,27 +29,9 @@ export interface Status {
   readonly code?: number;
 }
 
-export type StatusReason =
-  | 'AlreadyExists'
-  | 'BadRequest'
-  | 'Conflict'
-  | 'Expired'
-  | 'Forbidden'
-  | 'InsufficientStorage'
-  | 'InternalError'
-  | 'Invalid'
-  | 'MethodNotAllowed'
-  | 'NonZeroExitCode'
-  | 'NotAcceptable'
-  | 'NotFound'
-  | 'RequestEntityTooLarge'
-  | 'ServiceUnavailable'
-  | 'Timeout'
-  | 'TooManyRequests'
-  | 'Unauthorized'
-  | 'UnsupportedMediaType';
+export type StatusReason = keyof typeof codes;
 
-const codes: Record<StatusReason, number> = {
+const codes = {
   AlreadyExists: 409,
   BadRequest: 400,
   Conflict: 409,
