@@ -1,3 +1,4 @@
+import { memoize } from '../../base/memoize.ts';
 import { mergeSubnets, parseRange } from '../../base/net/address-ranges.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { NetworkAddressSet } from '../generated/network-address-set.ts';
@@ -69,25 +70,18 @@ export class PeerSets {
   }
 }
 
-/** A large set takes a tenth of a second, and is asked for at each launch. Objects of a cache never change. */
-const merged = new WeakMap<NetworkAddressSet, readonly string[] | undefined>();
-
-type IpBlock = NonNullable<Peer['ipBlock']>;
 /** Each exception can cut a block into a hundred more. */
-const cut = new WeakMap<IpBlock, readonly string[]>();
+const subnetsOfBlock = memoize(({ cidr, except }: NonNullable<Peer['ipBlock']>) =>
+  mergeSubnets([cidr], except),
+);
 
-function subnetsOfBlock(block: IpBlock): readonly string[] {
-  const subnets = cut.get(block) ?? mergeSubnets([block.cidr], block.except);
-  cut.set(block, subnets);
-  return subnets;
-}
-
-/** None where an entry is wrong: to leave that out could let through whom it was meant to stop. */
-function subnetsOf(set: NetworkAddressSet): readonly string[] | undefined {
-  if (!merged.has(set))
-    merged.set(set, findBadEntry(set) === undefined ? mergeSubnets(set.spec.addresses ?? []) : undefined);
-  return merged.get(set);
-}
+/**
+ * None where an entry is wrong: to leave that out could let through whom it was meant to stop. A large set takes a tenth of
+ * a second, and is asked for at each launch.
+ */
+const subnetsOf = memoize((set: NetworkAddressSet) =>
+  findBadEntry(set) === undefined ? mergeSubnets(set.spec.addresses ?? []) : undefined,
+);
 
 export function findBadEntry({ spec }: NetworkAddressSet): string | undefined {
   return spec.addresses?.find((entry) => parseRange(entry) === undefined);
