@@ -6,9 +6,12 @@ export type BootOf = (instance: Instance) => ReturnType<typeof bootSettings>;
 /** Evacuation and healing wait no longer for one instance: the delay is a tenant's to choose. */
 const longestDelayMs = 5 * 60_000;
 
-/** Highest boot priority first. Each namespace keeps the positions that it has, so no tenant gets ahead of another. */
-export function sortByBootPriority(instances: readonly Instance[], bootOf: BootOf): readonly Instance[] {
-  const byPriority = instances.toSorted((a, b) => bootOf(b).priority - bootOf(a).priority);
+/** Highest priority first. Each namespace keeps the positions that it has, so no tenant gets ahead of another. */
+export function sortByPriority(
+  instances: readonly Instance[],
+  priorityOf: (instance: Instance) => number,
+): readonly Instance[] {
+  const byPriority = instances.toSorted((a, b) => priorityOf(b) - priorityOf(a));
   const lines = Map.groupBy(byPriority.toReversed(), ({ metadata }) => metadata.namespace);
   return instances.flatMap(({ metadata }) => lines.get(metadata.namespace)?.pop() ?? []);
 }

@@ -9,7 +9,7 @@ import { isStopMode } from './find-tie.ts';
 import { findActiveMove, followMove, mustKeepOff, planLeave } from './leave.ts';
 import { Round, type Entry, type MaintenanceDeps, type Turn } from './plan.ts';
 import { planReturn } from './return.ts';
-import { sortByBootPriority } from '../../api/instance/boot-sequence.ts';
+import { sortByPriority } from '../../api/instance/boot-sequence.ts';
 import { findPredecessor } from './boot-turn.ts';
 
 // They share the member's disk and network: with more, each would only be down for longer.
@@ -26,7 +26,7 @@ export function planMember(
   const byName = [...new Set([...deps.instancesOn(name), ...deps.instancesFrom(name)])]
     .filter(({ metadata }) => !isDeleting(metadata))
     .toSorted((a, b) => compareText(keyOf(a), keyOf(b)));
-  const concerned = sortByBootPriority(byName, deps.bootOf);
+  const concerned = sortByPriority(byName, (one) => deps.bootOf(one).priority);
   const moving = concerned.filter((instance) => findActiveMove(instance) !== undefined);
   const decided: Entry[] = [];
   const isToStop = (instance: Instance): boolean =>

@@ -1,4 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
+import { sortByPriority } from '../../api/instance/boot-sequence.ts';
 import { compareText } from '../../base/compare-text.ts';
 
 /**
@@ -9,11 +10,5 @@ export function orderWaiting(waiting: readonly Instance[]): readonly Instance[] 
   const byAge = waiting.toSorted((a, b) =>
     compareText(a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? ''),
   );
-  const byPriority = byAge.toSorted((a, b) => priorityOf(b) - priorityOf(a));
-  const lines = Map.groupBy(byPriority.toReversed(), ({ metadata }) => metadata.namespace);
-  return byAge.flatMap(({ metadata }) => lines.get(metadata.namespace)?.pop() ?? []);
-}
-
-function priorityOf({ spec }: Instance): number {
-  return spec.placement?.priority ?? 0;
+  return sortByPriority(byAge, ({ spec }) => spec.placement?.priority ?? 0);
 }
