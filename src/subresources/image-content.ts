@@ -3,7 +3,7 @@ import { pipeline } from 'node:stream/promises';
 import { apiError, isApiError } from '../api/api-error.ts';
 import type { Image } from '../api/generated/image.ts';
 import { images } from '../api/generated/resources.ts';
-import { importerOf } from '../api/image/image-source.ts';
+import { importerOf, holdersOf } from '../api/image/image-source.ts';
 import { musterGroup } from '../api/meta.ts';
 import { keyOf } from '../api/resource.ts';
 import type {
@@ -36,21 +36,21 @@ export function createImageContent(deps: ImageContentDeps): StreamedSubresource 
 
 async function send(
   { imageStore, memberName, clock, find }: ImageContentDeps,
-  { metadata, status }: Image,
+  image: Image,
   asked: SubresourceRequest,
 ): Promise<void> {
+  const { metadata, status } = image;
   const { query, request, response, signal } = asked;
   const digest = status?.digest;
   const fromBytes = readRangeStart(request.headers, status?.sizeBytes);
   const content = digest === undefined ? undefined : await imageStore.open(digest, fromBytes);
   if (content === undefined) {
     const surroundings = query.has('anyMember') ? find() : undefined;
-    const holder = status?.members?.find(
-      ({ name, state }) =>
-        state === 'Ready' && name !== memberName && surroundings?.isOffline(name) === false,
+    const holder = holdersOf(image).find(
+      (name) => name !== memberName && surroundings?.isOffline(name) === false,
     );
     if (surroundings !== undefined && holder !== undefined)
-      return forwardRequest(asked, holder.name, { ...surroundings, memberName, clock, what: 'image' });
+      return forwardRequest(asked, holder, { ...surroundings, memberName, clock, what: 'image' });
     throw apiError('NotFound', `member ${memberName} does not have the content of image ${metadata.name}`);
   }
   const { sizeBytes } = content;

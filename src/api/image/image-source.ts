@@ -9,6 +9,11 @@ export function importerOf({ spec: { source }, status }: Image): string | undefi
   return source.member ?? status?.importer;
 }
 
+/** The members that have a complete copy. */
+export function holdersOf({ status }: Image): readonly string[] {
+  return (status?.members ?? []).filter(({ state }) => state === 'Ready').map(({ name }) => name);
+}
+
 /** For people, as they would type it. */
 export function nameSource({ spec: { source } }: Pick<Image, 'spec'>): string {
   const { file, url, snapshot, remote = '', alias = '' } = source;

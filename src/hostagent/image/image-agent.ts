@@ -1,5 +1,6 @@
 import type { Image } from '../../api/generated/image.ts';
 import { images as resource } from '../../api/generated/resources.ts';
+import { holdersOf } from '../../api/image/image-source.ts';
 import { mayTearDown } from '../../api/pending-deletion.ts';
 import { keyOf } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -79,9 +80,9 @@ export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
 async function fetchFromPeer(deps: ImageAgentDeps, stored: Image, signal: AbortSignal): Promise<WorkResult> {
   const { events, logger, memberName, random, store } = deps;
   const { digest = '' } = stored.status ?? {}; // Without one, nothing is fetched.
-  const holders = (stored.status?.members ?? [])
-    .filter(({ name, state }) => state === 'Ready' && name !== memberName)
-    .map(({ name }) => ({ name, rank: random() }))
+  const holders = holdersOf(stored)
+    .filter((name) => name !== memberName)
+    .map((name) => ({ name, rank: random() }))
     .toSorted((a, b) => a.rank - b.rank);
   const failures: string[] = [];
   // A further try does not hide why the last one failed; each such write would also bring on the next try at once.

@@ -1,6 +1,11 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { importerOf, isRefreshWanted, permanentFailureNote } from '../../api/image/image-source.ts';
+import {
+  importerOf,
+  isRefreshWanted,
+  permanentFailureNote,
+  holdersOf,
+} from '../../api/image/image-source.ts';
 
 /** What this member does next about one image. */
 export type ImagePlan = 'fetch' | 'import' | 'keep' | 'nothing' | 'remove';
@@ -21,9 +26,9 @@ export function planImage(
   return isListed ? 'remove' : 'nothing';
 }
 
-function planArrival({ status = {} }: Image, memberName: string, isSource: boolean): ImagePlan {
-  const hasHolder =
-    status.members?.some(({ name, state }) => state === 'Ready' && name !== memberName) === true;
+function planArrival(image: Image, memberName: string, isSource: boolean): ImagePlan {
+  const { status = {} } = image;
+  const hasHolder = holdersOf(image).some((name) => name !== memberName);
   if (status.digest !== undefined && hasHolder) return 'fetch';
   // The file may still be there when the source member's copy was lost and nobody else has one.
   if (isSource) return 'import';

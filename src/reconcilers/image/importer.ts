@@ -1,5 +1,5 @@
 import type { Image } from '../../api/generated/image.ts';
-import { isRefreshWanted } from '../../api/image/image-source.ts';
+import { isRefreshWanted, holdersOf } from '../../api/image/image-source.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Outcome, type Step } from '../step.ts';
 import { rankMembers } from './rank-members.ts';
@@ -19,7 +19,7 @@ export const importer: Step<Draft<Image>, ImporterDeps> = {
       delete status.importer;
       return settled;
     }
-    const isHad = status.members?.some(({ state }) => state === 'Ready') === true;
+    const isHad = holdersOf(draft).length > 0;
     if (spec.source.snapshot !== undefined && (!isHad || isRefreshWanted(draft)))
       return followSnapshot(draft, memberOfSnapshot);
     const online = listOnlineMembers();

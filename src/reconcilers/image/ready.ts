@@ -1,7 +1,7 @@
 import { findCondition } from '../../api/conditions.ts';
 import { imageType } from '../../api/defaults.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { importerOf, nameSource } from '../../api/image/image-source.ts';
+import { importerOf, nameSource, holdersOf } from '../../api/image/image-source.ts';
 import type { Draft } from '../draft.ts';
 import type { Step } from '../step.ts';
 
@@ -19,7 +19,7 @@ export const ready: Step<Draft<Image>, ReadyDeps> = {
       const message = `it was imported with digest ${status.digest}, and spec.digest does not replace its content; create another Image`;
       return { kind: 'blocked', reason: 'DigestMismatch', message, isStalled: true };
     }
-    const count = (status.members ?? []).filter(({ state }) => state === 'Ready').length;
+    const count = holdersOf(draft).length;
     if (count > 0)
       return { kind: 'settled', message: `${count} ${count === 1 ? 'member has' : 'members have'} it` };
     const trouble = findTrouble(draft);

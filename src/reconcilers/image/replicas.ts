@@ -1,5 +1,5 @@
 import type { Image } from '../../api/generated/image.ts';
-import { importerOf } from '../../api/image/image-source.ts';
+import { importerOf, holdersOf } from '../../api/image/image-source.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
 import { blocked, type Step } from '../step.ts';
@@ -38,7 +38,7 @@ export const replicas: Step<Draft<Image>, ReplicasDeps> = {
         : [];
     draft.status.wantedMembers = [...kept, ...added].toSorted();
 
-    const ready = new Set(readyMembers(draft).filter(isOnline));
+    const ready = new Set(holdersOf(draft).filter(isOnline));
     const message = `${ready.size} of ${target} members have it`;
     if (ready.size >= target) return { kind: 'settled', message };
     const waitingFor = draft.status.wantedMembers.filter((name) => isOnline(name) && !ready.has(name));
@@ -49,14 +49,10 @@ export const replicas: Step<Draft<Image>, ReplicasDeps> = {
 /** Who was wanted, has a copy, imports it, or needs it; without those that left the cluster. */
 function keptMembers(draft: Draft<Image>, { hasMember, listUsingMembers }: ReplicasDeps): readonly string[] {
   const names = [
-    ...readyMembers(draft),
+    ...holdersOf(draft),
     importerOf(draft) ?? '',
     ...listUsingMembers(draft),
     ...(draft.status.wantedMembers ?? []),
   ];
   return [...new Set(names)].filter(hasMember);
-}
-
-function readyMembers({ status }: Draft<Image>): readonly string[] {
-  return (status.members ?? []).filter(({ state }) => state === 'Ready').map(({ name }) => name);
 }

@@ -1,3 +1,4 @@
+import { holdersOf } from '../../api/image/image-source.ts';
 import { findConfigProblems, instanceConfigPrefixes } from '../../api/instance/config-keys.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { imageType, instanceProfiles, instanceType } from '../../api/defaults.ts';
@@ -109,7 +110,7 @@ function checkImage(draft: Instance, { images, snapshots }: ResolvedDeps): Block
     return blocked('ImageTypeMismatch', `image "${name}" is for a ${made}, but the instance is a ${type}`);
   }
   // A placed instance has its root file system already.
-  if (draft.status?.member !== undefined || hasCopy(image)) return undefined;
+  if (draft.status?.member !== undefined || holdersOf(image).length > 0) return undefined;
   const message = `image "${name}" is not ready: ${imageTrouble(image)}`;
   const isStalled = isTrue(image.status, 'Stalled');
   return { kind: 'blocked', reason: 'ImageNotReady', message, isStalled };
@@ -238,10 +239,6 @@ function firstMissing(
 function existing({ listNames }: Lookup): string {
   const names = listNames();
   return names.length === 0 ? 'there is none' : `available: ${enumerate(names)}`;
-}
-
-function hasCopy({ status }: Image): boolean {
-  return status?.members?.some(({ state }) => state === 'Ready') ?? false;
 }
 
 function imageTrouble({ status }: Image): string {
