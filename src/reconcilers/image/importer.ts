@@ -1,7 +1,7 @@
 import type { Image } from '../../api/generated/image.ts';
 import { isRefreshWanted, holdersOf } from '../../api/image/image-source.ts';
 import type { Draft } from '../draft.ts';
-import { settled, type Outcome, type Step } from '../step.ts';
+import { settled, type Step } from '../step.ts';
 import { rankMembers } from './rank-members.ts';
 
 export interface ImporterDeps {
@@ -20,8 +20,13 @@ export const importer: Step<Draft<Image>, ImporterDeps> = {
       return settled;
     }
     const isHad = holdersOf(draft).length > 0;
-    if (spec.source.snapshot !== undefined && (!isHad || isRefreshWanted(draft)))
-      return followSnapshot(draft, memberOfSnapshot);
+    if (spec.source.snapshot !== undefined && (!isHad || isRefreshWanted(draft))) {
+      // Only its own member can read it.
+      const member = memberOfSnapshot(spec.source.snapshot);
+      if (member === undefined) delete status.importer;
+      else status.importer = member;
+      return settled;
+    }
     const online = listOnlineMembers();
     const isDone = isHad && spec.autoUpdate !== true && !isRefreshWanted(draft);
     if (status.importer !== undefined && (isDone || online.includes(status.importer))) return settled;
@@ -32,15 +37,3 @@ export const importer: Step<Draft<Image>, ImporterDeps> = {
     return settled;
   },
 };
-
-/** Only its own member can read it. */
-function followSnapshot(
-  { spec: { source }, status }: Draft<Image>,
-  memberOfSnapshot: ImporterDeps['memberOfSnapshot'],
-): Outcome {
-  const { snapshot = '' } = source;
-  const member = memberOfSnapshot(snapshot);
-  if (member === undefined) delete status.importer;
-  else status.importer = member;
-  return settled;
-}

@@ -74,7 +74,7 @@ export const resolved: Step<Draft<Instance>, ResolvedDeps> = {
 export function findProblem(instance: Instance, deps: ResolvedDeps): Blocked | undefined {
   const expansion = expandInstance(instance, deps.profiles.get);
   return (
-    checkProfiles(instance, deps) ??
+    firstMissing(instance, 'profile', instanceProfiles(instance.spec), deps.profiles) ??
     checkImage(instance, deps) ??
     checkSchedule(instance) ??
     (expansion.kind === 'expanded'
@@ -85,10 +85,6 @@ export function findProblem(instance: Instance, deps: ResolvedDeps): Blocked | u
       : undefined) ??
     checkTargets(instance, deps)
   );
-}
-
-function checkProfiles(draft: Instance, { profiles }: ResolvedDeps): Blocked | undefined {
-  return firstMissing(draft, 'profile', instanceProfiles(draft.spec), profiles);
 }
 
 function checkImage(draft: Instance, { images, snapshots }: ResolvedDeps): Blocked | undefined {

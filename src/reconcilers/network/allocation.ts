@@ -21,8 +21,10 @@ export interface AllocationDeps {
 export const allocation: Step<Draft<Network>, AllocationDeps> = {
   condition: 'Allocated',
   run(draft, deps) {
-    const { status } = draft;
-    const others = listOthers(draft, deps).flatMap(claimsOf);
+    const { metadata, status } = draft;
+    const others = deps
+      .listNetworks()
+      .flatMap((one) => (one.metadata.name === metadata.name ? [] : claimsOf(one)));
     giveUpLost(draft, others, deps);
     const ipv4 = chooseIpv4(draft, others, deps);
     const ipv6 = chooseIpv6(draft);
@@ -58,8 +60,9 @@ function chooseIpv4(
   if (ipv4.address !== 'auto') return ipv4.address;
   if (draft.status.ipv4Address !== undefined) return draft.status.ipv4Address;
   if (bridge.mode === 'fan') return fanSubnet;
+  const taken = [...others.map(({ subnet }) => subnet), ...deps.listForeignSubnets()];
   // One subnet has to do for the instances of all members.
-  return chooseIpv4Subnet(seedOf(draft), takenSubnets(others, deps), spansMembers(draft) ? 20 : 24);
+  return chooseIpv4Subnet(seedOf(draft), taken, spansMembers(draft) ? 20 : 24);
 }
 
 function chooseIpv6(draft: Draft<Network>): string {
@@ -115,14 +118,6 @@ function findRivalOf(
 /** By name: a network that is deleted and made again keeps its subnet, and guests their addresses. */
 function seedOf({ metadata }: Network): string {
   return `network/${metadata.name}`;
-}
-
-function listOthers({ metadata }: Network, { listNetworks }: AllocationDeps): readonly Network[] {
-  return listNetworks().filter((other) => other.metadata.name !== metadata.name);
-}
-
-function takenSubnets(others: readonly SubnetClaim[], deps: AllocationDeps): readonly string[] {
-  return [...others.map(({ subnet }) => subnet), ...deps.listForeignSubnets()];
 }
 
 function isNone(address: string): boolean {
