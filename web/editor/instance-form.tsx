@@ -8,7 +8,7 @@ import { valueAt } from '../../src/base/json-object.ts';
 import { listNames, listObjects } from '../api/objects.ts';
 import { suggestRemoteImages } from '../api/remote-images.ts';
 import { withValue } from '../model/changes.ts';
-import { instanceLayout } from '../model/form-layouts.ts';
+import { instanceLayout, spec } from '../model/form-layouts.ts';
 import { findPrimaryDevice, withDeviceField, type PrimaryDevice } from '../model/primary-devices.ts';
 import { withSetting } from '../model/schema.ts';
 import { formatSize, formatValue } from '../model/words.ts';
@@ -39,14 +39,8 @@ export function InstanceForm({ isNew = false, ...form }: FormProps & { readonly 
               <FieldAt {...form} path={['metadata', 'name']} />
               <FieldAt {...form} path={['metadata', 'namespace']} />
               <ImagePicker {...form} />
-              <SettingField
-                {...form}
-                setting={{ path: 'spec.type', label: 'Type', default: 'container', hint: '' }}
-              />
-              <SettingField
-                {...form}
-                setting={{ path: 'spec.running', label: 'Start after creation', default: true, hint: '' }}
-              />
+              <SettingField {...form} setting={spec('type', 'Type', 'container', '')} />
+              <SettingField {...form} setting={spec('running', 'Start after creation', true, '')} />
             </>
           ) : (
             <Facts
@@ -58,7 +52,7 @@ export function InstanceForm({ isNew = false, ...form }: FormProps & { readonly 
             />
           )}
           <div class="full-width">
-            <SettingField {...form} setting={{ path: 'spec.description', label: 'Description', hint: '' }} />
+            <SettingField {...form} setting={spec('description', 'Description', undefined, '')} />
           </div>
         </div>
       </Card>
@@ -66,21 +60,16 @@ export function InstanceForm({ isNew = false, ...form }: FormProps & { readonly 
         <div class="setting-grid">
           <SettingField
             {...form}
-            setting={{
-              path: 'spec.resources.cpus',
-              label: 'CPUs',
-              default: limit(`${machineDefaults.cpus}`),
-              hint: '',
-            }}
+            setting={spec('resources.cpus', 'CPUs', limit(`${machineDefaults.cpus}`), '')}
           />
           <SettingField
             {...form}
-            setting={{
-              path: 'spec.resources.memory',
-              label: 'Memory',
-              default: limit(formatBytes(machineDefaults.memoryBytes)),
-              hint: 'Such as 512MiB or 4GiB.',
-            }}
+            setting={spec(
+              'resources.memory',
+              'Memory',
+              limit(formatBytes(machineDefaults.memoryBytes)),
+              'Such as 512MiB or 4GiB.',
+            )}
           />
           <DeviceField
             {...form}

@@ -21,7 +21,7 @@ export interface Setting {
 /** Sections by title. Fields that no section lists can be edited in the YAML. */
 export type Layout = Readonly<Record<string, readonly Setting[]>>;
 
-function spec(path: string, label: string, value?: unknown, hint?: string): Setting {
+export function spec(path: string, label: string, value?: unknown, hint?: string): Setting {
   return { path: `spec.${path}`, label, default: value, ...(hint === undefined ? {} : { hint }) };
 }
 
