@@ -12,7 +12,7 @@ import { referTo } from '../model/kinds.ts';
 import { linkToList, linkToPage } from '../model/links.ts';
 import { standingOf, type Tone } from '../model/standing.ts';
 import { timeOf } from '../model/time-line.ts';
-import { count, formatCpu, formatSize, spellOut } from '../model/words.ts';
+import { count, formatCpu, spellOut } from '../model/words.ts';
 import { stateColumn } from '../objects/columns.tsx';
 import { Involved } from '../views/event-view.tsx';
 import { PoolFill } from '../views/storage/pool-views.tsx';
@@ -28,6 +28,7 @@ import {
   ObjectLink,
   PageHead,
   SmallTable,
+  drawBytesMeter,
 } from '../widgets/parts.tsx';
 import { ClusterMap } from './cluster-map.tsx';
 
@@ -138,16 +139,7 @@ function Capacity({ all }: { readonly all: readonly Member[] }) {
       <Facts
         facts={[
           ['CPU', cpus > 0 && <Meter label="CPU" share={busy / cpus} text={formatCpu(busy, cpus)} />],
-          [
-            'Memory',
-            bytes > 0 && (
-              <Meter
-                label="Memory"
-                share={used / bytes}
-                text={`${formatSize(used)} of ${formatSize(bytes)}`}
-              />
-            ),
-          ],
+          ['Memory', bytes > 0 && drawBytesMeter('Memory', used, bytes)],
           ...listObjects(storagePools).items.map(
             (pool) => [`Pool ${pool.metadata.name}`, <PoolFill pool={pool} />] as const,
           ),

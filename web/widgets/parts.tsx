@@ -6,7 +6,7 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { linkTo } from '../model/links.ts';
 import type { Reference } from '../model/kinds.ts';
 import type { Standing, Tone } from '../model/standing.ts';
-import { formatSpan } from '../model/words.ts';
+import { formatSpan, formatSize } from '../model/words.ts';
 
 interface Children {
   readonly children?: ComponentChildren;
@@ -174,6 +174,11 @@ export function Meter({
       <span class="meter-text">{text}</span>
     </span>
   );
+}
+
+export function drawBytesMeter(label: string, usedBytes: number, totalBytes: number) {
+  const text = `${formatSize(usedBytes)} of ${formatSize(totalBytes)}`;
+  return <Meter label={label} share={usedBytes / totalBytes} text={text} />;
 }
 
 export function Notice({ tone, children }: Children & { readonly tone: Tone }) {

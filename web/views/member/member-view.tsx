@@ -20,7 +20,7 @@ import { fieldColumn, stateColumn } from '../../objects/columns.tsx';
 import type { Action, View } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
 import { Command } from '../../widgets/button.tsx';
-import { Ago, Card, Facts, Meter, SmallTable } from '../../widgets/parts.tsx';
+import { Ago, Card, Facts, Meter, SmallTable, drawBytesMeter } from '../../widgets/parts.tsx';
 import { UsageCard } from '../usage-card.tsx';
 import { Maintenance, Plan, Removal } from './plans.tsx';
 
@@ -79,11 +79,7 @@ export function drawLoad(member: Member, what: 'cpu' | 'memory') {
   return what === 'cpu' ? (
     <Meter label={label} share={used.cpuCount / cpus} text={formatCpu(used.cpuCount, cpus)} />
   ) : (
-    <Meter
-      label={label}
-      share={used.memoryBytes / memoryBytes}
-      text={`${formatSize(used.memoryBytes)} of ${formatSize(memoryBytes)}`}
-    />
+    drawBytesMeter(label, used.memoryBytes, memoryBytes)
   );
 }
 

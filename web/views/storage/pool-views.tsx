@@ -8,12 +8,11 @@ import { isSharedDriver } from '../../../src/api/storage/is-shared-driver.ts';
 import { listNames } from '../../api/objects.ts';
 import { readObject } from '../../api/write.ts';
 import { refer } from '../../model/kinds.ts';
-import { formatSize } from '../../model/words.ts';
 import { changeAll } from '../../objects/change.ts';
 import { descriptionColumn, fieldColumn, linkColumn, stateColumn } from '../../objects/columns.tsx';
 import type { View } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
-import { Meter, Card, Facts } from '../../widgets/parts.tsx';
+import { Card, Facts, drawBytesMeter } from '../../widgets/parts.tsx';
 import { createImportMaker, exportAction, isoMaker } from '../disks/disk-actions.tsx';
 import { PartsCard, partsColumn } from '../member-parts.tsx';
 import { snapshotAction, snapshotsTab } from './snapshot-view.tsx';
@@ -29,14 +28,7 @@ function fillOf({ spec, status }: StoragePool): Fill {
 }
 
 function drawFill(name: string, { usedBytes = 0, totalBytes = 0 }: Fill) {
-  if (totalBytes === 0) return null;
-  return (
-    <Meter
-      label={`Usage of ${name}`}
-      share={usedBytes / totalBytes}
-      text={`${formatSize(usedBytes)} of ${formatSize(totalBytes)}`}
-    />
-  );
+  return totalBytes === 0 ? null : drawBytesMeter(`Usage of ${name}`, usedBytes, totalBytes);
 }
 
 export function PoolFill({ pool }: { readonly pool: StoragePool }) {
