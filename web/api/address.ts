@@ -1,6 +1,8 @@
 import { computed, signal } from '@preact/signals';
 
-import { linkToPage, root, type Query } from '../model/links.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { referTo, type AnyResource } from '../model/kinds.ts';
+import { linkToPage, root, linkTo, type Query } from '../model/links.ts';
 
 /** All state of a view is here, so a view is a link. */
 const address = signal(new URL(location.href));
@@ -52,4 +54,8 @@ export function followLinks(): void {
     event.preventDefault();
     navigate(href);
   });
+}
+
+export function openObject(resource: AnyResource, object: KubernetesObject, tab?: string): void {
+  navigate(linkTo(referTo(resource, object), tab));
 }

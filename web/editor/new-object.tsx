@@ -3,14 +3,13 @@ import { useEffect, useRef } from 'preact/hooks';
 
 import { instances } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
-import { navigate, readQuery } from '../api/address.ts';
+import { readQuery, openObject } from '../api/address.ts';
 import { schemaOf } from '../api/discovery.ts';
 import { namespaceForNew } from '../api/namespace.ts';
 import { describeError } from '../api/request.ts';
 import { findObstacle } from '../api/rights.ts';
 import { create } from '../api/write.ts';
-import { isSameResource, referTo, type AnyResource } from '../model/kinds.ts';
-import { linkTo } from '../model/links.ts';
+import { isSameResource, type AnyResource } from '../model/kinds.ts';
 import { buildBlank, type Schema } from '../model/schema.ts';
 import { spellWithin } from '../model/words.ts';
 import { Loading } from '../widgets/lazy.tsx';
@@ -71,7 +70,7 @@ function Maker({ resource, schema, proposed }: MakerProps) {
   const run = async (): Promise<void> => {
     const made = await make(false);
     keepUnsaved(resource, id, undefined);
-    navigate(linkTo(referTo(resource, made)));
+    openObject(resource, made);
   };
   const Form = isInstance ? InstanceForm : PlainForm;
   return (

@@ -3,7 +3,7 @@ import { Ellipsis, Pencil, Trash2 } from 'lucide';
 import { gitRepositoryLabel } from '../../src/api/cluster/git.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { formatKey } from '../../src/api/resource.ts';
-import { navigate, pathname } from '../api/address.ts';
+import { navigate, pathname, openObject } from '../api/address.ts';
 import { nameClearly } from '../api/namespace.ts';
 import { listUsers } from '../api/relations.ts';
 import { findObstacle } from '../api/rights.ts';
@@ -116,7 +116,7 @@ function editing({ resource }: View): Action<KubernetesObject> {
     icon: Pencil,
     key: 'e',
     right: { verb: 'patch' },
-    run: ([object]) => navigate(linkTo(referTo(resource, object), 'yaml')),
+    run: ([object]) => openObject(resource, object, 'yaml'),
   };
 }
 

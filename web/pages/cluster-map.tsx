@@ -7,11 +7,11 @@ import type { Instance } from '../../src/api/generated/instance.ts';
 import type { Member } from '../../src/api/generated/member.ts';
 import { instances, members } from '../../src/api/generated/resources.ts';
 import { keyOf } from '../../src/api/resource.ts';
-import { navigate } from '../api/address.ts';
+import { openObject } from '../api/address.ts';
 import { describeError } from '../api/request.ts';
 import { usageOf } from '../api/usage.ts';
 import { referTo } from '../model/kinds.ts';
-import { linkTo, linkToList } from '../model/links.ts';
+import { linkToList } from '../model/links.ts';
 import { isProblem, standingOf, type Tone } from '../model/standing.ts';
 import { count } from '../model/words.ts';
 import { drawLoad } from '../views/member/member-view.tsx';
@@ -148,7 +148,7 @@ function MemberBox({ member, own, onPoint }: BoxProps) {
             key={keyOf(one)}
             class={standingOf(one).tone}
             title={`${keyOf(one)}: ${standingOf(one).word}`}
-            onClick={() => navigate(linkTo(referTo(instances, one)))}
+            onClick={() => openObject(instances, one)}
           />
         ))}
       </div>

@@ -4,11 +4,11 @@ import { useLayoutEffect } from 'preact/hooks';
 
 import * as kinds from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
-import { navigate } from '../api/address.ts';
+import { navigate, openObject } from '../api/address.ts';
 import { namespace } from '../api/namespace.ts';
 import { listObjects } from '../api/objects.ts';
-import { referTo, type AnyResource } from '../model/kinds.ts';
-import { linkTo, linkToPage } from '../model/links.ts';
+import type { AnyResource } from '../model/kinds.ts';
+import { linkToPage } from '../model/links.ts';
 import { spellOut } from '../model/words.ts';
 import { listOffers } from '../objects/actions.tsx';
 import { listMakers } from '../objects/object-list.tsx';
@@ -98,7 +98,7 @@ function findHits(input: string): readonly Hit[] {
   const objects = (text === '' ? [] : findObjects(text)).map(({ view, object }) => ({
     label: object.metadata.name,
     note: describe(object),
-    run: () => navigate(linkTo(referTo(view.resource, object))),
+    run: () => openObject(view.resource, object),
   }));
   const isExact = ({ label }: Hit): number => Number(label.toLowerCase() === text);
   return [...findDeeds(text), ...objects, ...fitting]

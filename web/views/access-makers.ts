@@ -3,12 +3,12 @@ import { Plus, SlidersHorizontal } from 'lucide';
 import { rolesOfCluster, rolesOfNamespace } from '../../src/api/access/role-words.ts';
 import * as builtIn from '../../src/api/builtin.ts';
 import { identities } from '../../src/api/generated/resources.ts';
-import { navigate } from '../api/address.ts';
+import { navigate, openObject } from '../api/address.ts';
 import { namespaceForNew } from '../api/namespace.ts';
 import { listNames } from '../api/objects.ts';
 import { create } from '../api/write.ts';
-import { referTo, type AnyResource } from '../model/kinds.ts';
-import { linkTo, linkToNew } from '../model/links.ts';
+import type { AnyResource } from '../model/kinds.ts';
+import { linkToNew } from '../model/links.ts';
 import type { Maker } from '../objects/view.ts';
 import { ask, type Prompt } from '../widgets/ask.tsx';
 import { report } from '../widgets/toasts.tsx';
@@ -102,7 +102,7 @@ function askForQuota(): void {
       const given = Object.entries(limits).filter(([, limit]) => limit !== '');
       if (given.length === 0) throw new Error('set at least one limit: instances, CPUs or memory');
       const quota = { metadata: { name, namespace }, spec: { hard: Object.fromEntries(given) } };
-      navigate(linkTo(referTo(builtIn.resourceQuotas, await create(builtIn.resourceQuotas, quota))));
+      openObject(builtIn.resourceQuotas, await create(builtIn.resourceQuotas, quota));
     },
   });
 }

@@ -5,12 +5,11 @@ import type { Image } from '../../src/api/generated/image.ts';
 import { images, instances } from '../../src/api/generated/resources.ts';
 import { nameSource } from '../../src/api/image/image-source.ts';
 import { nameRemoteImage, parseRemoteWord, typeFor } from '../../src/api/image/remote-word.ts';
-import { navigate } from '../api/address.ts';
+import { navigate, openObject } from '../api/address.ts';
 import { namespaceForNew } from '../api/namespace.ts';
 import { suggestRemoteImages } from '../api/remote-images.ts';
 import { create, mergePatch } from '../api/write.ts';
-import { referTo } from '../model/kinds.ts';
-import { linkTo, linkToNew } from '../model/links.ts';
+import { linkToNew } from '../model/links.ts';
 import { formatSize } from '../model/words.ts';
 import { forEach, nameAll } from '../objects/change.ts';
 import { descriptionColumn, stateColumn } from '../objects/columns.tsx';
@@ -53,11 +52,7 @@ function askToFetch(): void {
         ...(isAddress ? { source: { url: image } } : { source: word, autoUpdate: true }),
         ...typeFor({ vm }),
       };
-      navigate(
-        linkTo(
-          referTo(images, await create(images, { metadata: { name, namespace: namespaceForNew() }, spec })),
-        ),
-      );
+      openObject(images, await create(images, { metadata: { name, namespace: namespaceForNew() }, spec }));
     },
   });
 }
@@ -91,7 +86,7 @@ function askToUpload(): void {
         content,
         showProgress,
       );
-      navigate(linkTo(referTo(images, image)));
+      openObject(images, image);
     },
   });
 }

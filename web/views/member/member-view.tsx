@@ -9,11 +9,10 @@ import { instances, members } from '../../../src/api/generated/resources.ts';
 import { straysOf } from '../../../src/api/healing/strays.ts';
 
 import { systemNamespace } from '../../../src/api/names.ts';
-import { navigate } from '../../api/address.ts';
+import { openObject } from '../../api/address.ts';
 import { create, readObject, waitFor } from '../../api/write.ts';
 import { usageOf } from '../../api/usage.ts';
-import { referTo } from '../../model/kinds.ts';
-import { linkTo, linkToList } from '../../model/links.ts';
+import { linkToList } from '../../model/links.ts';
 import { count, formatCpu, formatSize, formatCommand } from '../../model/words.ts';
 import { changeAll, nameAll } from '../../objects/change.ts';
 import { fieldColumn, stateColumn } from '../../objects/columns.tsx';
@@ -69,7 +68,7 @@ function askForMember(): void {
 }
 
 function toTab(tab: string): Action<Member>['run'] {
-  return ([member]) => navigate(linkTo(referTo(members, member), tab));
+  return ([member]) => openObject(members, member, tab);
 }
 
 export function drawLoad(member: Member, what: 'cpu' | 'memory') {

@@ -9,14 +9,13 @@ import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { chooseName, selectSnapshots, shortNameOf } from '../../../src/api/storage/snapshot-names.ts';
 import { snapshotSources } from '../../../src/api/storage/snapshot-source.ts';
 import { valueAt } from '../../../src/base/json-object.ts';
-import { navigate } from '../../api/address.ts';
+import { openObject } from '../../api/address.ts';
 import { nameClearly } from '../../api/namespace.ts';
 import { getObject, listObjects } from '../../api/objects.ts';
 import { profilesBeside } from '../../api/relations.ts';
 import { findObstacle } from '../../api/rights.ts';
 import { create, readObject } from '../../api/write.ts';
 import { findKnownResource, referTo, type AnyResource } from '../../model/kinds.ts';
-import { linkTo } from '../../model/links.ts';
 import { standingOf } from '../../model/standing.ts';
 import { formatValue } from '../../model/words.ts';
 import { Actions } from '../../objects/actions.tsx';
@@ -65,7 +64,7 @@ export const snapshotAction: Action<KubernetesObject> = {
         if (!/^([1-9]\d{0,4})?$/.test(days))
           throw new Error(`“${days}” is not a valid number of days; enter a whole number such as 7`);
         await takeSnapshot(source, name, days === '' ? undefined : Number(days));
-        navigate(linkTo(referTo(resourceOf(source), source), 'snapshots'));
+        openObject(resourceOf(source), source, 'snapshots');
       },
     }),
 };
