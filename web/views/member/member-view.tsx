@@ -1,4 +1,4 @@
-import { Ban, CircleCheck, LogIn, LogOut, Plus, Trash2 } from 'lucide';
+import { Ban, CircleCheck, LogIn, LogOut, Plus, Trash2, type IconNode } from 'lucide';
 
 import { isApiError } from '../../../src/api/api-error.ts';
 import { secrets } from '../../../src/api/builtin.ts';
@@ -151,6 +151,18 @@ function MemberCards({ member }: { readonly member: Member }) {
 
 const patching = { right: { verb: 'patch' } };
 
+function switchScheduling(verb: string, icon: IconNode, scheduling: 'manual' | null): Action<Member> {
+  return {
+    ...patching,
+    label: `${verb} scheduling`,
+    icon,
+    isForMany: true,
+    applies: ({ spec }) => (spec.scheduling === 'manual') !== (scheduling === 'manual'),
+    run: (all) =>
+      changeAll(members, all, `${verb}d scheduling on ${nameAll(all)}.`, () => ({ spec: { scheduling } })),
+  };
+}
+
 export const memberView: View<Member> = {
   resource: members,
   hasOwnRemoval: true,
@@ -209,28 +221,8 @@ export const memberView: View<Member> = {
       applies: ({ spec }) => spec.evacuated === true,
       run: toTab('evacuate'),
     },
-    {
-      ...patching,
-      label: 'Disable scheduling',
-      icon: Ban,
-      isForMany: true,
-      applies: ({ spec }) => spec.scheduling !== 'manual',
-      run: (all) =>
-        changeAll(members, all, `Disabled scheduling on ${nameAll(all)}.`, () => ({
-          spec: { scheduling: 'manual' },
-        })),
-    },
-    {
-      ...patching,
-      label: 'Enable scheduling',
-      icon: CircleCheck,
-      isForMany: true,
-      applies: ({ spec }) => spec.scheduling === 'manual',
-      run: (all) =>
-        changeAll(members, all, `Enabled scheduling on ${nameAll(all)}.`, () => ({
-          spec: { scheduling: null },
-        })),
-    },
+    switchScheduling('Disable', Ban, 'manual'),
+    switchScheduling('Enable', CircleCheck, null),
     { label: 'Remove', icon: Trash2, right: { verb: 'delete' }, isDanger: true, run: toTab('remove') },
   ],
   tabs: [
