@@ -27,8 +27,7 @@ export function parseKey(key: string): ObjectName {
 }
 
 export function keyOf(object: KubernetesObject): string {
-  const { name, namespace } = object.metadata;
-  return formatKey(namespace === undefined ? { name } : { name, namespace });
+  return formatKey(object.metadata);
 }
 
 /** The key of what an object refers to by name: that is in the object's own namespace. */

@@ -3,7 +3,7 @@ import { Plus, X } from 'lucide';
 import type { ComponentChildren } from 'preact';
 import { useId } from 'preact/hooks';
 
-import { isJsonObject, ownProperty, type JsonObject } from '../../src/base/json-object.ts';
+import { isJsonObject, ownProperty, asObject, type JsonObject } from '../../src/base/json-object.ts';
 import { formatPath, withValue, type Path } from '../model/changes.ts';
 import { formatChoice, summarize, toHint } from '../model/form-texts.ts';
 import { buildBlank, listOffered, schemaAt, type Schema } from '../model/schema.ts';
@@ -94,7 +94,7 @@ export function Fold({
 
 /** What has become empty goes, so that clearing a field leaves the object as it was. */
 function withField(object: unknown, key: string, value: unknown): JsonObject | undefined {
-  const changed = withValue(isJsonObject(object) ? object : {}, [key], value);
+  const changed = withValue(asObject(object), [key], value);
   return Object.keys(changed).length === 0 ? undefined : changed;
 }
 
@@ -191,7 +191,7 @@ function Entries({ label, path, schema, value, help, onChange }: FieldProps) {
   const name = useSignal('');
   const id = useId();
   const added = useSignal<string | undefined>(undefined);
-  const entries = isJsonObject(value) ? value : {};
+  const entries = asObject(value);
   const inner = schemaAt(schema, ['']) ?? {};
   const inherited = help.inheritedAt(path)?.value;
   const add = (): void => {

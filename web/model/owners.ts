@@ -1,5 +1,5 @@
 import type { KubernetesObject } from '../../src/api/meta.ts';
-import { isJsonObject, ownProperty } from '../../src/base/json-object.ts';
+import { isJsonObject, ownProperty, asObject } from '../../src/base/json-object.ts';
 import type { Path } from './changes.ts';
 
 /** One entry of `managedFields`. */
@@ -33,7 +33,7 @@ function owns(fields: unknown, [key, ...rest]: Path): boolean {
 /** `spec.image`, `spec.resources`: two levels say enough. */
 export function listOwnedFields({ fieldsV1 }: FieldOwner): readonly string[] {
   const below = (fields: unknown): readonly (readonly [string, unknown])[] =>
-    Object.entries(isJsonObject(fields) ? fields : {}).flatMap(([key, inner]) =>
+    Object.entries(asObject(fields)).flatMap(([key, inner]) =>
       key.startsWith('f:') ? [[key.slice(2), inner] as const] : [],
     );
   return below(fieldsV1).flatMap(([top, inner]) => {

@@ -1,5 +1,5 @@
 // The root disk and the first NIC, which the instance form shows as plain fields. The YAML beside it can hold anything.
-import { isJsonObject, valueAt } from '../../src/base/json-object.ts';
+import { valueAt, asObject } from '../../src/base/json-object.ts';
 import { isSame, withValue, type Path } from './changes.ts';
 
 const roles = {
@@ -26,10 +26,7 @@ export function findPrimaryDevice(
   profiles: readonly unknown[],
 ): PrimaryDevice {
   const { name: usual, blank, marker } = roles[type];
-  const devicesOf = (object: unknown) => {
-    const devices = valueAt(object, ['spec', 'devices']);
-    return Object.entries(isJsonObject(devices) ? devices : {});
-  };
+  const devicesOf = (object: unknown) => Object.entries(asObject(valueAt(object, ['spec', 'devices'])));
   const [own, inherited] = [new Map(devicesOf(instance)), new Map(profiles.flatMap(devicesOf))];
   const all = new Map([...inherited, ...own]);
   const found = [...all.keys()]

@@ -5,7 +5,7 @@ import type { Member } from '../../src/api/generated/member.ts';
 import { straysOf } from '../../src/api/healing/strays.ts';
 import { musterApiVersion, type Condition, type KubernetesObject } from '../../src/api/meta.ts';
 import { cannotMoveReason, describeMove } from '../../src/api/placement/move.ts';
-import { isJsonObject, valueAt } from '../../src/base/json-object.ts';
+import { isJsonObject, valueAt, asText } from '../../src/base/json-object.ts';
 import { memoize } from '../../src/base/memoize.ts';
 
 /** The five colours of the page. `busy` ends by itself; `warn` and `bad` want a person. */
@@ -42,13 +42,12 @@ export function isProblem(object: KubernetesObject): boolean {
 /** A kind of somebody's own may have anything under this name. */
 export function listConditions(object: KubernetesObject): Condition[] {
   const found = valueAt(object, ['status', 'conditions']);
-  const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
   return (Array.isArray(found) ? found : []).filter(isJsonObject).map((one) => ({
-    type: textOf(one['type']),
+    type: asText(one['type']),
     status: one['status'] === 'True' || one['status'] === 'False' ? one['status'] : 'Unknown',
-    reason: textOf(one['reason']),
-    message: textOf(one['message']),
-    lastTransitionTime: textOf(one['lastTransitionTime']),
+    reason: asText(one['reason']),
+    message: asText(one['message']),
+    lastTransitionTime: asText(one['lastTransitionTime']),
   }));
 }
 

@@ -1,4 +1,5 @@
 import { humanizeBytes } from '../../src/api/formats/quantity.ts';
+import { quoteForShell } from '../../src/base/quote-for-shell.ts';
 
 export function pluralOf(word: string): string {
   return word.replace(/(?<![aeiou])y$/, 'ie').replace(/s$/, 'se') + 's';
@@ -74,9 +75,7 @@ export function formatValue(value: unknown): string {
 
 /** A command line that a shell reads back as these words. */
 export function formatCommand(words: readonly string[]): string {
-  const quote = (word: string): string =>
-    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
-  return words.map(quote).join(' ');
+  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : quoteForShell(word))).join(' ');
 }
 
 /** Sorts as people count: `web-2` before `web-10`. */

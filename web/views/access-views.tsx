@@ -5,7 +5,7 @@ import * as builtIn from '../../src/api/builtin.ts';
 import { identities, restrictions, sessions } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { resourcePath } from '../../src/api/resource.ts';
-import { isJsonObject, ownProperty, valueAt } from '../../src/base/json-object.ts';
+import { isJsonObject, ownProperty, valueAt, asObject } from '../../src/base/json-object.ts';
 import { request } from '../api/request.ts';
 import { formatValue } from '../model/words.ts';
 import { descriptionColumn, fieldColumn, stateColumn, timeColumn } from '../objects/columns.tsx';
@@ -85,7 +85,7 @@ function roleView(resource: typeof builtIn.roles): View<builtIn.Role> {
 
 function listLimits(quota: KubernetesObject): readonly (readonly string[])[] {
   const [hard, used] = [valueAt(quota, ['spec', 'hard']), valueAt(quota, ['status', 'used'])];
-  return Object.entries(isJsonObject(hard) ? hard : {}).map(([name, limit]) => [
+  return Object.entries(asObject(hard)).map(([name, limit]) => [
     name,
     formatValue(isJsonObject(used) ? ownProperty(used, name) : undefined) || '0',
     formatValue(limit),

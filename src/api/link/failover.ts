@@ -1,4 +1,4 @@
-import { isJsonObject } from '../../base/json-object.ts';
+import { asObject } from '../../base/json-object.ts';
 import type { ClusterLink } from '../generated/cluster-link.ts';
 import type { KubernetesObject } from '../meta.ts';
 import { readReplicaState } from './replica.ts';
@@ -36,7 +36,7 @@ export function isStandbyOf(
 
 /** What another cluster has said. A list is never cut short: a member that is left out would not be switched off. */
 export function readEstate(said: unknown): Estate {
-  const { namespaces, members } = isJsonObject(said) ? said : {};
+  const { namespaces, members } = asObject(said);
   return isNameList(namespaces, mostNamespaces) && isNameList(members, mostLinkedMembers)
     ? { namespaces, members }
     : noEstate;

@@ -1,6 +1,6 @@
 import { toKernelArchitecture } from '../../api/image/architecture.ts';
 import { requirementPrefix } from '../../api/image/requirements.ts';
-import { isJsonObject } from '../../base/json-object.ts';
+import { isJsonObject, asObject } from '../../base/json-object.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { limitMemory } from '../exec/limit-memory.ts';
@@ -108,7 +108,7 @@ function toTemplates(described: unknown): Pick<ImageMetadata, 'templates'> {
     throw new HostError('NotSupported', `reading metadata.yaml: it has more than ${mostTemplates} templates`);
   }
   const templates = entries.map(([path, entry]): ImageTemplate => {
-    const { template: file, when, create_only: createOnly, properties } = isJsonObject(entry) ? entry : {};
+    const { template: file, when, create_only: createOnly, properties } = asObject(entry);
     if (typeof file !== 'string' || !/^\w[\w.+@-]{0,88}$/.test(file) || !/^[^\0]{1,1024}$/.test(path)) {
       const problem = `the template for ${path.slice(0, longestName)} must name a file in templates/, without slashes or spaces`;
       throw new HostError('NotSupported', `reading metadata.yaml: ${problem}`);

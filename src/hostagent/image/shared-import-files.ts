@@ -1,7 +1,7 @@
 import type { Stats } from 'node:fs';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { systemCodeOf } from '../../base/system-code-of.ts';
+import { ignoreCodes } from '../../base/system-code-of.ts';
 
 /**
  * Lists the files that every namespace could import before each namespace had its own directory. They are in
@@ -19,11 +19,8 @@ export async function recordSharedFiles(directory: string, files: ReadonlyMap<st
 }
 
 export async function isSharedFile(directory: string, name: string, stats: Stats): Promise<boolean> {
-  const list = await readFile(join(directory, listName), 'utf8').catch((error: unknown) => {
-    if (systemCodeOf(error) === 'ENOENT') return '';
-    throw error;
-  });
-  return list.split('\n').includes(identify(name, stats));
+  const list = await readFile(join(directory, listName), 'utf8').catch(ignoreCodes('ENOENT'));
+  return list?.split('\n').includes(identify(name, stats)) ?? false;
 }
 
 export function isSharedList(name: string): boolean {

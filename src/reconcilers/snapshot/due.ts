@@ -7,7 +7,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots, storageVolumes } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
+import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
 
 const minuteMs = 60_000;
 // What was due while another member took over the lead is made up for; after a longer absence it would only surprise.
@@ -32,17 +32,15 @@ export function findDue(source: Scheduled, nowMs: number): number | undefined {
 export function buildScheduled(source: Scheduled, dueMs: number): Snapshot {
   const { metadata, spec } = source;
   const { name, namespace = '' } = metadata;
+  const of = { kind: isVolume(source) ? 'StorageVolume' : 'Instance', name } as const;
   const endMs = addDuration(dueMs, spec.snapshots?.expiry ?? '');
   const stamp = formatTimestamp(dueMs).slice(0, 16).replaceAll(/[-:]/g, '').replace('T', '-');
   return {
     apiVersion: snapshots.apiVersion,
     kind: snapshots.kind,
-    metadata: {
-      namespace,
-      name: isVolume(source) ? nameVolumeSnapshot(name, `auto-${stamp}`) : `${name}.auto-${stamp}`,
-    },
+    metadata: { namespace, name: nameSnapshotOf(of, `auto-${stamp}`) },
     spec: {
-      of: { kind: isVolume(source) ? 'StorageVolume' : 'Instance', name },
+      of,
       ...(endMs === undefined ? {} : { expiresAt: formatTimestamp(endMs) }),
     },
   };

@@ -1,7 +1,7 @@
 import { instanceProfiles } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
-import { isJsonObject } from '../../base/json-object.ts';
+import { asObject } from '../../base/json-object.ts';
 import type { Origin } from './evaluate-plan.ts';
 
 // No schema has judged what another cluster answers. To lay profiles over one another takes the product of these numbers,
@@ -21,10 +21,9 @@ const layered = [
 
 /** Where a map is copied, each letter of a text would become an entry: gigabytes, for one answer. */
 export function evaluateShape(object: unknown): string | undefined {
-  const open = (value: unknown) => (isJsonObject(value) ? value : {});
-  const { metadata, spec } = open(object);
-  const { labels, annotations } = open(metadata);
-  const parts = [...layered, 'standby'].map((key) => open(spec)[key]);
+  const { metadata, spec } = asObject(object);
+  const { labels, annotations } = asObject(metadata);
+  const parts = [...layered, 'standby'].map((key) => asObject(spec)[key]);
   return [object, metadata, labels, annotations, spec, ...parts].some((one) => typeof one === 'string')
     ? 'an object has a string where a map is expected'
     : undefined;

@@ -5,7 +5,7 @@ import {
   parseApplication,
 } from '../../../api/instance/application.ts';
 import { describeError } from '../../../base/describe-error.ts';
-import { isJsonObject } from '../../../base/json-object.ts';
+import { asObject } from '../../../base/json-object.ts';
 import { findProxy } from '../../../base/net/outbound/find-proxy.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { HostError } from '../../exec/host-error.ts';
@@ -175,10 +175,10 @@ function readWith<T>(doing: string, json: string, read: (document: unknown) => T
 
 /** The texts of the disk's `applicationFile` and of metadata.yaml. */
 function describeImage(image: unknown, name: string, manifest: string) {
-  const { os, architecture, variant, created, config: given } = isJsonObject(image) ? image : {};
+  const { os, architecture, variant, created, config: given } = asObject(image);
   if (os !== 'linux' || typeof architecture !== 'string' || !/^\w{1,32}$/.test(architecture))
     throw new Error('it is not a Linux image');
-  const { User, Env, Entrypoint, Cmd, WorkingDir, StopSignal } = isJsonObject(given) ? given : {};
+  const { User, Env, Entrypoint, Cmd, WorkingDir, StopSignal } = asObject(given);
   const kept = { User, Env, Entrypoint, Cmd, WorkingDir, StopSignal };
   parseApplication(kept);
   const config = JSON.stringify(kept);

@@ -71,7 +71,7 @@ export function chooseManifest(document: unknown, architecture: string, cpuLevel
 const anyPlatform = '';
 
 function namePlatform(platform: unknown): string {
-  const { os, architecture, variant } = isJsonObject(platform) ? platform : {};
+  const { os, architecture, variant } = asObject(platform);
   return [os, architecture, variant].filter((part) => typeof part === 'string' && part !== '').join('/');
 }
 
@@ -91,7 +91,7 @@ function listVariants(name: string, variant: string | undefined, cpuLevel: numbe
 export function chooseCredentials(dockerConfig: string | undefined, url: string): string {
   const auths = Object.entries(dockerConfig === undefined ? {} : readAuths(dockerConfig));
   const found = auths.find(([server]) => hostOf(server) === hostOf(url))?.[1];
-  const entry = readLogin(isJsonObject(found) ? found : {});
+  const entry = readLogin(asObject(found));
   return JSON.stringify({ auths: entry === undefined ? {} : { [hostOf(url)]: entry } });
 }
 
