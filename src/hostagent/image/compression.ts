@@ -1,4 +1,4 @@
-import { detectDisk, diskHeaderBytes } from '../../api/image/disk-format.ts';
+import { detectDisk } from '../../api/image/disk-format.ts';
 import type { VolumeImage } from '../storage/driver.ts';
 
 const magics: readonly (readonly [VolumeImage['compression'], string])[] = [
@@ -9,10 +9,7 @@ const magics: readonly (readonly [VolumeImage['compression'], string])[] = [
   ['squashfs', '68737173'],
 ];
 
-/** How much of a file `detectCompression` has to see. */
-export const magicBytes = diskHeaderBytes;
-
-/** By the first bytes, as tar itself does where it may seek; names of files say nothing. */
+/** By the first `diskHeaderBytes`, as tar itself does where it may seek; names of files say nothing. */
 export function detectCompression(start: Buffer): VolumeImage['compression'] {
   const hex = start.toString('hex');
   return (

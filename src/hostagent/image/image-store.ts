@@ -3,8 +3,10 @@ import { createReadStream } from 'node:fs';
 import { mkdir, open, readdir, readFile, rename, rm, statfs, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import type { Image } from '../../api/generated/image.ts';
+import { diskHeaderBytes } from '../../api/image/disk-format.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, hostErrorFrom } from '../exec/host-error.ts';
@@ -13,7 +15,7 @@ import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { VolumeImage } from '../storage/driver.ts';
 import { isHostTrouble } from './is-host-trouble.ts';
 import { checkSplit } from './check-split.ts';
-import { detectCompression, magicBytes } from './compression.ts';
+import { detectCompression } from './compression.ts';
 import { readImageMetadata, type ImageMetadata } from './image-metadata.ts';
 import { checkDisk } from '../storage/content/unpack-disk.ts';
 
@@ -177,7 +179,7 @@ async function receive(
     }
     const known = await find(digest);
     if (known !== undefined) return known;
-    const start = await readStart(join(draft, contentFile));
+    const start = await buffer(createReadStream(join(draft, contentFile), { end: diskHeaderBytes - 1 }));
     const compression = detectCompression(start);
     if (compression === 'disk') checkDisk(start);
     const described = join(draft, metadataBytes === undefined ? contentFile : metadataFile);
@@ -231,13 +233,9 @@ async function* readAll(files: readonly FileHandle[], starts: readonly number[])
 
 /** Refuses what would name another directory. */
 function pathIn(directory: string, digest: string): string {
-  return join(directory, hexOf(digest));
-}
-
-function hexOf(digest: string): string {
   const hex = digestPattern.exec(digest)?.[1];
   if (hex === undefined) throw new HostError('NotSupported', `using "${digest}" as a digest`);
-  return hex;
+  return join(directory, hex);
 }
 
 /**
@@ -287,10 +285,4 @@ async function findFreeSpace(directory: string): Promise<number> {
     'NoSpace',
     `storing an image: less than ${keptFreeBytes} bytes would be left at ${directory}`,
   );
-}
-
-async function readStart(path: string): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of createReadStream(path, { end: magicBytes - 1 })) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks);
 }

@@ -4,7 +4,7 @@ import type { Image } from '../../api/generated/image.ts';
 import { images as resource } from '../../api/generated/resources.ts';
 import { nameSource } from '../../api/image/image-source.ts';
 import { pickRequirements } from '../../api/image/requirements.ts';
-import { keyOf, type ObjectName } from '../../api/resource.ts';
+import { keyOf } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -108,7 +108,7 @@ export async function importImage(
     }
     await jobs.cancel(key);
     // What the last one has brought stands in the API, and perhaps not in the cache yet. That will wake us.
-    const current = await clusterApi.get(resource, nameOf(stored), signal);
+    const current = await clusterApi.get(resource, stored.metadata, signal);
     if (!isSameRequest(stored, current) || current.status?.digest !== stored.status?.digest) return undefined;
     jobs.ensure(request, (reportProgress, until) => bring(deps, current, reportProgress, until));
     return { recheckMs: firstLookMs };
@@ -258,7 +258,7 @@ async function report(
   const ready = { name: deps.memberName, state: 'Ready' } as const;
   const imported = { status: 'True', reason: 'Imported', message } as const;
   for (let tries = 1; ; tries += 1) {
-    const current = await deps.clusterApi.get(resource, nameOf(stored), signal);
+    const current = await deps.clusterApi.get(resource, stored.metadata, signal);
     if (!isSameRequest(stored, current)) return;
     try {
       await notify(deps, current, ready, image, signal, imported);
@@ -281,8 +281,4 @@ function requestOf({ metadata: { uid }, spec: { source, digest } }: Image): read
 /** A new `spec.refresh` ends the wait after a failure. */
 function attemptOf(image: Image): readonly unknown[] {
   return [...requestOf(image), image.spec.refresh];
-}
-
-function nameOf({ metadata: { name, namespace = 'default' } }: Image): ObjectName {
-  return { name, namespace };
 }

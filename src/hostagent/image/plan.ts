@@ -18,11 +18,9 @@ export function planImage(
 ): ImagePlan {
   const { status = {} } = image;
   const isListed = status.members?.some(({ name }) => name === memberName) ?? false;
-  if (mayTearDown) return isListed ? 'remove' : 'nothing';
   const isSource = importerOf(image) === memberName;
-  if (isSource || status.wantedMembers?.includes(memberName) === true) {
-    return isHere ? 'keep' : planArrival(image, memberName, isSource);
-  }
+  const isWanted = isSource || status.wantedMembers?.includes(memberName) === true;
+  if (isWanted && !mayTearDown) return isHere ? 'keep' : planArrival(image, memberName, isSource);
   return isListed ? 'remove' : 'nothing';
 }
 
