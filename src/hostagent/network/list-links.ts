@@ -5,6 +5,8 @@ export interface Link {
   readonly ifindex: number;
   readonly ifname: string;
   readonly ifalias?: string;
+  readonly address?: string;
+  readonly group?: string;
   readonly mtu: number;
   readonly flags: readonly string[];
   readonly master?: string;
@@ -13,6 +15,7 @@ export interface Link {
     readonly local?: string;
     readonly prefixlen?: number;
     readonly scope?: string;
+    readonly dynamic?: boolean;
   }[];
 }
 

@@ -1,3 +1,4 @@
+import type { Link } from '../list-links.ts';
 import { bridgeGroup, digestChainPrefix } from '../nft-table.ts';
 
 export interface LinkSpec {
@@ -15,23 +16,6 @@ export interface LinkObservation extends LinkSpec {
   readonly isUp: boolean;
 }
 
-export interface IpLink {
-  readonly group?: string;
-  readonly ifname?: string;
-  readonly ifalias?: string;
-  readonly master?: string;
-  readonly flags?: readonly string[];
-  readonly mtu?: number;
-  readonly address?: string;
-  readonly linkinfo?: { readonly info_kind?: string };
-  readonly addr_info?: readonly {
-    readonly local?: string;
-    readonly prefixlen?: number;
-    readonly scope?: string;
-    readonly dynamic?: boolean;
-  }[];
-}
-
 const aliasPrefix = 'muster:';
 
 export function linkAlias(networkUid: string): string {
@@ -39,13 +23,13 @@ export function linkAlias(networkUid: string): string {
 }
 
 /** Reads `ip -j -d addr show`. */
-export function parseLinks(text: string): readonly IpLink[] {
-  return JSON.parse(text) as readonly IpLink[]; // iproute2's own form
+export function parseLinks(text: string): readonly Link[] {
+  return JSON.parse(text) as readonly Link[]; // iproute2's own form
 }
 
 /** A bridge without a mark but with our hardware address is a creation cut off. */
 export function findBridge(
-  links: readonly IpLink[],
+  links: readonly Link[],
   name: string,
   uid: string,
   hwaddr: string,
@@ -56,16 +40,16 @@ export function findBridge(
   return {
     ...(ownerUid === undefined ? {} : { ownerUid }),
     hwaddr: link.address ?? '',
-    mtu: link.mtu ?? 0,
-    isUp: link.flags?.includes('UP') === true && link.group === `${bridgeGroup}`,
+    mtu: link.mtu,
+    isUp: link.flags.includes('UP') && link.group === `${bridgeGroup}`,
     addresses: (link.addr_info ?? [])
       .filter(({ scope, dynamic }) => scope === 'global' && dynamic !== true)
       .map(({ local = '', prefixlen = 0 }) => `${local}/${prefixlen}`),
-    ports: links.filter(({ master }) => master === name).map(({ ifname = '' }) => ifname),
+    ports: links.filter(({ master }) => master === name).map(({ ifname }) => ifname),
   };
 }
 
-function findOwner({ ifalias, address, linkinfo }: IpLink, uid: string, hwaddr: string): string | undefined {
+function findOwner({ ifalias, address, linkinfo }: Link, uid: string, hwaddr: string): string | undefined {
   if (ifalias?.startsWith(aliasPrefix) === true) return ifalias.slice(aliasPrefix.length);
   const isCutOff = ifalias === undefined && address === hwaddr && linkinfo?.info_kind === 'bridge';
   return isCutOff ? uid : undefined;

@@ -3,16 +3,10 @@ import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { NetworkRef, NetworkSpec, SubnetSpec } from '../driver.ts';
 import { ignoreAdvertisements } from '../forwarding.ts';
+import type { Link } from '../list-links.ts';
 import { networkHwaddr } from '../names.ts';
 import { bridgeGroup } from '../nft-table.ts';
-import {
-  findBridge,
-  linkAlias,
-  parseLinks,
-  type IpLink,
-  type LinkObservation,
-  type LinkSpec,
-} from './bridge-output.ts';
+import { findBridge, linkAlias, parseLinks, type LinkObservation, type LinkSpec } from './bridge-output.ts';
 import { widenNeighbourTable } from './neighbour-table.ts';
 
 export function linkOf({ hwaddr, mtu, ipv4, ipv6, externalInterfaces }: NetworkSpec): LinkSpec {
@@ -37,14 +31,14 @@ export function describeLink({ hwaddr, mtu, addresses, ports }: LinkSpec): strin
 }
 
 /** By netlink: /sys may show the interfaces of another network namespace than ours. */
-export async function listLinks(commands: CommandRunner, signal: AbortSignal): Promise<readonly IpLink[]> {
+export async function listLinks(commands: CommandRunner, signal: AbortSignal): Promise<readonly Link[]> {
   return parseLinks(
     await commands.run({ program: 'ip', args: ['-json', '-details', 'addr', 'show'] }, signal),
   );
 }
 
 export function findLink(
-  links: readonly IpLink[],
+  links: readonly Link[],
   { interface: name, uid, takenInterfaces }: NetworkRef,
 ): LinkObservation | undefined {
   const link = findBridge(links, name, uid, networkHwaddr(uid));

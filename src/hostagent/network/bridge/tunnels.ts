@@ -2,7 +2,7 @@ import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { NetworkRef, NetworkSpec, Piece, TunnelSpec } from '../driver.ts';
-import type { IpLink } from './bridge-output.ts';
+import type { Link } from '../list-links.ts';
 
 /** Begins the id of a piece that is a tunnel; the name of its interface follows. */
 export const tunnelPiece = 'tunnel/';
@@ -46,10 +46,10 @@ function greKind({ id, local }: TunnelSpec, remote: string): string {
 }
 
 /** The digest of each, by the id of its piece. One that is half made, down or off its bridge has none that is wanted. */
-export function findTunnels(links: readonly IpLink[], network: NetworkRef): ReadonlyMap<string, string> {
-  const own = links.filter(({ ifname }) => ifname?.startsWith(tunnelPrefix(network)));
+export function findTunnels(links: readonly Link[], network: NetworkRef): ReadonlyMap<string, string> {
+  const own = links.filter(({ ifname }) => ifname.startsWith(tunnelPrefix(network)));
   return new Map(
-    own.map(({ ifname = '', ifalias = '', master, flags = [] }) => [
+    own.map(({ ifname, ifalias = '', master, flags }) => [
       tunnelPiece + ifname,
       master === network.interface && flags.includes('UP') ? ifalias.slice(markPrefix.length) : 'loose',
     ]),
