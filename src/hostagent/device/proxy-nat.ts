@@ -2,6 +2,7 @@ import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
 import { parseProxyAddress, type ProxyAddress } from '../../api/instance/proxy-address.ts';
 import { networkInterfaceName } from '../network/names.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
+import { familyOf } from '../network/nft-words.ts';
 import type { Nic } from './driver.ts';
 
 /** `cards` are those of the proxy's instance: the kernel would send the packets anywhere. */
@@ -11,7 +12,7 @@ export function buildNatRules(
   nics: readonly Nic[],
 ): { readonly natRules: string; readonly nic: Nic } | { readonly problem: string } {
   const [from, to] = [listen, connect].map(parseProxyAddress);
-  if (from === undefined || from.protocol !== to?.protocol || familyOf(from) !== familyOf(to))
+  if (from === undefined || from.protocol !== to?.protocol || familyOf(from.host) !== familyOf(to.host))
     return { problem: 'nat needs the same protocol (tcp or udp) and IP version at both ends' };
   if (['127.0.0.0/8', '::1'].some((loopback) => containsSubnet(loopback, from.host)))
     return { problem: 'nat is for clients on other hosts, so it cannot listen on loopback' };
@@ -34,7 +35,7 @@ function reserves({ host, network }: Nic, address: string): boolean {
 
 /** One line. The kernel removes a table that has an owner when that process ends, however it does. */
 function render(id: string, from: ProxyAddress, to: ProxyAddress, bridge: string): string {
-  const family = familyOf(from);
+  const family = familyOf(from.host);
   const pairs = Array.from(
     { length: from.lastPort - from.firstPort + 1 },
     (_, index) => `${from.firstPort + index} : ${to.host} . ${Math.min(to.firstPort + index, to.lastPort)}`,
@@ -48,8 +49,4 @@ function render(id: string, from: ProxyAddress, to: ProxyAddress, bridge: string
     `dnat ${family} addr . port to ${from.protocol} dport map { ${pairs.join(', ')} }`,
   ].join(' ');
   return `table ${family} muster.${id} { flags owner; chain prerouting { type nat hook prerouting priority dstnat; ${rule}; }; }`;
-}
-
-function familyOf({ host }: ProxyAddress): 'ip' | 'ip6' {
-  return host.includes(':') ? 'ip6' : 'ip';
 }

@@ -10,7 +10,7 @@ export interface DatabaseDisk {
 export const diskCondition = 'DiskPressure';
 
 // No figures: they would make a write of every look.
-const sayings: Record<ReturnType<DatabaseDisk['level']>, ConditionText> = {
+export const diskSayings: Record<ReturnType<DatabaseDisk['level']>, ConditionText> = {
   ok: { status: 'False', reason: 'DiskHasRoom', message: "The database's disk has enough free space" },
   low: {
     status: 'True',
@@ -27,7 +27,3 @@ const sayings: Record<ReturnType<DatabaseDisk['level']>, ConditionText> = {
       'space. Free some space on that disk, or enlarge it',
   },
 };
-
-export function describeDatabaseDisk(level: ReturnType<DatabaseDisk['level']>): ConditionText {
-  return sayings[level];
-}

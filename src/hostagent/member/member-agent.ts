@@ -10,7 +10,7 @@ import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { StrayVolumes } from '../volume/stray-volumes.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
-import { describeDatabaseDisk, diskCondition, type DatabaseDisk } from './database-disk.ts';
+import { diskCondition, diskSayings, type DatabaseDisk } from './database-disk.ts';
 import { listStrays, mostStrays, describeStrays } from './describe-strays.ts';
 import type { HostFacts } from './host-facts.ts';
 
@@ -53,7 +53,7 @@ export function createMemberAgent(deps: MemberAgentDeps): Reconcile {
     const told = [
       ...(databaseDisk === undefined
         ? []
-        : [describeNews(deps, stored, draft, diskCondition, describeDatabaseDisk(databaseDisk.level()))]),
+        : [describeNews(deps, stored, draft, diskCondition, diskSayings[databaseDisk.level()])]),
       reportStrays(deps, stored, draft),
     ];
     await commitDraft(deps, resource, stored, draft, signal);

@@ -1,10 +1,8 @@
 import { memberSettings } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import type { Member } from '../../api/generated/member.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 import type { Draft } from '../draft.ts';
-
-type GetMember = (name: string) => Member | undefined;
+import type { GetMember } from './unknown.ts';
 
 /** Where the spec wants a placed instance, if it is elsewhere: the name of a member, or `@` and that of a group. */
 export function findDesiredMember({
