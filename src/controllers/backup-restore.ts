@@ -86,7 +86,11 @@ async function advanceItem(
   const [item, before] = [restore.spec.items[index], entries[index]];
   if (item === undefined) return;
   const name = { namespace: systemNamespace, name: `restore-${restore.metadata.uid ?? ''}-${index}` };
-  const subject = await clusterApi.get(subjects[item.kind], item, signal);
+  const subject = await clusterApi.get(
+    subjects[item.kind],
+    { namespace: item.namespace, name: item.name },
+    signal,
+  );
   const assigned = subject?.status && 'member' in subject.status ? subject.status.member : undefined;
   const member =
     assigned === undefined ? undefined : await clusterApi.get(members, { name: assigned }, signal);
