@@ -143,7 +143,12 @@ describe('cluster: Operations', function () {
       patch: { profiles: ['missing'], security: { protectedFromDeletion: true } },
     };
     const name = await create(build('Copy', 'web', { to }));
-    await wait(name, 'Failed');
+    const of = { kind: 'StorageVolume', name: 'data' };
+    const ofVolume = await create(
+      build('Copy', 'data', { of, to: { name: 'broken', patch: { pool: 'missing' } } }),
+    );
+    await Promise.all([name, ofVolume].map((one) => wait(one, 'Failed')));
+    await assert.rejects(cluster().get(storageVolumes, 'broken'), /there is no StorageVolume/);
     await assert.rejects(get('broken'), /there is no Instance/);
     await eventually('no temporary snapshot', 10_000, async () =>
       assert.deepEqual(await listTemporary(), []),
@@ -154,7 +159,12 @@ describe('cluster: Operations', function () {
 
   it('fails a copy whose patch has an unknown field, and keeps that result when its TTL changes', async () => {
     const name = await create(build('Copy', 'web', { to: { name: 'typo', patch: { profile: ['small'] } } }));
-    await wait(name, 'Failed');
+    const of = { kind: 'StorageVolume', name: 'data' };
+    const ofVolume = await create(
+      build('Copy', 'data', { of, to: { name: 'broken', patch: { pool: 'missing' } } }),
+    );
+    await Promise.all([name, ofVolume].map((one) => wait(one, 'Failed')));
+    await assert.rejects(cluster().get(storageVolumes, 'broken'), /there is no StorageVolume/);
     await cluster().kubectl([
       'patch',
       name,

@@ -2,7 +2,7 @@ import { beginsEmpty } from '../../api/instance/adoption.ts';
 import { describeAwaitedBackup } from '../../api/cluster/backup.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { storageVolumes as resource } from '../../api/generated/resources.ts';
+import { storagePools, storageVolumes as resource } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { inUseFinalizer, volumeFinalizer } from '../../api/names.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
@@ -130,7 +130,8 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   const wasMade = record?.isMade === true || stored.status?.path !== undefined;
   if (!wasMade && !(await disks.isPoolMade(pool))) {
     const message = `pool ${pool} is not ready on this member; "muster storage list" lists the pools`;
-    await report(deps, stored, { status: 'False', reason: 'PoolNotReady', message }, signal);
+    const isStalled = (await deps.clusterApi.get(storagePools, { name: pool }, signal)) === undefined;
+    await report(deps, stored, { status: 'False', reason: 'PoolNotReady', message, isStalled }, signal);
     return { recheckMs: takeUpRecheckMs };
   }
   const path = isMereCopy(record, stored) ? undefined : await disks.find(pool, id, signal);

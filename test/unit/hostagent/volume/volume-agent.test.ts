@@ -3,7 +3,7 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import type { StorageVolume } from '../../../../src/api/generated/storage-volume.ts';
 import { createVolumeAgent, type VolumeAgentDeps } from '../../../../src/hostagent/volume/volume-agent.ts';
 import type { VolumeRecord } from '../../../../src/hostagent/volume/volume-record.ts';
-import { buildCondition, buildVolume, neverAborted } from '../../../support/build-objects.ts';
+import { buildCondition, buildPool, buildVolume, neverAborted } from '../../../support/build-objects.ts';
 
 /** A member that has the volume `data` in its pool. */
 function buildMember(reason: string, status: StorageVolume['status'], known?: VolumeRecord) {
@@ -27,6 +27,7 @@ function buildMember(reason: string, status: StorageVolume['status'], known?: Vo
       limit: () => (host.resizes += 1),
     },
     clusterApi: {
+      get: () => buildPool('local'),
       mergePatch: (_resource: unknown, _name: unknown, patch: StorageVolume) =>
         Object.assign(volume.status, patch.status),
     },
