@@ -1,24 +1,14 @@
 import type { DisruptionBudgetSelector } from './generated/disruption-budget.ts';
 import type { InstancePlacement } from './generated/instance.ts';
-import type {
-  NetworkACLEgressRuleTo,
-  NetworkACLIngressRuleFrom,
-  NetworkACLInstanceSelector,
-} from './generated/network-acl.ts';
-import type { NetworkForwardTargetInstanceSelector } from './generated/network-forward.ts';
+import type { NetworkACLIngressRuleFrom } from './generated/network-acl.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 export type AffinityTerm = NonNullable<InstancePlacement['affinity' | 'antiAffinity']>[number];
 type Selecting =
   AffinityTerm | NonNullable<InstancePlacement['memberAffinity' | 'topologySpreadConstraints']>[number];
-export type AclPeer = NetworkACLEgressRuleTo | NetworkACLIngressRuleFrom;
-/** Each place that has one gets a type of its own from the generator. */
-export type LabelSelector =
-  | DisruptionBudgetSelector
-  | NetworkACLInstanceSelector
-  | NetworkForwardTargetInstanceSelector
-  | NonNullable<AclPeer['instanceSelector' | 'namespaceSelector']>
-  | Selecting['labelSelector'];
+export type AclPeer = NetworkACLIngressRuleFrom;
+/** The schemas of placement describe their selectors in other words, so the generator gives them another type. */
+export type LabelSelector = DisruptionBudgetSelector | Selecting['labelSelector'];
 type Requirement = NonNullable<LabelSelector['matchExpressions']>[number];
 
 export const hostnameLabel = 'kubernetes.io/hostname';

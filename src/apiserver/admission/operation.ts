@@ -37,7 +37,8 @@ export const admitOperation: AdmissionRule = (request, deps) => {
     subresource,
   } = request;
   if (served.group !== musterGroup || served.plural !== operations.plural) return undefined;
-  if (subresource !== undefined) return checkRequester(request);
+  checkRequester(request);
+  if (subresource !== undefined) return undefined;
   const [before, after] = [request.stored, request.object] as unknown as (Operation | undefined)[]; // validated before admission
   const spec = (before ?? after)?.spec;
   if (spec !== undefined) checkRights(request, deps, spec);
@@ -67,10 +68,10 @@ export const admitOperation: AdmissionRule = (request, deps) => {
 };
 
 /** Otherwise the right to write this status would be the right to act as any user. */
-function checkRequester({ kind, place, object, stored }: AdmissionRequest): undefined {
+function checkRequester({ kind, place, subresource, object, stored }: AdmissionRequest): void {
   const path = ['status', 'requester'];
-  if (isDeepStrictEqual(valueAt(object, path), valueAt(stored, path))) return undefined;
-  throw forbiddenWrite(kind, place.name, 'status.requester cannot be changed');
+  if (subresource !== undefined && !isDeepStrictEqual(valueAt(object, path), valueAt(stored, path)))
+    throw forbiddenWrite(kind, place.name, 'status.requester cannot be changed');
 }
 
 /** The controller acts as the requester, so this is only an early refusal, except for the hand-over to the member. */
