@@ -29,9 +29,27 @@ export interface Status {
   readonly code?: number;
 }
 
-export type StatusReason = keyof typeof codes;
+export type StatusReason =
+  | 'AlreadyExists'
+  | 'BadRequest'
+  | 'Conflict'
+  | 'Expired'
+  | 'Forbidden'
+  | 'InsufficientStorage'
+  | 'InternalError'
+  | 'Invalid'
+  | 'MethodNotAllowed'
+  | 'NonZeroExitCode'
+  | 'NotAcceptable'
+  | 'NotFound'
+  | 'RequestEntityTooLarge'
+  | 'ServiceUnavailable'
+  | 'Timeout'
+  | 'TooManyRequests'
+  | 'Unauthorized'
+  | 'UnsupportedMediaType';
 
-const codes = {
+const codes: Record<StatusReason, number> = {
   AlreadyExists: 409,
   BadRequest: 400,
   Conflict: 409,
