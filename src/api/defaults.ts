@@ -6,26 +6,56 @@ import type { Network, NetworkSpec } from './generated/network.ts';
 import { defaultClusterGroup, defaultProfile } from './names.ts';
 import { isParentType } from './network/parent-network.ts';
 
+type PlainSettings = Omit<
+  ClusterSpec,
+  | 'acme'
+  | 'healing'
+  | 'cpuBaselines'
+  | 'gitServers'
+  | 'hostAccess'
+  | 'oidc'
+  | 'proxy'
+  | 'ovn'
+  | 'rebalancing'
+  | 'placement'
+  | 'upgrade'
+  | 'virtualAddress'
+>;
+
 /**
  * Defaults are applied when a value is read, never written into a spec: what a person left out stays left out, and
  * follows a later release. The descriptions in crds/ say the same values.
  */
-export type ClusterSettings = ReturnType<typeof clusterSettings>;
+export type ClusterSettings = {
+  readonly [K in keyof PlainSettings]-?: NonNullable<PlainSettings[K]>;
+};
+
+const clusterDefaults: ClusterSettings = {
+  maxVoters: 3,
+  maxStandby: 2,
+  offlineThresholdSeconds: 20,
+  healingThresholdSeconds: 0,
+  imagesMinimalReplica: 3,
+  imagesAutoUpdateHours: 6,
+  imagesCacheExpiryDays: 10,
+  joinTokenExpiry: '3H',
+  zonePort: 8_853,
+};
 
 /** What holds for the cluster; also before its object exists. */
-export function clusterSettings(cluster: Cluster | undefined) {
+export function clusterSettings(cluster: Cluster | undefined): ClusterSettings {
   const spec = cluster?.spec ?? {};
   return {
-    maxVoters: spec.maxVoters ?? 3,
-    maxStandby: spec.maxStandby ?? 2,
-    offlineThresholdSeconds: spec.offlineThresholdSeconds ?? 20,
-    healingThresholdSeconds: spec.healingThresholdSeconds ?? 0,
-    imagesMinimalReplica: spec.imagesMinimalReplica ?? 3,
-    imagesAutoUpdateHours: spec.imagesAutoUpdateHours ?? 6,
-    imagesCacheExpiryDays: spec.imagesCacheExpiryDays ?? 10,
-    joinTokenExpiry: spec.joinTokenExpiry ?? '3H',
-    zonePort: spec.zonePort ?? 8_853,
-  } as const;
+    maxVoters: spec.maxVoters ?? clusterDefaults.maxVoters,
+    maxStandby: spec.maxStandby ?? clusterDefaults.maxStandby,
+    offlineThresholdSeconds: spec.offlineThresholdSeconds ?? clusterDefaults.offlineThresholdSeconds,
+    healingThresholdSeconds: spec.healingThresholdSeconds ?? clusterDefaults.healingThresholdSeconds,
+    imagesMinimalReplica: spec.imagesMinimalReplica ?? clusterDefaults.imagesMinimalReplica,
+    imagesAutoUpdateHours: spec.imagesAutoUpdateHours ?? clusterDefaults.imagesAutoUpdateHours,
+    imagesCacheExpiryDays: spec.imagesCacheExpiryDays ?? clusterDefaults.imagesCacheExpiryDays,
+    joinTokenExpiry: spec.joinTokenExpiry ?? clusterDefaults.joinTokenExpiry,
+    zonePort: spec.zonePort ?? clusterDefaults.zonePort,
+  };
 }
 
 export function rebalancingSettings(rebalancing: NonNullable<ClusterSpec['rebalancing']> = {}) {
@@ -88,7 +118,14 @@ export function imageType({ spec }: Image): NonNullable<Image['spec']['type']> {
   return spec.type ?? 'container';
 }
 
-export function networkSettings({ spec, status }: Network) {
+export interface NetworkSettings {
+  readonly bridge: ReturnType<typeof bridgeSettings>;
+  readonly ipv4: ReturnType<typeof ipv4Settings>;
+  readonly ipv6: ReturnType<typeof ipv6Settings>;
+  readonly dns: ReturnType<typeof dnsSettings>;
+}
+
+export function networkSettings({ spec, status }: Network): NetworkSettings {
   const isOverIpv6 = status?.nodes?.some(({ tunnelAddress }) => tunnelAddress?.includes(':')) ?? false;
   return {
     ipv4: ipv4Settings(isParentType(spec.type) ? { address: 'none' } : spec.ipv4),
@@ -98,7 +135,7 @@ export function networkSettings({ spec, status }: Network) {
     ),
     ipv6: ipv6Settings(spec.ipv6),
     dns: dnsSettings(spec.dns),
-  } as const;
+  };
 }
 
 /** What Geneve with OVN's options adds to a packet on IPv4; on IPv6 it is 20 more. */

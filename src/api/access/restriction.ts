@@ -58,7 +58,7 @@ export function findViolations(object: KubernetesObject, evaluate: RestrictionCo
 
 /** What is asked for, and what would be right. */
 export function describeViolation({ rule, asked }: Violation, allowed: RestrictionSpec): string {
-  const value = rule === 'devices' ? allowedDevices(allowed) : allowed[rule];
+  const value = withDefaults(allowed)[rule];
   return Array.isArray(value)
     ? `${asked} (allowed ${rule}: ${value.join(', ') || 'none'})`
     : `${asked} (requires ${rule}: true)`;
@@ -109,8 +109,9 @@ function evaluateDevice(
   allowed: RestrictionSpec,
 ): readonly Violation[] {
   const { type, disk, nic } = device;
+  const types: readonly string[] = withDefaults(allowed).devices;
   const isRoot = type === 'disk' && disk?.path === '/';
-  const isAllowed = type === 'none' || isRoot || allowedDevices(allowed).includes(type);
+  const isAllowed = type === 'none' || isRoot || types.includes(type);
   return [
     ...(isAllowed ? [] : [{ rule: 'devices', asked: `${type} device ${name}`, detail: device } as const]),
     ...(disk === undefined ? [] : evaluateDisk(name, disk, allowed)),
@@ -155,7 +156,7 @@ function evaluateTarget(
 }
 
 function flag(allowed: RestrictionSpec, rule: Flag, value: unknown, asked: string): readonly Violation[] {
-  return value === undefined || value === false || allowed[rule] === true
+  return value === undefined || value === false || withDefaults(allowed)[rule]
     ? []
     : [{ rule, asked, detail: value }];
 }
@@ -166,10 +167,23 @@ function listed(
   name: string | undefined,
   asked: string,
 ): readonly Violation[] {
-  return name === undefined || (allowed[rule]?.includes(name) ?? true) ? [] : [{ rule, asked }];
+  return name === undefined || (withDefaults(allowed)[rule]?.includes(name) ?? true) ? [] : [{ rule, asked }];
 }
 
-/** The default is that of LXD, which has no key for a TPM. Any other list that is absent allows all. */
-function allowedDevices({ devices = ['disk', 'nic', 'tpm'] }: RestrictionSpec): readonly string[] {
-  return devices;
+/** Those of LXD, which has no key for a TPM. A list that is absent allows all. */
+function withDefaults({
+  privileged = false,
+  nesting = false,
+  lowLevel = false,
+  hostPaths = false,
+  targets = false,
+  snapshots = false,
+  backups = false,
+  devices = ['disk', 'nic', 'tpm'],
+  networks,
+  pools,
+  clusterGroups,
+}: RestrictionSpec) {
+  const flags = { privileged, nesting, lowLevel, hostPaths, targets, snapshots, backups };
+  return { ...flags, devices, networks, pools, clusterGroups };
 }

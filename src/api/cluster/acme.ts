@@ -3,19 +3,40 @@ import type { Cluster } from '../generated/cluster.ts';
 /** In the data directory: the only programs that may be run for DNS-01. */
 export const acmeHooksDirectory = 'acme-hooks';
 
-export type AcmeSettings = ReturnType<typeof acmeSettings>;
+export interface AcmeSettings {
+  readonly domains: readonly string[];
+  readonly agreeToTerms: boolean;
+  readonly email: string | undefined;
+  readonly directoryURL: string;
+  readonly caBundle: string | undefined;
+  readonly httpPort: number;
+  /** Absent for HTTP-01. */
+  readonly dnsHook: string | undefined;
+  readonly dnsWaitSeconds: number;
+}
 
-export function acmeSettings(cluster: Cluster | undefined) {
-  const acme = cluster?.spec?.acme ?? {};
+export function acmeSettings(cluster: Cluster | undefined): AcmeSettings {
+  const {
+    domains = [],
+    agreeToTerms = false,
+    email,
+    caBundle,
+    dnsHook,
+    ...others
+  } = cluster?.spec?.acme ?? {};
+  const {
+    directoryURL = 'https://acme-v02.api.letsencrypt.org/directory',
+    httpPort = 80,
+    dnsWaitSeconds = 60,
+  } = others;
   return {
-    domains: acme.domains?.toSorted() ?? [],
-    agreeToTerms: acme.agreeToTerms ?? false,
-    email: acme.email,
-    directoryURL: acme.directoryURL ?? 'https://acme-v02.api.letsencrypt.org/directory',
-    caBundle: acme.caBundle,
-    httpPort: acme.httpPort ?? 80,
-    /** Absent for HTTP-01. */
-    dnsHook: acme.dnsHook,
-    dnsWaitSeconds: acme.dnsWaitSeconds ?? 60,
-  } as const;
+    domains: domains.toSorted(),
+    agreeToTerms,
+    email,
+    directoryURL,
+    caBundle,
+    httpPort,
+    dnsHook,
+    dnsWaitSeconds,
+  };
 }
