@@ -189,7 +189,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await change('store', { description: 'another change' });
     await waitUntilReady(cluster(), ['store']);
     await inside('store', '[ -e /since ]');
-    await assert.rejects(change('store', { image: 'other' }), /also change spec\.rebuild/);
+    await assert.rejects(change('store', { image: 'other' }), /or rebuild this one with "muster rebuild"/);
   });
 
   it('copies the snapshot that has come through all this to another member and pool', async () => {
