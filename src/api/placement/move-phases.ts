@@ -45,10 +45,13 @@ export const movePhases: Readonly<Record<MovePhase, PhaseRule>> = {
   Failed: { doing: 'giving up', next: {} },
 };
 
-/** Takes unvalidated phases, because admission asks too. */
+/** Takes unvalidated phases: admission asks too, and the web page may see a phase of a later release. */
+export function findPhaseRule(phase: unknown): PhaseRule | undefined {
+  return Object.entries(movePhases).find(([name]) => name === (phase ?? 'Pending'))?.[1];
+}
+
 export function mayEnterPhase(writer: MoveWriter, from: unknown, to: unknown): boolean {
-  const rule = Object.entries(movePhases).find(([phase]) => phase === (from ?? 'Pending'))?.[1];
-  return rule?.next[writer]?.some((phase) => phase === to) === true;
+  return findPhaseRule(from)?.next[writer]?.some((phase) => phase === to) === true;
 }
 
 /** Returns the move in its next phase, with a new message or none. Every write of a phase goes through here. */

@@ -1,6 +1,6 @@
 import type { Instance, InstanceStatusMove } from '../generated/instance.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
-import { movePhases } from './move-phases.ts';
+import { findPhaseRule } from './move-phases.ts';
 
 export type Move = InstanceStatusMove;
 export type CarriedVolume = NonNullable<Move['volumes']>[number];
@@ -15,7 +15,7 @@ export function isHandedOver(move: Move | undefined): boolean {
 
 /** Whether its member must neither run the instance nor change its disk, which another member or instance is taking over. */
 export function isHeldStill({ status }: Pick<Instance, 'status'>): boolean {
-  return movePhases[status?.move?.phase ?? 'Pending'].holdsStill === true || status?.renamedTo !== undefined;
+  return findPhaseRule(status?.move?.phase)?.holdsStill === true || status?.renamedTo !== undefined;
 }
 
 /** The shared pool in which its move leaves the root disk, uncopied. */
@@ -53,7 +53,7 @@ export function describeMove({ to, phase = 'Pending', message, live }: Move): st
   const doing =
     live === true && (phase === 'Stopping' || phase === 'Finishing')
       ? 'copying it while it runs'
-      : movePhases[phase].doing;
+      : (findPhaseRule(phase)?.doing ?? phase);
   return [`moving to ${to}`, doing, ...(message === undefined ? [] : [message])].join(': ');
 }
 
