@@ -289,9 +289,15 @@ spec:
                   type: array
                   maxItems: 500
                   items:
-                    description: A grant for some instances.
+                    description: A grant for some instances or networks.
                     type: object
-                    required: [instances]
+                    x-kubernetes-validations:
+                      - rule: has(self.instances) || has(self.networks)
+                        fieldPath: .instances
+                        reason: FieldValueRequired
+                        message: a grant names instances or networks
+                      - rule: has(self.networks) == has(self.rawDnsmasq)
+                        message: networks and rawDnsmasq are set together
                     properties:
                       instances:
                         description: The instances that get the grant, each "NAMESPACE/NAME", "NAMESPACE/*" or "*" for all.
@@ -387,6 +393,60 @@ spec:
                         description: >-
                           Allows privileged containers, whose root is the host's root. Grant this only to users whom you would
                           trust with the host itself.
+                        type: boolean
+                      kernelModules:
+                        description: Kernel modules that containers may have the host load.
+                        type: array
+                        maxItems: 200
+                        x-kubernetes-list-type: set
+                        items:
+                          description: The name of a module, or "*" for all.
+                          type: string
+                          pattern: ^(\*|[A-Za-z0-9][A-Za-z0-9_-]{0,63})$
+                      sysctls:
+                        description: Kernel parameters of the whole host that containers may set, to any value.
+                        type: array
+                        maxItems: 200
+                        x-kubernetes-list-type: set
+                        items:
+                          description: The name of a parameter, such as vm.max_map_count.
+                          type: string
+                          pattern: ^[a-z][a-z0-9_]{0,15}([.][A-Za-z0-9_-]{1,64}){1,7}$
+                      uids:
+                        description: 'Host user IDs that raw.idmap may map into containers. LXD: restricted.idmap.uid.'
+                        type: array
+                        maxItems: 100
+                        x-kubernetes-list-type: set
+                        items:
+                          description: An ID such as "1000", or a range such as "1000-1999".
+                          type: string
+                          pattern: ^[0-9]{1,10}(-[0-9]{1,10})?$
+                      gids:
+                        description: 'Host group IDs that raw.idmap may map into containers. LXD: restricted.idmap.gid.'
+                        type: array
+                        maxItems: 100
+                        x-kubernetes-list-type: set
+                        items:
+                          description: An ID such as "1000", or a range such as "1000-1999".
+                          type: string
+                          pattern: ^[0-9]{1,10}(-[0-9]{1,10})?$
+                      rawLxc:
+                        description: >-
+                          Allows raw.lxc, which can run programs as the host's root. Grant this only to users whom you would trust with
+                          the host itself.
+                        type: boolean
+                      networks:
+                        description: The Networks that get rawDnsmasq.
+                        type: array
+                        minItems: 1
+                        maxItems: 500
+                        x-kubernetes-list-type: set
+                        items:
+                          description: The name of a Network, or "*" for all.
+                          type: string
+                          pattern: ^(\*|[a-z][a-z0-9.-]{1,14})$
+                      rawDnsmasq:
+                        description: Allows these networks raw.dnsmasq, which can read files and run programs as the host's root.
                         type: boolean
                 cpuBaselines:
                   description: >-

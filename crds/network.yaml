@@ -97,6 +97,8 @@ spec:
                   message: parent, vlan and mtu are not for the types bridge and ovn; a bridge has bridge.mtu and members[].externalInterfaces
                 - rule: self.type == 'bridge' || !has(self.members) || !self.members.exists(m, has(m.externalInterfaces))
                   message: externalInterfaces are for the type bridge
+                - rule: self.type == 'bridge' || !has(self.raw) || !has(self.raw.dnsmasq)
+                  message: raw.dnsmasq is for the type bridge
                 - rule: self.type != 'ovn' || !has(self.bgp)
                   message: an OVN network is announced to the peers of its uplink; set bgp there
                 - rule: self.type != 'routed' || !has(self.vlan)
@@ -326,6 +328,16 @@ spec:
                         type: string
                         maxLength: 40
                         pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
+                raw:
+                  description: Low-level settings for the type bridge.
+                  type: object
+                  properties:
+                    dnsmasq:
+                      description: >-
+                        Lines that are appended to the configuration of dnsmasq. Requires a grant in hostAccess of the Cluster. LXD:
+                        raw.dnsmasq.
+                      type: string
+                      maxLength: 65536
                 namespaces:
                   description: >-
                     The namespaces whose instances may use the network. With this list the network is private: no traffic passes

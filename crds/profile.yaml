@@ -79,6 +79,28 @@ spec:
                     take is stopped. LXD: cluster.evacuate.
                   type: string
                   enum: [auto, migrate, live-migrate, stop, stateful-stop, force-stop, refresh-migrate]
+                snapshots:
+                  description: Scheduled snapshots.
+                  type: object
+                  properties:
+                    schedule:
+                      description: >-
+                        The schedule in UTC: five cron fields (minute, hour, day of the month, month, day of the week), or
+                        @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; separate several with ", ". LXD:
+                        snapshots.schedule.
+                      type: string
+                      maxLength: 256
+                    expiry:
+                      description: >-
+                        How long each snapshot is kept, such as "7d" or "1w 12H"; the units are S, M, H, d, w, m, y. Default:
+                        forever. LXD: snapshots.expiry.
+                      type: string
+                      maxLength: 64
+                      pattern: ^([0-9]{1,9}[SMHdwmy]( +|$))*$
+                    whenStopped:
+                      description: >-
+                        Also takes snapshots while the instance is stopped. Default false. LXD: snapshots.schedule.stopped.
+                      type: boolean
                 resources:
                   description: Resource limits.
                   type: object
@@ -115,17 +137,17 @@ spec:
                     memory:
                       description: >-
                         The memory limit: a number with Ki, Mi, Gi, Ti (powers of 1024) or k, M, G, T (powers of 1000), and an
-                        optional B: "512Mi", "512MiB", "2GB". Default: all of the host's memory, or 1GiB for a virtual machine.
-                        LXD: limits.memory.
+                        optional B: "512Mi", "512MiB", "2GB". Or a percentage of the member's memory, from "1%" to "100%".
+                        Default: all of the host's memory, or 1GiB for a virtual machine. LXD: limits.memory.
                       type: string
                       maxLength: 32
-                      pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
+                      pattern: ^([0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?|([1-9][0-9]?|100)%)$
                       x-kubernetes-validations:
                         - rule: "!self.matches('^[0-9]{1,6}([.][0-9]+)?B?$')"
                           message: a number without a unit is in bytes, which is too little; add a unit, as in 512MiB
                     softMemory:
                       description: >-
-                        A soft memory limit, in the same format as memory. Above it, the instance is throttled and its memory is
+                        A soft memory limit, as a size like that of memory. Above it, the instance is throttled and its memory is
                         reclaimed. Default: none. LXD: limits.memory with limits.memory.enforce=soft.
                       type: string
                       maxLength: 32
@@ -137,11 +159,11 @@ spec:
                       type: boolean
                     swap:
                       description: >-
-                        The swap limit, in addition to memory and in the same format; 0 for none. Default: all of the host's swap.
-                        Requires a memory limit. LXD: limits.memory.swap, where false is 0.
+                        The swap limit, in addition to memory: a size, which requires a memory limit; 0 for none; or "unlimited",
+                        the default. LXD: limits.memory.swap, where false is 0 and true is unlimited.
                       type: string
                       maxLength: 32
-                      pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
+                      pattern: ^([0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?|unlimited)$
                     processes:
                       description: >-
                         The maximum number of processes and threads. Default: a quarter of the limit for all instances on the
@@ -199,6 +221,11 @@ spec:
                   description: The start order of a namespace's instances on a member, and the shutdown timeout.
                   type: object
                   properties:
+                    autostart:
+                      description: >-
+                        What happens when the instance's host boots. true: the instance starts, even if it was stopped. false: it stays
+                        stopped until it is started. Default: it starts if running is true. LXD: boot.autostart.
+                      type: boolean
                     priority:
                       description: >-
                         When several instances start, move or stop together, those with a higher priority start first and stop
@@ -246,6 +273,16 @@ spec:
                       format: int32
                       minimum: 65536
                       maximum: 16777216
+                    interceptMknod:
+                      description: >-
+                        Lets an unprivileged container create harmless device nodes, such as /dev/null, with mknod. Default false.
+                        LXD: security.syscalls.intercept.mknod.
+                      type: boolean
+                    interceptSetxattr:
+                      description: >-
+                        Lets an unprivileged container set the attribute trusted.overlay.opaque, which marks a directory of an
+                        overlay file system. Default false. LXD: security.syscalls.intercept.setxattr.
+                      type: boolean
                     secureBoot:
                       description: >-
                         Enables UEFI Secure Boot with Microsoft's keys, which sign the boot loaders of the major distributions.
@@ -261,6 +298,52 @@ spec:
                         Prevents the instance from starting, regardless of running. A running instance is not stopped. Default
                         false. LXD: security.protection.start.
                       type: boolean
+                linux:
+                  description: Kernel settings for a container. They apply at its next start.
+                  type: object
+                  properties:
+                    kernelModules:
+                      description: >-
+                        Kernel modules that the host loads before the container starts. Requires a grant in hostAccess of the Cluster.
+                        LXD: linux.kernel_modules.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a module, such as br_netfilter.
+                        type: string
+                        pattern: ^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$
+                    sysctl:
+                      description: >-
+                        Kernel parameters by name, such as net.ipv4.ip_forward. One that is not namespaced is set for the whole host,
+                        and requires a grant in hostAccess of the Cluster. LXD: linux.sysctl.*.
+                      type: object
+                      maxProperties: 100
+                      x-kubernetes-validations:
+                        - rule: self.all(name, name.matches('^[a-z][a-z0-9_]{0,15}([.][A-Za-z0-9_-]{1,64}){1,7}$'))
+                          message: a name consists of words that are separated by dots, such as net.ipv4.ip_forward
+                      additionalProperties:
+                        description: The value, on one line.
+                        type: string
+                        maxLength: 1024
+                        pattern: ^[\t -~]+$
+                raw:
+                  description: Low-level settings for a container. They apply at its next start.
+                  type: object
+                  properties:
+                    idmap:
+                      description: >-
+                        Host user and group IDs to map into an unprivileged container, one per line: "uid", "gid" or "both", the ID or
+                        range on the host, and the ID or range in the container, as in "both 1000 1000". Requires a grant in
+                        hostAccess of the Cluster. LXD: raw.idmap.
+                      type: string
+                      maxLength: 4096
+                    lxc:
+                      description: >-
+                        Lines of "KEY = VALUE" that are appended to the container's LXC configuration. Requires a grant in hostAccess
+                        of the Cluster. LXD: raw.lxc.
+                      type: string
+                      maxLength: 65536
                 migration:
                   description: Settings for moves between members.
                   type: object
@@ -326,6 +409,15 @@ spec:
                             pci,
                           ]
                         x-muster-served: [none, disk, nic, unix-char, unix-block, usb, gpu, proxy, tpm, pci]
+                      config:
+                        description: 'Notes for your own use, each named "user.NAME". They have no effect on the device. LXD: user.*.'
+                        type: object
+                        maxProperties: 64
+                        x-muster-served: [user.]
+                        additionalProperties:
+                          description: The value of the key.
+                          type: string
+                          maxLength: 4096
                       disk:
                         description: For type disk. Every instance needs one with path "/", its root disk.
                         type: object

@@ -63,8 +63,14 @@ spec:
                   type: boolean
                 lowLevel:
                   description: >-
-                    Whether resources.hugePages, boot.stopSeconds, security.idmapSize and shifted disks may be set. Default false. LXD:
-                    restricted.containers.lowlevel, restricted.virtual-machines.lowlevel.
+                    Whether resources.hugePages, boot.stopSeconds, security.idmapSize, linux.kernelModules, raw.idmap, raw.lxc,
+                    sysctls of the whole host and shifted disks may be set. Default false. LXD: restricted.containers.lowlevel,
+                    restricted.virtual-machines.lowlevel.
+                  type: boolean
+                interception:
+                  description: >-
+                    Whether security.interceptMknod and security.interceptSetxattr may be set. Default false. LXD:
+                    restricted.containers.interception.
                   type: boolean
                 hostPaths:
                   description: >-

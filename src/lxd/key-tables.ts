@@ -1,3 +1,4 @@
+import { olderCloudInitKeys } from '../api/instance/config-keys.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { splitWords } from '../base/split-words.ts';
 import { ipv4SubnetForm, readIPv4Subnet } from './read-ipv4-subnet.ts';
@@ -16,6 +17,25 @@ interface KeyRule {
   readonly expects: string;
   /** LXD has one key for what are two fields here: this one takes what the first does not. */
   readonly or?: KeyRule;
+  /** The value as LXD prints it, where that differs from the field's. */
+  readonly format?: (value: unknown) => string;
+}
+
+/** Finds the rule of a key. A rule named `PREFIX.*` is for a map, and takes the rest of the key as a name in it. */
+export function findRule(keys: KeyTable['keys'], key: string): KeyRule | undefined {
+  if (Object.hasOwn(keys, key) && !key.endsWith('*')) return keys[key];
+  for (const [name, rule] of Object.entries(keys)) {
+    const prefix = name.slice(0, -1);
+    if (name.endsWith('.*') && key.startsWith(prefix) && key !== prefix)
+      return { ...rule, path: [...rule.path, key.slice(prefix.length)] };
+  }
+  return undefined;
+}
+
+/** Puts LXD's older keys first, so that the newer key for the same field is applied later, and wins. */
+export function inKeyOrder<T extends readonly [string, unknown]>(entries: Iterable<T>): readonly T[] {
+  const isOlder = ([key]: T): number => Number(Object.hasOwn(olderKeys, key));
+  return [...entries].toSorted((a, b) => isOlder(b) - isOlder(a));
 }
 
 /** Undefined: neither takes it. */
@@ -134,6 +154,7 @@ export const networkKeys: KeyTable = {
     network: text('ovn', 'uplink'),
     parent: text('member', 'parent'),
     peers: list('peers'),
+    'raw.dnsmasq': text('raw', 'dnsmasq'),
     unfiltered_instances: list('unfilteredInstances'),
     vlan: integer('vlan'),
   },
@@ -160,6 +181,26 @@ function readMemory(value: string): string | undefined {
   return amount === undefined || suffix === undefined ? undefined : amount + suffix;
 }
 
+function readSwap(value: string): string | undefined {
+  const isOn = value === 'unlimited' || flags.get(value.toLowerCase());
+  if (isOn === undefined) return readMemory(value);
+  return isOn ? 'unlimited' : '0';
+}
+
+/** `or` never reads a value: it lets get and unset find one that is stored in `spec.config`. */
+const olderKeys: KeyTable['keys'] = Object.fromEntries(
+  Object.entries(olderCloudInitKeys).map(([field, key]) => [
+    key,
+    { ...text('cloudInit', field), or: text('config', key) },
+  ]),
+);
+
+/** Of instances, profiles and volumes. */
+export const snapshotKeys: KeyTable['keys'] = {
+  'snapshots.expiry': text('snapshots', 'expiry'),
+  'snapshots.schedule': text('snapshots', 'schedule'),
+};
+
 export const profileKeys: KeyTable = {
   takesUserKeys: true,
   keys: {
@@ -170,44 +211,56 @@ export const profileKeys: KeyTable = {
     },
     'limits.cpu.allowance': matching(/^\d+(%|ms\/\d+ms)$/, 'resources', 'cpuAllowance'),
     'limits.cpu.priority': integer('resources', 'cpuPriority'),
-    'limits.memory': { path: ['resources', 'memory'], read: readMemory, expects: 'a size such as 512MiB' },
+    'limits.memory': {
+      path: ['resources', 'memory'],
+      read: (value) => (/^([1-9]\d?|100)%$/.test(value) ? value : readMemory(value)),
+      expects: 'a size such as 512MiB, or 1% to 100%',
+    },
     'limits.memory.hugepages': flag('resources', 'hugePages'),
     'limits.memory.swap': {
       path: ['resources', 'swap'],
-      read: (value) => (flags.get(value.toLowerCase()) === false ? '0' : readMemory(value)),
-      expects: 'false or a size such as 512MiB',
+      read: readSwap,
+      format: (value) => (value === 'unlimited' ? 'true' : String(value)),
+      expects: 'true, false or a size such as 512MiB',
     },
     'limits.processes': integer('resources', 'processes'),
     'cloud-init.network-config': text('cloudInit', 'networkConfig'),
     'cloud-init.user-data': text('cloudInit', 'userData'),
     'cloud-init.vendor-data': text('cloudInit', 'vendorData'),
+    ...olderKeys,
+    'boot.autostart': flag('boot', 'autostart'),
     'boot.autostart.delay': integer('boot', 'delaySeconds'),
     'boot.autostart.priority': integer('boot', 'priority'),
     'boot.host_shutdown_timeout': integer('boot', 'stopSeconds'),
     'cluster.evacuate': text('evacuation'),
+    'linux.kernel_modules': {
+      ...list('linux', 'kernelModules'),
+      read: (value) => value.split(/[\s,]+/).filter((name) => name !== ''),
+      format: (value) => [value].flat().join(','),
+    },
+    'linux.sysctl.*': text('linux', 'sysctl'),
     'migration.bandwidth': text('migration', 'bandwidth'),
     'migration.max_pause_ms': integer('migration', 'maxPauseMilliseconds'),
     'migration.stateful': flag('migration', 'stateful'),
+    'raw.idmap': text('raw', 'idmap'),
+    'raw.lxc': text('raw', 'lxc'),
     'security.idmap.size': integer('security', 'idmapSize'),
     'security.nesting': flag('security', 'nesting'),
     'security.privileged': flag('security', 'privileged'),
     'security.protection.delete': flag('security', 'protectedFromDeletion'),
     'security.protection.start': flag('security', 'protectedFromStart'),
     'security.secureboot': flag('security', 'secureBoot'),
+    'security.syscalls.intercept.mknod': flag('security', 'interceptMknod'),
+    'security.syscalls.intercept.setxattr': flag('security', 'interceptSetxattr'),
+    ...snapshotKeys,
+    'snapshots.schedule.stopped': flag('snapshots', 'whenStopped'),
   },
-};
-
-/** Of instances and of volumes. */
-export const snapshotKeys: KeyTable['keys'] = {
-  'snapshots.expiry': text('snapshots', 'expiry'),
-  'snapshots.schedule': text('snapshots', 'schedule'),
 };
 
 /** Those of a profile, and what only an instance itself can say. */
 export const instanceKeys: KeyTable['keys'] = {
   ...profileKeys.keys,
-  ...snapshotKeys,
-  'snapshots.schedule.stopped': flag('snapshots', 'whenStopped'),
+  ephemeral: flag('ephemeral'),
   'oci.cwd': text('application', 'workingDir'),
   'oci.entrypoint': { path: ['application', 'command'], read: splitWords, expects: 'a command line' },
   'oci.gid': text('application', 'group'),

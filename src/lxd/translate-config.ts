@@ -1,4 +1,4 @@
-import { readKey, setByPath, type KeyTable } from './key-tables.ts';
+import { findRule, inKeyOrder, readKey, setByPath, type KeyTable } from './key-tables.ts';
 import type { Described, Translation, Values } from './lxd-objects.ts';
 
 export interface ConfigRules {
@@ -13,7 +13,7 @@ export interface ConfigRules {
 export function translateConfig(config: Values, { keys, free, needless }: ConfigRules): Translation<object> {
   const spec = {};
   const left = [];
-  for (const [key, value] of Object.entries(config)) {
+  for (const [key, value] of inKeyOrder(Object.entries(config))) {
     if (
       value === '' ||
       key === keptKey ||
@@ -21,7 +21,7 @@ export function translateConfig(config: Values, { keys, free, needless }: Config
       needless?.test(`${key}=${value}`) === true
     )
       continue;
-    const rule = Object.hasOwn(keys, key) ? keys[key] : undefined;
+    const rule = findRule(keys, key);
     const read = rule === undefined ? undefined : readKey(rule, value);
     if (read !== undefined) setByPath(spec, read.path, read.value);
     else if (free?.test(key) === true) setByPath(spec, ['config', key], value);

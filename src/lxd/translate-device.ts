@@ -90,6 +90,20 @@ const parentHint =
   'a NIC needs a network; create one with "muster network create lan --type macvlan parent=eth0"';
 
 export function translateDevice(device: Values, where: string): object {
+  const entries = Object.entries(device);
+  const notes = entries.filter(([key]) => isUserKey(key));
+  const settings = Object.fromEntries(entries.filter(([key]) => !isUserKey(key)));
+  return {
+    ...translateSettings(settings, where),
+    ...(notes.length > 0 && { config: Object.fromEntries(notes) }),
+  };
+}
+
+function isUserKey(key: string): boolean {
+  return /^user\../.test(key);
+}
+
+function translateSettings(device: Values, where: string): object {
   const { type = '', ...fields } = nameVolume(expandMaximum(device));
   const known = requireServed(type, fields, where);
   if (type === 'none') return { type };
@@ -109,6 +123,7 @@ export function translateDevice(device: Values, where: string): object {
 /** A merge patch of a device that takes one of LXD's keys away. */
 export function translateUnset(type: string, key: string, where: string): object {
   if (key === 'type') throw new UsageError(`${where}: a device needs a type`);
+  if (isUserKey(key)) return { config: { [key]: null } };
   const { type: _type, ...fields } = expandMaximum({ type, [key]: '' });
   const known = requireServed(type, fields, where);
   return {

@@ -6,27 +6,21 @@ import type { LxdDevices, LxdInstance, LxdProfile, LxdVolume, Translation, Value
 import { describe, translateConfig, type ConfigRules } from './translate-config.ts';
 import { plainNaming, translateDevices, type Naming } from './translate-devices.ts';
 
-const olderKeys = {
-  'user.network-config': text('cloudInit', 'networkConfig'),
-  'user.user-data': text('cloudInit', 'userData'),
-  'user.vendor-data': text('cloudInit', 'vendorData'),
-};
 const needless = [
   'image\\..*',
-  // What is wanted running is started with its host.
-  'boot\\.(autostart|autorestart)=.*',
+  // An instance that should run is always restarted.
+  'boot\\.autorestart=.*',
   'security\\.idmap\\.isolated=.*',
   'security\\.idmap\\.size=auto',
-  'security\\.(devlxd|guestapi|csm|syscalls\\.intercept\\.\\w+)=false',
-  'limits\\.memory\\.(enforce=hard|swap=true)',
+  'security\\.(devlxd|guestapi|csm|syscalls\\.intercept\\.(?!mknod=|setxattr=)\\w+)=false',
+  'limits\\.memory\\.enforce=hard',
 ];
-const rules = (keys: ConfigRules['keys'], ...more: readonly string[]): ConfigRules => ({
-  keys: { ...olderKeys, ...keys },
+const rules = (keys: ConfigRules['keys']): ConfigRules => ({
+  keys,
   free: /^(environment|user)\./,
-  needless: new RegExp(`^(${[...needless, ...more].join('|')})$`, 's'),
+  needless: new RegExp(`^(${needless.join('|')})$`, 's'),
 });
-// Each instance takes those of snapshots over.
-const profileRules = rules(profileKeys.keys, 'snapshots\\.(schedule|schedule\\.stopped|expiry)=.*');
+const profileRules = rules(profileKeys.keys);
 const instanceRules = rules(instanceKeys);
 
 // What LXD gives a machine whose root disk names no size.
@@ -40,25 +34,18 @@ export function translateProfile(profile: LxdProfile, naming: Naming): Translati
 export function translateInstance(instance: LxdInstance, naming = plainNaming): Translation<InstanceSpec> {
   const { architecture = '', ephemeral } = instance;
   const isMachine = instance.type === 'virtual-machine';
-  const inherited = Object.entries(instance.expanded_config ?? {}).filter(
-    ([key]) => key.startsWith('snapshots.') && Object.hasOwn(instanceKeys, key),
-  );
-  const config = { ...Object.fromEntries(inherited), ...instance.config };
   const devices = listOwnDevices(instance, isMachine);
-  const { spec, left } = translateLayer({ ...instance, config, devices }, instanceRules, naming);
+  const { spec, left } = translateLayer({ ...instance, devices }, instanceRules, naming);
   return {
     spec: {
       ...(isMachine && { type: 'virtual-machine' }),
       ...(architecture !== '' && { architecture: architecture as InstanceSpec['architecture'] }), // the API checks it
       running: false,
+      ...(ephemeral === true && { ephemeral }),
       profiles: (instance.profiles ?? []).map((name) => naming.nameOf('profile', name)),
       ...spec,
     },
-    left: [
-      ...(ephemeral === true ? ['ephemeral'] : []),
-      ...(isApplication(instance) ? ['everything, because it runs an OCI image'] : []),
-      ...left,
-    ],
+    left: [...(isApplication(instance) ? ['everything, because it runs an OCI image'] : []), ...left],
   };
 }
 
@@ -68,12 +55,7 @@ export function isApplication({ config }: LxdInstance): boolean {
 }
 
 function translateLayer(layer: LxdProfile, own: ConfigRules, naming: Naming): Translation<object> {
-  // The newer of two keys for one thing comes last, and wins.
-  const entries = Object.entries(layer.config ?? {});
-  const ordered = entries.toSorted(
-    ([a], [b]) => Number(Object.hasOwn(olderKeys, b)) - Number(Object.hasOwn(olderKeys, a)),
-  );
-  const config = translateConfig(Object.fromEntries(ordered), own);
+  const config = translateConfig(layer.config ?? {}, own);
   const devices = translateDevices(layer.devices ?? {}, naming);
   const hasDevices = Object.keys(devices.spec).length > 0;
   return {

@@ -181,7 +181,7 @@ export interface ClusterPlacementScore {
   expression: string;
 }
 /**
- * A grant for some instances.
+ * A grant for some instances or networks.
  */
 export interface ClusterHostAcces {
   /**
@@ -190,7 +190,7 @@ export interface ClusterHostAcces {
    * @minItems 1
    * @maxItems 500
    */
-  instances: string[];
+  instances?: string[] | undefined;
   /**
    * Host directories that disk devices may mount, including everything below them. Symbolic links in these paths are not followed.
    *
@@ -249,6 +249,45 @@ export interface ClusterHostAcces {
    * Allows privileged containers, whose root is the host's root. Grant this only to users whom you would trust with the host itself.
    */
   privileged?: boolean | undefined;
+  /**
+   * Kernel modules that containers may have the host load.
+   *
+   * @maxItems 200
+   */
+  kernelModules?: string[] | undefined;
+  /**
+   * Kernel parameters of the whole host that containers may set, to any value.
+   *
+   * @maxItems 200
+   */
+  sysctls?: string[] | undefined;
+  /**
+   * Host user IDs that raw.idmap may map into containers. LXD: restricted.idmap.uid.
+   *
+   * @maxItems 100
+   */
+  uids?: string[] | undefined;
+  /**
+   * Host group IDs that raw.idmap may map into containers. LXD: restricted.idmap.gid.
+   *
+   * @maxItems 100
+   */
+  gids?: string[] | undefined;
+  /**
+   * Allows raw.lxc, which can run programs as the host's root. Grant this only to users whom you would trust with the host itself.
+   */
+  rawLxc?: boolean | undefined;
+  /**
+   * The Networks that get rawDnsmasq.
+   *
+   * @minItems 1
+   * @maxItems 500
+   */
+  networks?: string[] | undefined;
+  /**
+   * Allows these networks raw.dnsmasq, which can read files and run programs as the host's root.
+   */
+  rawDnsmasq?: boolean | undefined;
 }
 /**
  * A CPU model, and the members that offer it.

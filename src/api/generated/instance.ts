@@ -34,6 +34,10 @@ export interface InstanceSpec {
    */
   running?: boolean | undefined;
   /**
+   * Deletes the instance, with its root disk and snapshots, when it stops after it has run. A restart, a move or an evacuation does not delete it. Default false. LXD: ephemeral.
+   */
+  ephemeral?: boolean | undefined;
+  /**
    * Internal. Set by a Transfer or by "muster adopt". It keeps the instance stopped, regardless of running, while its disk is transferred to or from another cluster. Remove it only if you know that the instance is not running there.
    */
   hold?: string | undefined;
@@ -104,6 +108,8 @@ export interface InstanceSpec {
   readiness?: InstanceReadiness | undefined;
   boot?: InstanceBoot | undefined;
   security?: InstanceSecurity | undefined;
+  linux?: InstanceLinux | undefined;
+  raw?: InstanceRaw | undefined;
   migration?: InstanceMigration | undefined;
   /**
    * Additional settings: "environment.NAME" sets an environment variable in the instance, and "user.NAME" is for your own use. Other keys are refused: LXD's keys are either fields here, or not supported. The instance's own value overrides its profiles', and a later profile overrides an earlier one.
@@ -188,6 +194,24 @@ export interface InstanceApplication {
    * The signal that stops the application, such as SIGQUIT. Default: the image's, or SIGTERM.
    */
   stopSignal?: string | undefined;
+  capabilities?: InstanceApplicationCapabilities | undefined;
+}
+/**
+ * The Linux capabilities of the application, which apply within the container's user namespace.
+ */
+export interface InstanceApplicationCapabilities {
+  /**
+   * Capabilities to add. Compose: cap_add.
+   *
+   * @maxItems 64
+   */
+  add?: string[] | undefined;
+  /**
+   * Capabilities to drop. Compose: cap_drop.
+   *
+   * @maxItems 64
+   */
+  drop?: string[] | undefined;
 }
 /**
  * Restores a Snapshot of this instance, once for each change of this field: the instance is stopped, its root disk is replaced by the snapshot, and it is started again if it should run. Later changes to the disk are lost. Keeping or removing the field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc restore.
@@ -382,11 +406,11 @@ export interface InstanceResources {
    */
   cpuPriority?: number | undefined;
   /**
-   * The memory limit: a number with Ki, Mi, Gi, Ti (powers of 1024) or k, M, G, T (powers of 1000), and an optional B: "512Mi", "512MiB", "2GB". Default: all of the host's memory, or 1GiB for a virtual machine. LXD: limits.memory.
+   * The memory limit: a number with Ki, Mi, Gi, Ti (powers of 1024) or k, M, G, T (powers of 1000), and an optional B: "512Mi", "512MiB", "2GB". Or a percentage of the member's memory, from "1%" to "100%". Default: all of the host's memory, or 1GiB for a virtual machine. LXD: limits.memory.
    */
   memory?: string | undefined;
   /**
-   * A soft memory limit, in the same format as memory. Above it, the instance is throttled and its memory is reclaimed. Default: none. LXD: limits.memory with limits.memory.enforce=soft.
+   * A soft memory limit, as a size like that of memory. Above it, the instance is throttled and its memory is reclaimed. Default: none. LXD: limits.memory with limits.memory.enforce=soft.
    */
   softMemory?: string | undefined;
   /**
@@ -394,7 +418,7 @@ export interface InstanceResources {
    */
   hugePages?: boolean | undefined;
   /**
-   * The swap limit, in addition to memory and in the same format; 0 for none. Default: all of the host's swap. Requires a memory limit. LXD: limits.memory.swap, where false is 0.
+   * The swap limit, in addition to memory: a size, which requires a memory limit; 0 for none; or "unlimited", the default. LXD: limits.memory.swap, where false is 0 and true is unlimited.
    */
   swap?: string | undefined;
   /**
@@ -440,6 +464,10 @@ export interface InstanceReadiness {
  */
 export interface InstanceBoot {
   /**
+   * What happens when the instance's host boots. true: the instance starts, even if it was stopped. false: it stays stopped until it is started. Default: it starts if running is true. LXD: boot.autostart.
+   */
+  autostart?: boolean | undefined;
+  /**
    * When several instances start, move or stop together, those with a higher priority start first and stop last; default 0. Instances with the same priority run in parallel. LXD: boot.autostart.priority.
    */
   priority?: number | undefined;
@@ -469,6 +497,14 @@ export interface InstanceSecurity {
    */
   idmapSize?: number | undefined;
   /**
+   * Lets an unprivileged container create harmless device nodes, such as /dev/null, with mknod. Default false. LXD: security.syscalls.intercept.mknod.
+   */
+  interceptMknod?: boolean | undefined;
+  /**
+   * Lets an unprivileged container set the attribute trusted.overlay.opaque, which marks a directory of an overlay file system. Default false. LXD: security.syscalls.intercept.setxattr.
+   */
+  interceptSetxattr?: boolean | undefined;
+  /**
    * Enables UEFI Secure Boot with Microsoft's keys, which sign the boot loaders of the major distributions. Default false; no effect on containers. LXD: security.secureboot.
    */
   secureBoot?: boolean | undefined;
@@ -480,6 +516,38 @@ export interface InstanceSecurity {
    * Prevents the instance from starting, regardless of running. A running instance is not stopped. Default false. LXD: security.protection.start.
    */
   protectedFromStart?: boolean | undefined;
+}
+/**
+ * Kernel settings for a container. They apply at its next start.
+ */
+export interface InstanceLinux {
+  /**
+   * Kernel modules that the host loads before the container starts. Requires a grant in hostAccess of the Cluster. LXD: linux.kernel_modules.
+   *
+   * @maxItems 64
+   */
+  kernelModules?: string[] | undefined;
+  /**
+   * Kernel parameters by name, such as net.ipv4.ip_forward. One that is not namespaced is set for the whole host, and requires a grant in hostAccess of the Cluster. LXD: linux.sysctl.*.
+   */
+  sysctl?:
+    | {
+        [k: string]: string;
+      }
+    | undefined;
+}
+/**
+ * Low-level settings for a container. They apply at its next start.
+ */
+export interface InstanceRaw {
+  /**
+   * Host user and group IDs to map into an unprivileged container, one per line: "uid", "gid" or "both", the ID or range on the host, and the ID or range in the container, as in "both 1000 1000". Requires a grant in hostAccess of the Cluster. LXD: raw.idmap.
+   */
+  idmap?: string | undefined;
+  /**
+   * Lines of "KEY = VALUE" that are appended to the container's LXC configuration. Requires a grant in hostAccess of the Cluster. LXD: raw.lxc.
+   */
+  lxc?: string | undefined;
 }
 /**
  * Settings for moves between members.
@@ -518,6 +586,14 @@ export interface InstanceDevice {
     | 'proxy'
     | 'tpm'
     | 'pci';
+  /**
+   * Notes for your own use, each named "user.NAME". They have no effect on the device. LXD: user.*.
+   */
+  config?:
+    | {
+        [k: string]: string;
+      }
+    | undefined;
   disk?: InstanceDeviceDisk | undefined;
   proxy?: InstanceDeviceProxy | undefined;
   gpu?: InstanceDeviceGpu | undefined;

@@ -39,6 +39,7 @@ export interface NetworkSpec {
   ipv4?: NetworkIpv4 | undefined;
   ipv6?: NetworkIpv6 | undefined;
   dns?: NetworkDns | undefined;
+  raw?: NetworkRaw | undefined;
   /**
    * The namespaces whose instances may use the network. With this list the network is private: no traffic passes between it and the cluster's other networks, except for its peers and forwards. Default: all namespaces. LXD: restricted.networks.access of a project.
    *
@@ -199,6 +200,15 @@ export interface NetworkDns {
    * @maxItems 5
    */
   search?: string[] | undefined;
+}
+/**
+ * Low-level settings for the type bridge.
+ */
+export interface NetworkRaw {
+  /**
+   * Lines that are appended to the configuration of dnsmasq. Requires a grant in hostAccess of the Cluster. LXD: raw.dnsmasq.
+   */
+  dnsmasq?: string | undefined;
 }
 /**
  * A grant for the NICs of some instances.

@@ -1,11 +1,14 @@
 // generated from crds/profile.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
 import type {
+  InstanceSnapshots,
   InstanceResources,
   InstanceCloudInit,
   InstanceReadiness,
   InstanceBoot,
   InstanceSecurity,
+  InstanceLinux,
+  InstanceRaw,
   InstanceMigration,
   InstanceDevice,
 } from './instance.ts';
@@ -34,11 +37,14 @@ export interface ProfileSpec {
   evacuation?:
     | ('auto' | 'migrate' | 'live-migrate' | 'stop' | 'stateful-stop' | 'force-stop' | 'refresh-migrate')
     | undefined;
+  snapshots?: ProfileSnapshots | undefined;
   resources?: ProfileResources | undefined;
   cloudInit?: ProfileCloudInit | undefined;
   readiness?: ProfileReadiness | undefined;
   boot?: ProfileBoot | undefined;
   security?: ProfileSecurity | undefined;
+  linux?: ProfileLinux | undefined;
+  raw?: ProfileRaw | undefined;
   migration?: ProfileMigration | undefined;
   /**
    * Additional settings: "environment.NAME" sets an environment variable in the instance, and "user.NAME" is for your own use. Other keys are refused: LXD's keys are either fields here, or not supported. The instance's own value overrides its profiles', and a later profile overrides an earlier one.
@@ -74,10 +80,13 @@ export interface ProfileStatus {
    */
   conditions?: Condition[] | undefined;
 }
+export type ProfileSnapshots = InstanceSnapshots;
 export type ProfileResources = InstanceResources;
 export type ProfileCloudInit = InstanceCloudInit;
 export type ProfileReadiness = InstanceReadiness;
 export type ProfileBoot = InstanceBoot;
 export type ProfileSecurity = InstanceSecurity;
+export type ProfileLinux = InstanceLinux;
+export type ProfileRaw = InstanceRaw;
 export type ProfileMigration = InstanceMigration;
 export type ProfileDevice = InstanceDevice;

@@ -24,9 +24,13 @@ export interface RestrictionSpec {
    */
   nesting?: boolean | undefined;
   /**
-   * Whether resources.hugePages, boot.stopSeconds, security.idmapSize and shifted disks may be set. Default false. LXD: restricted.containers.lowlevel, restricted.virtual-machines.lowlevel.
+   * Whether resources.hugePages, boot.stopSeconds, security.idmapSize, linux.kernelModules, raw.idmap, raw.lxc, sysctls of the whole host and shifted disks may be set. Default false. LXD: restricted.containers.lowlevel, restricted.virtual-machines.lowlevel.
    */
   lowLevel?: boolean | undefined;
+  /**
+   * Whether security.interceptMknod and security.interceptSetxattr may be set. Default false. LXD: restricted.containers.interception.
+   */
+  interception?: boolean | undefined;
   /**
    * Whether disks may mount host directories; hostAccess of the Cluster specifies which. Default false. LXD: restricted.devices.disk=allow.
    */

@@ -2,7 +2,14 @@
 export const instanceConfigPrefixes: readonly string[] = ['environment.', 'user.'];
 
 const environmentPrefix = 'environment.';
-const variableName = /^[A-Za-z_][A-Za-z0-9_]*$/;
+const variableName = /^[A-Za-z_][A-Za-z0-9_.-]*$/;
+
+/** LXD's older keys for the fields of `cloudInit`. */
+export const olderCloudInitKeys = {
+  networkConfig: 'user.network-config',
+  userData: 'user.user-data',
+  vendorData: 'user.vendor-data',
+} as const;
 
 /** One sentence for each entry that nothing would act on. */
 export function findConfigProblems(
@@ -24,21 +31,21 @@ export function explainConfig(
 ): string | undefined {
   const prefix = prefixes.find((known) => key.startsWith(known) && key.length > known.length);
   if (prefix === undefined) {
-    const field = fieldOfConfigKey.get(key);
+    const field = key.startsWith('linux.sysctl.') ? 'spec.linux.sysctl' : fieldOfConfigKey.get(key);
     if (field !== undefined) return `the config key "${key}" is not supported; use the field ${field}`;
     const known = prefixes.map((each) => `"${each}"`).join(' or ');
     return `the config key "${key}" is not supported by this release; keys begin with ${known}`;
   }
   if (prefix !== environmentPrefix) return undefined;
   if (!variableName.test(key.slice(prefix.length)))
-    return `the config key "${key}" is not a valid environment variable name: use letters, digits and underscores, no digit first`;
+    return `the config key "${key}" is not a valid environment variable name: use letters, digits, underscores, dots and dashes, and begin with a letter or an underscore`;
   const isOneLine = typeof value !== 'string' || !/[\n\r\0]/.test(value);
   return isOneLine ? undefined : `the value of "${key}" must be a single line`;
 }
 
 /** What became a field of Instances and Profiles. */
 export const fieldOfConfigKey: ReadonlyMap<string, string> = new Map([
-  ['boot.autostart', 'spec.running'],
+  ['boot.autostart', 'spec.boot.autostart'],
   ['boot.autostart.delay', 'spec.boot.delaySeconds'],
   ['boot.autostart.priority', 'spec.boot.priority'],
   ['boot.host_shutdown_timeout', 'spec.boot.stopSeconds'],
@@ -54,18 +61,23 @@ export const fieldOfConfigKey: ReadonlyMap<string, string> = new Map([
   ['limits.memory.hugepages', 'spec.resources.hugePages'],
   ['limits.memory.swap', 'spec.resources.swap'],
   ['limits.processes', 'spec.resources.processes'],
+  ['linux.kernel_modules', 'spec.linux.kernelModules'],
   ['migration.stateful', 'spec.migration.stateful'],
   ['oci.cwd', 'spec.application.workingDir of an Instance'],
   ['oci.entrypoint', 'spec.application.command of an Instance'],
   ['oci.gid', 'spec.application.group of an Instance'],
   ['oci.uid', 'spec.application.user of an Instance'],
   ['placement.group', 'spec.placement.placementGroup'],
+  ['raw.idmap', 'spec.raw.idmap'],
+  ['raw.lxc', 'spec.raw.lxc'],
   ['security.idmap.size', 'spec.security.idmapSize'],
   ['security.nesting', 'spec.security.nesting'],
   ['security.privileged', 'spec.security.privileged'],
   ['security.protection.delete', 'spec.security.protectedFromDeletion'],
   ['security.protection.start', 'spec.security.protectedFromStart'],
   ['security.secureboot', 'spec.security.secureBoot'],
-  ['snapshots.expiry', 'spec.snapshots.expiry of an Instance'],
-  ['snapshots.schedule', 'spec.snapshots.schedule of an Instance'],
+  ['security.syscalls.intercept.mknod', 'spec.security.interceptMknod'],
+  ['security.syscalls.intercept.setxattr', 'spec.security.interceptSetxattr'],
+  ['snapshots.expiry', 'spec.snapshots.expiry'],
+  ['snapshots.schedule', 'spec.snapshots.schedule'],
 ]);

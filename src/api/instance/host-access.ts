@@ -21,7 +21,9 @@ export interface HostAccess {
 
 /** Only who may change the Cluster can say so: a tenant may write its own instances and profiles, and not this list. */
 export function findHostAccess(cluster: Cluster | undefined, instance: ObjectName): HostAccess {
-  const own = (cluster?.spec?.hostAccess ?? []).filter(({ instances }) => namesInstance(instances, instance));
+  const own = (cluster?.spec?.hostAccess ?? []).filter(({ instances = [] }) =>
+    namesInstance(instances, instance),
+  );
   return {
     paths: own.flatMap(({ paths = [] }) => paths),
     nodes: own.flatMap(({ nodes = [] }) => nodes),
@@ -40,7 +42,7 @@ export function findHostAccess(cluster: Cluster | undefined, instance: ObjectNam
 /** Whether any instance of the namespace may be privileged. Its users then gain nothing from privileged files. */
 export function allowsPrivileged(cluster: Cluster | undefined, namespace = 'default'): boolean {
   return (cluster?.spec?.hostAccess ?? []).some(
-    ({ instances, privileged }) =>
+    ({ instances = [], privileged }) =>
       privileged === true && instances.some((entry) => entry === '*' || entry.startsWith(`${namespace}/`)),
   );
 }

@@ -7,6 +7,8 @@ import type { Values } from '../../lxd/lxd-objects.ts';
 import { UsageError } from '../usage-error.ts';
 import {
   clusterKeys,
+  findRule,
+  inKeyOrder,
   networkKeys,
   profileKeys,
   readKey,
@@ -102,12 +104,12 @@ interface Translated {
 
 function translate(config: Values, table: KeyTable, where: string): Translated {
   const spec = {};
-  for (const [key, value] of Object.entries(config)) {
-    if (key.startsWith('user.') && table.takesUserKeys) {
+  for (const [key, value] of inKeyOrder(Object.entries(config))) {
+    if (key.startsWith('user.') && !Object.hasOwn(table.keys, key) && table.takesUserKeys) {
       setByPath(spec, ['config', key], value);
       continue;
     }
-    const rule = table.keys[key];
+    const rule = findRule(table.keys, key);
     if (rule === undefined) throw notServed(where, key);
     const read = readKey(rule, value);
     if (read === undefined)

@@ -50,7 +50,7 @@ export async function findNameReferences(
     ...allClusters.flatMap(({ spec }) =>
       describeLost(
         'spec.hostAccess of the Cluster',
-        spec?.hostAccess?.map(({ instances }) => instances) ?? [],
+        spec?.hostAccess?.map(({ instances = [] }) => instances) ?? [],
       ),
     ),
   ];

@@ -4,7 +4,7 @@ import {
   findConfigProblems,
   instanceConfigPrefixes,
 } from '../../api/instance/config-keys.ts';
-import { instanceKeys, profileKeys, readKey, setByPath } from '../../lxd/key-tables.ts';
+import { findRule, inKeyOrder, instanceKeys, profileKeys, readKey, setByPath } from '../../lxd/key-tables.ts';
 import { UsageError } from '../usage-error.ts';
 import { nameKnown } from '../../base/name-known.ts';
 
@@ -16,8 +16,8 @@ type Setting = readonly [key: string, value: string | undefined];
  */
 export function configChangeFor(settings: Iterable<Setting>): object {
   const change = {};
-  for (const [key, text] of settings) {
-    const rule = instanceKeys[key];
+  for (const [key, text] of inKeyOrder(settings)) {
+    const rule = findRule(instanceKeys, key);
     if (rule === undefined) checkKey(key);
     if (text === undefined) {
       for (const path of pathsOf(key)) setByPath(change, path, null);
@@ -37,7 +37,7 @@ export function configPatchFor(values: ReadonlyMap<string, string | undefined>):
 
 /** The instance's own value, as `lxc config get` has it: what its profiles say does not count. */
 export function readConfigKey(spec: ProfileSpec, key: string): string {
-  if (instanceKeys[key] === undefined) checkKey(key);
+  if (findRule(instanceKeys, key) === undefined) checkKey(key);
   const value = pathsOf(key)
     .map((path) =>
       path.reduce<unknown>(
@@ -46,6 +46,8 @@ export function readConfigKey(spec: ProfileSpec, key: string): string {
       ),
     )
     .find((found) => found !== undefined);
+  const format = findRule(instanceKeys, key)?.format;
+  if (format !== undefined && value !== undefined) return format(value);
   return typeof value === 'string' ? value : JSON.stringify(value ?? '').replaceAll('"', '');
 }
 
@@ -58,7 +60,7 @@ export function requireProfileKeys(keys: Iterable<string>): void {
 }
 
 function pathsOf(key: string): readonly (readonly string[])[] {
-  const rule = instanceKeys[key];
+  const rule = findRule(instanceKeys, key);
   if (rule === undefined) return [['config', key]];
   return rule.or === undefined ? [rule.path] : [rule.path, rule.or.path];
 }
