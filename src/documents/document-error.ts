@@ -1,0 +1,29 @@
+import { UsageError } from '../base/usage-error.ts';
+
+export interface Place {
+  /** As the user named it, or `standard input`. */
+  readonly file: string;
+  /** Counted from 1. Absent if the whole file is meant. */
+  readonly line?: number;
+}
+
+/** Something to report about a place in a user's file. */
+export interface Remark extends Place {
+  readonly problem: string;
+}
+
+/** Returns `web.yaml:12: problem`, the form that editors can jump to. */
+export function formatRemark({ file, line, problem }: Remark): string {
+  return `${line === undefined ? file : `${file}:${line}`}: ${problem}`;
+}
+
+/** A user's file is wrong at a known place. */
+export class DocumentError extends UsageError {
+  readonly remark: Remark;
+
+  constructor({ file, line }: Place, problem: string) {
+    const remark = { file, ...(line !== undefined && { line }), problem };
+    super(formatRemark(remark));
+    this.remark = remark;
+  }
+}

@@ -1,0 +1,48 @@
+import { parseEvents, YAMLException, type Event } from 'js-yaml';
+import { briefLine } from '../base/plain-line.ts';
+import { DocumentError } from './document-error.ts';
+import { maxDepth } from './limits.ts';
+
+export interface EventStream {
+  /** The text that the events point into. It has the lines of the original. */
+  readonly source: string;
+  readonly events: readonly Event[];
+}
+
+export const tooDeep = `it is nested more than ${maxDepth} levels deep`;
+/** Bounds the repeated parsing below. */
+const maxRepeatedChars = 8 * 1024 * 1024;
+const notIndented = 'deficient indentation';
+const indentation = ' '.repeat(64);
+
+/**
+ * YAML wants the later lines of a quoted string or a `[...]` list indented. kubectl, LXD and Compose do not, and real files
+ * rely on that. Leading blanks mean nothing there, so such a line is indented and the text is parsed again.
+ */
+export function readEvents(text: string, file: string): EventStream {
+  // Files that were concatenated keep their byte order marks.
+  let source = text.replace(/^\ufeff/, '').replace(/^(---.*\r?\n)\ufeff/gm, '$1');
+  let firstIndented: number | undefined;
+  for (let repeatedChars = 0; ; repeatedChars += source.length) {
+    try {
+      return { source, events: parseEvents(source, { maxDepth }) };
+    } catch (error) {
+      if (!(error instanceof YAMLException)) throw error;
+      const { line, position, column } = error.mark ?? { line: 0, position: 0, column: 0 };
+      const canIndent = position < source.length && repeatedChars <= maxRepeatedChars;
+      if (error.reason !== notIndented || !canIndent)
+        throw toDocumentError(error.reason, file, line, firstIndented);
+      firstIndented ??= line;
+      source = source.slice(0, position - column) + indentation + source.slice(position - column);
+    }
+  }
+}
+
+/** The lines are js-yaml's, which count from 0. */
+function toDocumentError(reason: string, file: string, line: number, firstIndented = line): DocumentError {
+  if (reason.includes('maxDepth')) return new DocumentError({ file, line: line + 1 }, tooDeep);
+  if (reason !== notIndented && !reason.startsWith('unexpected end of the'))
+    return new DocumentError({ file, line: line + 1 }, `invalid YAML: ${briefLine(reason, 200)}`);
+  const problem = 'invalid YAML: a quote or bracket is not closed, or its lines are not indented';
+  return new DocumentError({ file, line: Math.max(firstIndented, 1) }, problem);
+}
