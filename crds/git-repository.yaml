@@ -240,7 +240,9 @@ spec:
                     description: The kind, namespace and name of an object.
                     type: string
                 conditions:
-                  description: The conditions that controllers report for this object.
+                  description: >-
+                    Ready: the newest commit is applied. Drifted: objects differ from it. ManifestProblems: it was applied, but a
+                    file has a warning, such as a misspelled key in metadata.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

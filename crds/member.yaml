@@ -618,7 +618,8 @@ spec:
                     memory and processes that the host needs. Strays: the host has instances or volumes that the cluster does not
                     expect there (Unknown after a database recovery, until the host has listed them). SysctlsSufficient,
                     KernelModulesAvailable, UserNamespacesUnrestricted, ShutdownUnitActive and LxcfsRunning are the host checks
-                    that "muster doctor" shows, refreshed every minute; those that do not apply are absent.
+                    that "muster doctor" shows, refreshed every minute; those that do not apply are absent. ManifestProblems: a file
+                    in one of the member's manifests directories was not applied, or has a warning.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

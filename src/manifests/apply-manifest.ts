@@ -29,7 +29,11 @@ export interface ApplyTarget {
   readonly isKnown: boolean;
 }
 
-export type ApplyResult = 'changed' | 'created' | 'deleted-by-user' | 'unchanged';
+export interface ApplyResult {
+  readonly outcome: 'changed' | 'created' | 'deleted-by-user' | 'unchanged';
+  /** Of the live object afterwards, if there is one. */
+  readonly resourceVersion: string | undefined;
+}
 
 /** Makes one object what its file says. Repeating it changes nothing. */
 export async function applyManifest(
@@ -42,14 +46,19 @@ export async function applyManifest(
   const name: ObjectName = desired.metadata;
   const live = await clusterApi.get(resource, name, signal);
   const isLeaving = live?.metadata.deletionTimestamp !== undefined;
-  if ((live === undefined || isLeaving) && policy === 'seed' && isKnown) return 'deleted-by-user';
+  if ((live === undefined || isLeaving) && policy === 'seed' && isKnown)
+    return resultOf('deleted-by-user', live);
   if (isLeaving) {
     throw new Error('it is being deleted, and will be recreated afterwards');
   }
-  if (policy === 'seed' && live !== undefined && isSown(desired, live)) return 'unchanged';
+  if (policy === 'seed' && live !== undefined && isSown(desired, live)) return resultOf('unchanged', live);
   const applied = await apply(clusterApi, { ...target, object: desired }, signal);
-  if (live === undefined) return 'created';
-  return isSameRequest(live, applied) ? 'unchanged' : 'changed';
+  if (live === undefined) return resultOf('created', applied);
+  return resultOf(isSameRequest(live, applied) ? 'unchanged' : 'changed', applied);
+}
+
+function resultOf(outcome: ApplyResult['outcome'], live: KubernetesObject | undefined): ApplyResult {
+  return { outcome, resourceVersion: live?.metadata.resourceVersion };
 }
 
 async function apply(

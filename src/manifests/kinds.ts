@@ -4,6 +4,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import { defaultNamespace } from '../api/names.ts';
 import type { Resource } from '../api/resource.ts';
 import { isJsonObject } from '../base/json-object.ts';
+import { findMeant } from '../base/name-known.ts';
 import type { ClusterReader } from '../runtime/cluster-api.ts';
 import type { ObjectRef } from './object-ref.ts';
 
@@ -14,22 +15,30 @@ export interface Kinds {
   find(ref: Pick<ObjectRef, 'apiVersion' | 'kind'>): AnyResource | undefined;
   /** Adds the default namespace to a namespaced object, and removes the namespace from a cluster-scoped one. */
   complete(object: KubernetesObject, namespace?: string): KubernetesObject;
+  /** Returns `; did you mean …?` for a kind that is near a known one, else an empty string. */
+  suggest(ref: Pick<ObjectRef, 'apiVersion' | 'kind'>): string;
   /** Adds kinds that are about to be defined, without replacing existing ones. */
   including(coming: readonly AnyResource[]): Kinds;
 }
 
 const known: readonly AnyResource[] = [...Object.values(builtin), ...Object.values(generated)];
 
-export async function readKinds(
+/** A CustomResourceDefinition, which need not have been validated. */
+export type Definition = KubernetesObject & { readonly spec?: unknown };
+
+export async function readDefinitions(
   clusterApi: Pick<ClusterReader, 'list'>,
   signal: AbortSignal,
-): Promise<Kinds> {
-  const { items } = await clusterApi.list(builtin.customResourceDefinitions, {}, signal);
-  return createKinds([...known, ...items.flatMap(listDefined)]);
+): Promise<readonly Definition[]> {
+  return (await clusterApi.list(builtin.customResourceDefinitions, {}, signal)).items;
+}
+
+export function listKinds(definitions: readonly Definition[]): Kinds {
+  return createKinds([...known, ...definitions.flatMap(listDefined)]);
 }
 
 /** What an object serves, if it is a CustomResourceDefinition. Nobody need have checked it yet. */
-export function listDefined(object: KubernetesObject & { readonly spec?: unknown }): readonly AnyResource[] {
+export function listDefined(object: Definition): readonly AnyResource[] {
   if (object.kind !== builtin.customResourceDefinitions.kind || !isJsonObject(object.spec)) return [];
   const { group, names, scope, versions } = object.spec;
   const { kind, plural } = isJsonObject(names) ? names : {};
@@ -55,6 +64,15 @@ function createKinds(resources: readonly AnyResource[]): Kinds {
       if (resource === undefined) return object;
       const { namespace = usual, ...metadata } = object.metadata;
       return { ...object, metadata: resource.namespaced ? { ...metadata, namespace } : metadata };
+    },
+    suggest({ apiVersion, kind }) {
+      const meant = findMeant(
+        kind,
+        resources.map((one) => one.kind),
+      );
+      const resource = resources.findLast((one) => one.kind === meant);
+      if (resource === undefined) return '';
+      return `; did you mean ${resource.kind}${resource.apiVersion === apiVersion ? '' : ` in ${resource.apiVersion}`}?`;
     },
     including: (coming) => createKinds([...coming, ...resources]),
   };

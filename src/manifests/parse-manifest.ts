@@ -1,105 +1,148 @@
-import { CORE_SCHEMA, loadAll, mergeTag, YAMLException } from 'js-yaml';
+import { extname } from 'node:path';
 import type { KubernetesObject } from '../api/meta.ts';
-import { isJsonObject } from '../base/json-object.ts';
+import { findMeant } from '../base/name-known.ts';
+import type { DecodedText } from '../documents/decode-text.ts';
+import { DocumentError, type Remark } from '../documents/document-error.ts';
+import type { ExpansionBudget } from '../documents/limits.ts';
+import { childOf, textOf, type Entry, type MappingNode, type YamlNode } from '../documents/node.ts';
+import { parseDocuments } from '../documents/parse-yaml.ts';
+import { toJson, type UnknownKey } from '../documents/to-json.ts';
+import { describeUnknownKey } from '../documents/unknown-key.ts';
+import type { FindSchema } from './schemas.ts';
+
+export interface ManifestText extends DecodedText {
+  readonly file: string;
+}
+
+/** A file whose scalars have no types yet: a commit can define the kinds of its own objects. */
+export interface ManifestNodes {
+  readonly file: string;
+  /** One for each object. Each has `apiVersion`, `kind` and `metadata.name`. */
+  readonly nodes: readonly MappingNode[];
+  readonly warnings: readonly Remark[];
+}
 
 export interface ManifestObject {
   readonly object: KubernetesObject;
-  /** The first line of its document, counted from 1. */
+  /** Its first line, counted from 1. */
   readonly line: number;
+  /** The API refuses most of them, and this says better where they are. The others are warnings. */
+  readonly unknownKeys: readonly UnknownKey[];
 }
 
-export type ParsedManifest =
-  | { readonly objects: readonly ManifestObject[]; readonly problem?: undefined }
-  | { readonly problem: string; readonly line: number };
-
-const schema = CORE_SCHEMA.withTags(mergeTag);
-const limits = { maxAliases: 200, maxDepth: 100 };
-
-const mostDepth = 1_000;
-
-/** The remaining size budget of a set of files, in characters, with aliases expanded. */
-export interface BodyQuota {
-  chars: number;
+export interface ParsedFile {
+  readonly file: string;
+  readonly objects: readonly ManifestObject[];
+  readonly warnings: readonly Remark[];
 }
 
-/** A few lines can name a tree of billions through aliases of aliases. */
-export function ensureSpace(textChars: number): BodyQuota {
-  return { chars: 4 * 1024 * 1024 + 2 * textChars };
-}
+const listKeys = ['apiVersion', 'items', 'kind', 'metadata'];
 
-/** Reads one file. One broken document makes the whole file broken: half a file is nobody's intention. */
-export function parseManifest(text: string, capacity = ensureSpace(text.length)): ParsedManifest {
-  let documents: unknown[];
+/** One broken document fails the whole file, which then uses none of the `budget`. */
+export function parseManifest(manifest: ManifestText, budget: ExpansionBudget): ManifestNodes | Remark {
+  const { file, text, encodingProblem } = manifest;
+  const damage = encodingProblem && { ...encodingProblem, file };
+  if (/[A-Z]/.test(extname(file))) {
+    const problem = 'the file is not read, because its extension is not in lower case; kubectl skips it too';
+    return { file, nodes: [], warnings: [{ file, problem }] };
+  }
+  const { chars } = budget;
+  const warnings = damage === undefined ? [] : [damage];
   try {
-    documents = loadAll(text, { schema, ...limits });
+    const documents = parseDocuments(text, file, budget);
+    // Earlier releases applied such files, and that was correct where only a comment is affected.
+    if (damage !== undefined && (text === '' || documents.some(hasDamagedText))) return damage;
+    return { file, nodes: documents.flatMap((node) => listObjects(node, new Map(), warnings)), warnings };
   } catch (error) {
-    if (!(error instanceof YAMLException)) throw error;
-    return { problem: error.reason, line: (error.mark?.line ?? 0) + 1 };
+    if (!(error instanceof DocumentError)) throw error;
+    budget.chars = chars;
+    return damage ?? error.remark;
   }
-  const starts = findDocumentStarts(text);
-  const objects: ManifestObject[] = [];
-  for (const [index, document] of documents.entries()) {
-    const line = starts[index] ?? 1;
-    if (!fitsInto(capacity, document, 0)) return { problem: 'it grows too large through its aliases', line };
-    for (const value of expandList(document)) {
-      const problem = findProblem(value);
-      if (problem !== undefined) return { problem, line };
-      // A copy through JSON has no shared references and none of YAML's own types.
-      objects.push({ object: JSON.parse(JSON.stringify(value)) as KubernetesObject, line });
-    }
+}
+
+export function readObjects({ file, nodes, warnings }: ManifestNodes, findSchema: FindSchema): ParsedFile {
+  const readings = nodes.map((node) => {
+    const [apiVersion = '', kind = ''] = [textOf(childOf(node, 'apiVersion')), textOf(childOf(node, 'kind'))];
+    // A status is left over from "kubectl get -o yaml", and is not applied.
+    const entries = new Map([...node.entries].filter(([key]) => key !== 'status'));
+    return { line: node.line, ...toJson({ ...node, entries }, findSchema({ apiVersion, kind })) };
+  });
+  return {
+    file,
+    // `listObjects` has checked the shape.
+    objects: readings.map(({ value, line, unknownKeys }) => ({
+      object: value as KubernetesObject,
+      line,
+      unknownKeys,
+    })),
+    warnings: [...warnings, ...readings.flatMap((reading) => reading.warnings)],
+  };
+}
+
+function hasDamagedText(node: YamlNode): boolean {
+  if (node.kind === 'scalar') return node.text.includes('\ufffd');
+  if (node.kind === 'sequence') return node.items.some(hasDamagedText);
+  return node.entries.values().some(({ key, value }) => hasDamagedText(key) || hasDamagedText(value));
+}
+
+/** A list stands for its items. `inherited` has the `apiVersion` and `kind` that the items of a typed list may leave out. */
+function listObjects(
+  given: YamlNode,
+  inherited: ReadonlyMap<string, Entry>,
+  warnings: Remark[],
+): MappingNode[] {
+  if (given.kind !== 'mapping')
+    throw new DocumentError(given, 'a manifest must be a mapping with apiVersion, kind and metadata');
+  const node = { ...given, entries: new Map([...inherited, ...given.entries]) };
+  const kind = requireText(node, 'kind', '');
+  // A user's own kind may end in "List" too, but then its objects have names.
+  if (kind === 'List' || (kind.endsWith('List') && childOf(childOf(node, 'metadata'), 'name') === undefined))
+    return listItems(node, kind.slice(0, -'List'.length), warnings);
+  requireText(node, 'apiVersion', '');
+  const metadata = childOf(node, 'metadata');
+  if (metadata?.kind !== 'mapping')
+    throw findMisspelt(node, 'metadata', '') ?? missing(node, `${kind}: metadata.name`);
+  requireText(metadata, 'name', 'metadata');
+  const marks = ['labels', 'annotations'].map((key) => childOf(metadata, key));
+  const wrong = marks.find((one) => one !== undefined && one.kind !== 'mapping');
+  if (wrong !== undefined)
+    throw new DocumentError(wrong, `${kind}: metadata.labels and metadata.annotations must be mappings`);
+  if (childOf(metadata, 'namespace') !== undefined) requireText(metadata, 'namespace', 'metadata');
+  return [node];
+}
+
+function listItems(list: MappingNode, itemKind: string, warnings: Remark[]): MappingNode[] {
+  // To read it as empty would prune its objects.
+  if (!list.entries.has('items')) throw findMisspelt(list, 'items', '') ?? missing(list, 'items');
+  const items = childOf(list, 'items');
+  if (items !== undefined && items.kind !== 'sequence')
+    throw new DocumentError(items, 'items must be a list');
+  const inherited = new Map<string, Entry>();
+  for (const [name, { key, value }] of list.entries) {
+    if (!listKeys.includes(name))
+      warnings.push({ file: key.file, line: key.line, problem: describeUnknownKey(name, '', listKeys) });
+    else if (itemKind !== '' && name === 'apiVersion') inherited.set(name, { key, value });
+    else if (itemKind !== '' && name === 'kind')
+      inherited.set(name, { key, value: { ...key, text: itemKind } });
   }
-  return { objects };
+  return (items?.items ?? []).flatMap((item) => listObjects(item, inherited, warnings));
 }
 
-function fitsInto(capacity: BodyQuota, value: unknown, depth: number): boolean {
-  // By what it takes in memory rather than in the text: `{}` is not small there.
-  capacity.chars -= typeof value === 'object' ? 16 : 4 + (typeof value === 'string' ? value.length : 0);
-  if (capacity.chars < 0 || depth > mostDepth) return false;
-  if (typeof value !== 'object' || value === null) return true;
-  const inside: readonly unknown[] = Array.isArray(value) ? value : Object.entries(value).flat();
-  return inside.every((item) => fitsInto(capacity, item, depth + 1));
+function requireText(node: MappingNode, key: string, path: string): string {
+  const value = childOf(node, key);
+  const name = path === '' ? key : `${path}.${key}`;
+  if (value === undefined || textOf(value) === '') throw findMisspelt(node, key, path) ?? missing(node, name);
+  if (value.kind !== 'scalar') throw new DocumentError(value, `${name} must be a string`);
+  return value.text;
 }
 
-/** A document that holds only comments is null; a List stands for its items. */
-function expandList(document: unknown): readonly unknown[] {
-  if (document === null || document === undefined) return [];
-  if (isJsonObject(document) && document['kind'] === 'List' && Array.isArray(document['items'])) {
-    return document['items'];
-  }
-  return [document];
+function findMisspelt(node: MappingNode, wanted: string, path: string): DocumentError | undefined {
+  const entry = node.entries
+    .values()
+    .find(({ key }) => key.text !== wanted && findMeant(key.text, [wanted]) !== undefined);
+  return entry && new DocumentError(entry.key, describeUnknownKey(entry.key.text, path, [wanted]));
 }
 
-function findProblem(value: unknown): string | undefined {
-  if (!isJsonObject(value)) return 'a manifest must be a mapping with apiVersion, kind and metadata';
-  const { apiVersion, kind, metadata } = value;
-  if (!isText(apiVersion)) return 'apiVersion is missing';
-  if (!isText(kind)) return 'kind is missing';
-  if (!isJsonObject(metadata) || !isText(metadata['name'])) return `${kind}: metadata.name is missing`;
-  const { namespace, labels, annotations } = metadata;
-  if (![labels, annotations].every((marks) => isJsonObject(marks ?? {})))
-    return `${kind}: metadata.labels and metadata.annotations must be mappings`;
-  if (namespace !== undefined && !isText(namespace)) return `${kind}: metadata.namespace is not a string`;
-  return undefined;
-}
-
-function findDocumentStarts(text: string): number[] {
-  const lines = text.split('\n');
-  const isContent = (line: string): boolean => line.trim() !== '' && !/^(#|---(\s|$)|%)/.test(line);
-  const starts: number[] = [];
-  let pending = true;
-  for (const [index, line] of lines.entries()) {
-    if (/^---(\s|$)/.test(line)) {
-      // Two markers without content between them enclose an empty document, which counts.
-      if (pending && starts.length > 0) starts.push(index);
-      pending = true;
-    }
-    if (!pending || !isContent(line)) continue;
-    starts.push(index + 1);
-    pending = false;
-  }
-  return starts;
-}
-
-function isText(value: unknown): value is string {
-  return typeof value === 'string' && value !== '';
+function missing(node: YamlNode, name: string): DocumentError {
+  return new DocumentError(node, `${name} is missing`);
 }

@@ -1,24 +1,12 @@
 import type { KubernetesObject } from '../api/meta.ts';
+import type { Remark } from '../documents/document-error.ts';
+import { listDroppedKeys } from './explain-keys.ts';
 import type { Inventory } from './inventory.ts';
 import { compareByDependency, describeRef, formatRef, refOf, type ObjectRef } from './object-ref.ts';
-import { ensureSpace, parseManifest, type ManifestObject, type BodyQuota } from './parse-manifest.ts';
-import type { ManifestText } from './read-directory.ts';
+import type { ManifestObject, ParsedFile } from './parse-manifest.ts';
 
-export interface DesiredObject {
+export interface DesiredObject extends ManifestObject {
   readonly file: string;
-  readonly line: number;
-  readonly object: KubernetesObject;
-}
-
-export interface FileProblem {
-  readonly file: string;
-  readonly line?: number;
-  readonly problem: string;
-}
-
-export interface ParsedFile {
-  readonly file: string;
-  readonly objects: readonly ManifestObject[];
 }
 
 export interface DirectoryPlan {
@@ -26,7 +14,8 @@ export interface DirectoryPlan {
   readonly apply: readonly DesiredObject[];
   /** In deletion order. */
   readonly prune: readonly ObjectRef[];
-  readonly problems: readonly FileProblem[];
+  readonly problems: readonly Remark[];
+  readonly warnings: readonly Remark[];
   /** The directory's new inventory. */
   readonly inventory: Inventory;
 }
@@ -39,27 +28,26 @@ export type CompleteObject = (object: KubernetesObject) => KubernetesObject;
  * neither changed nor pruned until the file can be read again.
  */
 export function planDirectory(
-  files: readonly (FileProblem | ManifestText | ParsedFile)[],
+  files: readonly (ParsedFile | Remark)[],
   before: Inventory,
   complete: CompleteObject,
 ): DirectoryPlan {
   const apply: DesiredObject[] = [];
-  const problems: FileProblem[] = [];
+  const problems: Remark[] = [];
   const inventory = new Map<string, readonly ObjectRef[]>();
   const owners = new Map<string, string>();
-  const capacity = ensureSpace(files.reduce((sum, file) => sum + ('text' in file ? file.text.length : 0), 0));
-
+  const warnings: Remark[] = [];
   for (const file of files) {
-    const { objects, problem } = readObjects(file, capacity);
-    if (problem !== undefined) {
-      problems.push(problem);
+    if ('problem' in file) {
+      problems.push(file);
       const kept = before.get(file.file) ?? [];
       inventory.set(file.file, kept);
       for (const ref of kept) owners.set(formatRef(ref), file.file);
       continue;
     }
     const refs: ObjectRef[] = [];
-    for (const { object: written, line } of objects) {
+    warnings.push(...file.warnings);
+    for (const { object: written, line, unknownKeys } of file.objects) {
       const object = complete(written);
       const ref = refOf(object);
       const owner = owners.get(formatRef(ref));
@@ -70,7 +58,8 @@ export function planDirectory(
       }
       owners.set(formatRef(ref), file.file);
       refs.push(ref);
-      apply.push({ file: file.file, line, object });
+      apply.push({ file: file.file, line, object, unknownKeys });
+      warnings.push(...listDroppedKeys({ object, unknownKeys }));
     }
     if (refs.length > 0) inventory.set(file.file, refs);
   }
@@ -79,6 +68,7 @@ export function planDirectory(
     apply: apply.toSorted((left, right) => compareByDependency(refOf(left.object), refOf(right.object))),
     prune: listVanished(before, owners),
     problems,
+    warnings,
     inventory,
   };
 }
@@ -90,18 +80,4 @@ export function listVanished(before: Inventory, present: Pick<ReadonlySet<string
     .filter(([key]) => !present.has(key))
     .map(([, ref]) => ref)
     .toSorted((left, right) => compareByDependency(right, left));
-}
-
-/** For people: `web.yaml:12: …`. */
-export function describeProblem({ file, line, problem }: FileProblem): string {
-  return `${line === undefined ? file : `${file}:${line}`}: ${problem}`;
-}
-
-function readObjects(file: FileProblem | ManifestText | ParsedFile, capacity: BodyQuota) {
-  if ('objects' in file) return { objects: file.objects, problem: undefined };
-  if ('problem' in file) return { objects: [], problem: file };
-  const parsed = parseManifest(file.text, capacity);
-  if (parsed.problem === undefined) return { objects: parsed.objects, problem: undefined };
-  const { problem, line } = parsed;
-  return { objects: [], problem: { file: file.file, line, problem } };
 }

@@ -1,11 +1,11 @@
 import type { KubernetesObject } from '../api/meta.ts';
 import { manifestAnnotation } from '../api/names.ts';
 import { describeError } from '../base/describe-error.ts';
+import type { Remark } from '../documents/document-error.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { vanishedFile } from './inventory.ts';
 import type { Kinds } from './kinds.ts';
 import { describeRef, type ObjectRef } from './object-ref.ts';
-import type { FileProblem } from './plan-directory.ts';
 
 export interface PruneDeps {
   readonly clusterApi: Pick<ClusterApi, 'delete' | 'get'>;
@@ -19,7 +19,7 @@ export interface Pruning {
   readonly deleted: ObjectRef[];
   /** Objects that were spared or could not be deleted. They stay in the inventory. */
   readonly remaining: ObjectRef[];
-  readonly problems: FileProblem[];
+  readonly problems: Remark[];
 }
 
 /** Deletes those of the objects that still say that they come from the source. */

@@ -1,50 +1,69 @@
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { describeError } from '../base/describe-error.ts';
+import { decodeLeniently } from '../documents/decode-text.ts';
+import { DocumentError, type Remark } from '../documents/document-error.ts';
+import { readBytes } from '../documents/read-text.ts';
+import type { ManifestText } from './parse-manifest.ts';
 
-export interface ManifestText {
-  /** Relative to the directory. */
-  readonly file: string;
-  readonly text: string;
+/** In order of name. Names are relative to the directory. */
+export type DirectoryFiles = readonly (ManifestText | Remark)[];
+
+/**
+ * Reads every manifest below the directory. A file whose text is unchanged is the same object as in the previous result.
+ * Throws if the directory itself cannot be read.
+ */
+export type DirectoryReader = (options: { readonly trustsTimestamps: boolean }) => Promise<DirectoryFiles>;
+
+interface KnownFile {
+  readonly stamp: string;
+  readonly manifest: ManifestText;
 }
-
-export interface UnreadableFile {
-  readonly file: string;
-  readonly problem: string;
-}
-
-/** In order of name. */
-export type DirectoryFiles = readonly (ManifestText | UnreadableFile)[];
 
 const extensions = new Set(['.json', '.yaml', '.yml']);
-// A manifest is written by a person; whatever is larger got there by mistake and would only fill the memory.
-const maxBytes = 3 * 1024 * 1024;
 
-/** Reads every manifest below the directory. Throws when the directory itself cannot be read. */
-export async function readDirectory(directory: string): Promise<DirectoryFiles> {
-  const names = await readdir(directory, { recursive: true });
-  const files = names.filter(isManifest).toSorted();
-  const found = await Promise.all(files.map((file) => readManifest(directory, file)));
-  return found.filter((manifest) => manifest !== undefined);
+export function createDirectoryReader(directory: string): DirectoryReader {
+  let known = new Map<string, KnownFile>();
+  return async ({ trustsTimestamps }) => {
+    const names = (await readdir(directory, { recursive: true })).filter(isManifest).toSorted();
+    const next = new Map<string, KnownFile>();
+    const files: (ManifestText | Remark)[] = [];
+    for (const file of names) {
+      try {
+        const found = await readManifest(path.join(directory, file), file, known.get(file), trustsTimestamps);
+        if (found === undefined) continue;
+        next.set(file, found);
+        files.push(found.manifest);
+      } catch (error) {
+        files.push(error instanceof DocumentError ? error.remark : { file, problem: describeError(error) });
+      }
+    }
+    known = next;
+    return files;
+  };
 }
 
-/** Hidden entries are editors' and orchestrators' own: `.web.yaml.swp`, `..data`. */
+/** Hidden entries belong to editors and orchestrators: `.web.yaml.swp`, `..data`. `x.YAML` is included to be warned about. */
 export function isManifest(file: string): boolean {
-  return extensions.has(path.extname(file)) && !file.split(path.sep).some((part) => part.startsWith('.'));
+  const isHidden = file.split(path.sep).some((part) => part.startsWith('.'));
+  return extensions.has(path.extname(file).toLowerCase()) && !isHidden;
 }
 
 async function readManifest(
-  directory: string,
+  full: string,
   file: string,
-): Promise<ManifestText | UnreadableFile | undefined> {
-  const full = path.join(directory, file);
-  try {
-    const found = await stat(full);
-    if (!found.isFile()) return undefined;
-    if (found.size > maxBytes)
-      return { file, problem: `it has ${found.size} bytes; the limit is ${maxBytes}` };
-    return { file, text: await readFile(full, 'utf8') };
-  } catch (error) {
-    return { file, problem: describeError(error) };
-  }
+  known: KnownFile | undefined,
+  trustsTimestamps: boolean,
+): Promise<KnownFile | undefined> {
+  const found = await stat(full);
+  if (!found.isFile()) return undefined;
+  const stamp = [found.ino, found.size, found.mtimeMs, found.ctimeMs].join(' ');
+  if (trustsTimestamps && stamp === known?.stamp) return known;
+  const manifest = { file, ...decodeLeniently(await readBytes(createReadStream(full), file)) };
+  return {
+    stamp,
+    manifest: known !== undefined && isDeepStrictEqual(known.manifest, manifest) ? known.manifest : manifest,
+  };
 }

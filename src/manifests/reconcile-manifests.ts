@@ -1,23 +1,24 @@
 import { watch } from 'chokidar';
-import type { KubernetesObject } from '../api/meta.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
-import { sha256Hex } from '../base/sha256-hex.ts';
+import { formatRemark, type Remark } from '../documents/document-error.ts';
 import { backoffMs, isAborted, pause, type Random } from '../runtime/backoff.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
 import { inStep } from '../base/in-step.ts';
 import type { Logger } from '../base/logger.ts';
+import { createSync } from './create-sync.ts';
 import { inventoryName } from './inventory.ts';
-import { describeProblem, type FileProblem } from './plan-directory.ts';
-import { readDirectory } from './read-directory.ts';
-import { syncDirectory, type ManifestSource } from './sync-directory.ts';
+import type { Findings } from './problems-condition.ts';
+import type { ManifestSource, SyncResult } from './sync-directory.ts';
 
 export interface ManifestsDeps {
   readonly clusterApi: ClusterApi;
   readonly events: EventRecorder;
   /** Returns the store's revision. */
   readonly revision: () => number;
+  /** Called after every pass. A failure is retried like that of the pass. */
+  readonly publish?: (findings: Findings, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -25,7 +26,7 @@ export interface ManifestsDeps {
 
 // An editor or a checkout writes many files; one look after it has come to rest is enough.
 const debounceMs = 300;
-// Catches what the watcher cannot see (a swapped symbolic link, a network file system) and puts back what drifted.
+// Catches what the watcher cannot see (a swapped symbolic link, a network file system) and reverts drift.
 const recheckMs = 60_000;
 const backoff = { initialMs: 500, maxMs: 30_000 };
 
@@ -39,58 +40,36 @@ export async function reconcileManifests(
   const { clock, random } = deps;
   const changes = watchDirectory(source.directory, deps);
   const report = createReporter(deps, source);
-  const settled: Settled = {};
+  const sync = createSync(deps, source);
   let failures = 0;
+  let recheckAtMs = -Infinity;
+
+  /** Returns whether everything is applied. */
+  async function tryPass(): Promise<boolean> {
+    try {
+      const isRecheck = clock.monotonicMs() >= recheckAtMs;
+      const result = await sync({ isRecheck }, signal);
+      if (isRecheck) recheckAtMs = clock.monotonicMs() + inStep(clock, recheckMs);
+      report(result);
+      await deps.publish?.(result, signal);
+      return result.problems.length === 0;
+    } catch (error) {
+      if (isAborted(signal)) return true;
+      // While the member starts, or has no quorum, a few failures are normal.
+      const log = failures === 4 ? 'warn' : 'debug';
+      deps.logger[log]({ reason: describeError(error) }, 'cannot apply the manifests, retrying');
+      return false;
+    }
+  }
+
   try {
     while (!isAborted(signal)) {
-      const isApplied = await trySync(deps, { source, report, failures, settled }, signal);
-      failures = isApplied ? 0 : failures + 1;
-      await changes.wait(
-        failures === 0 ? inStep(clock, recheckMs) : backoffMs(backoff, failures, random),
-        signal,
-      );
+      failures = (await tryPass()) ? 0 : failures + 1;
+      const untilRecheckMs = Math.max(1, Math.ceil(recheckAtMs - clock.monotonicMs()));
+      await changes.wait(failures === 0 ? untilRecheckMs : backoffMs(backoff, failures, random), signal);
     }
   } finally {
     await changes.close();
-  }
-}
-
-interface Attempt {
-  readonly source: ManifestSource;
-  readonly report: Reporter;
-  readonly failures: number;
-  readonly settled: Settled;
-}
-
-/** When everything was last found applied. */
-interface Settled {
-  digest?: string;
-  revision?: number | undefined;
-}
-
-async function trySync(
-  { clusterApi, logger, revision }: ManifestsDeps,
-  { source, report, failures, settled }: Attempt,
-  signal: AbortSignal,
-): Promise<boolean> {
-  try {
-    // Read first: what is written meanwhile, and be it by ourselves, is compared the next time.
-    const before = revision();
-    const files = await readDirectory(source.directory);
-    const digest = sha256Hex(JSON.stringify(files));
-    // To compare every object once a minute would be much of what a member at rest does.
-    if (before === settled.revision && digest === settled.digest) return true;
-    const { problems, inventory } = await syncDirectory({ clusterApi, logger }, { ...source, files }, signal);
-    report(problems, inventory);
-    settled.digest = digest;
-    settled.revision = problems.length === 0 ? before : undefined;
-    return problems.length === 0;
-  } catch (error) {
-    if (isAborted(signal)) return true;
-    // While the member starts, or has no quorum, a few failures are normal.
-    const log = failures === 4 ? 'warn' : 'debug';
-    logger[log]({ reason: describeError(error) }, 'cannot apply the manifests, retrying');
-    return false;
   }
 }
 
@@ -122,29 +101,29 @@ function watchDirectory(directory: string, { clock, logger }: ManifestsDeps): Di
   };
 }
 
-type Reporter = (problems: readonly FileProblem[], inventory: KubernetesObject) => void;
-
-/** Says each problem once, and once that it is over; an Event besides the log, for who only sees the API. */
+/** Logs each finding once, and records an Event for those who see only the API. */
 function createReporter(
   { events, logger }: Pick<ManifestsDeps, 'events' | 'logger'>,
   source: ManifestSource,
-): Reporter {
+): (result: SyncResult) => void {
   let told = new Set<string>();
-  return (problems, inventory) => {
+  return ({ problems, warnings, inventory }) => {
     const about = {
       ...inventory,
       apiVersion: 'v1',
       kind: 'ConfigMap',
       metadata: { ...inventory.metadata, ...inventoryName(source.id) },
     };
-    const now = new Set<string>();
-    for (const found of problems) {
-      const message = describeProblem(found);
-      now.add(message);
-      if (told.has(message)) continue;
+    const isNew = (found: Remark): boolean => !told.has(formatRemark(found));
+    for (const found of problems.filter(isNew)) {
       logger.warn({ ...found }, 'a manifest was not applied');
-      events.record(about, 'Warning', 'ManifestNotApplied', message);
+      events.record(about, 'Warning', 'ManifestNotApplied', formatRemark(found));
     }
+    for (const found of warnings.filter(isNew)) {
+      logger.warn({ ...found }, 'a manifest has a warning');
+      events.record(about, 'Warning', 'ManifestWarning', formatRemark(found));
+    }
+    const now = new Set([...problems, ...warnings].map(formatRemark));
     if (told.size > 0 && now.size === 0) logger.info({}, 'all manifests are applied again');
     told = now;
   };

@@ -1,8 +1,11 @@
 import { configMaps, type ConfigMap } from '../api/builtin.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
+import type { Remark } from '../documents/document-error.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
+import { isApplied, type AppliedObjects } from './applied-objects.ts';
 import { applyManifest, type ManifestPolicy } from './apply-manifest.ts';
+import { explainRefusal } from './explain-keys.ts';
 import {
   inventoryName,
   mergeInventories,
@@ -10,9 +13,11 @@ import {
   withVanished,
   writeInventory,
 } from './inventory.ts';
-import { readKinds, type Kinds } from './kinds.ts';
+import { listKinds, readDefinitions, type Kinds } from './kinds.ts';
 import { describeRef, formatRef, refOf } from './object-ref.ts';
-import { planDirectory, type DesiredObject, type FileProblem } from './plan-directory.ts';
+import { parseDirectory, type ParseCache } from './parse-directory.ts';
+import { planDirectory, type DesiredObject } from './plan-directory.ts';
+import type { Findings } from './problems-condition.ts';
 import { pruneObjects } from './prune-objects.ts';
 import type { DirectoryFiles } from './read-directory.ts';
 
@@ -28,23 +33,31 @@ export interface SyncDeps {
   readonly logger: Logger;
 }
 
-export interface SyncResult {
+export interface SyncResult extends Findings {
   readonly inventory: ConfigMap;
-  /** The problems to report. Everything else was applied. */
-  readonly problems: readonly FileProblem[];
+}
+
+/** What one pass leaves for the next, so that its cost follows the change. */
+export interface SyncMemory {
+  readonly parsed: ParseCache;
+  readonly applied: AppliedObjects;
 }
 
 /** Brings the cluster to what the files of the directory say. Throws only when it could not even begin. */
 export async function syncDirectory(
   { clusterApi, logger }: SyncDeps,
   { files, ...source }: ManifestSource & { readonly files: DirectoryFiles },
+  { parsed, applied }: SyncMemory,
   signal: AbortSignal,
 ): Promise<SyncResult> {
-  const kinds = await readKinds(clusterApi, signal);
+  const definitions = await readDefinitions(clusterApi, signal);
+  const kinds = listKinds(definitions);
   const stored = await clusterApi.get(configMaps, inventoryName(source.id), signal);
   const before = parseInventory(stored);
-  const plan = planDirectory(files, before, (object) => kinds.complete(object));
-
+  const plan = planDirectory(parseDirectory(files, definitions, parsed), before, (object) =>
+    kinds.complete(object),
+  );
+  for (const ref of plan.prune) applied.delete(formatRef(ref));
   // Written before the first object: what is made must be known even if we end in between. A seed is listed only once
   // it is made: one that is listed and missing counts as deleted by a person, and is never made again.
   const isSeed = source.policy === 'seed';
@@ -55,7 +68,7 @@ export async function syncDirectory(
   const known = new Set([...before.values()].flat().map(formatRef));
   const problems = [...plan.problems];
   for (const desired of plan.apply) {
-    const problem = await applyOne({ clusterApi, logger, kinds, source, known }, desired, signal);
+    const problem = await applyOne({ clusterApi, logger, kinds, source, known, applied }, desired, signal);
     if (problem === undefined) continue;
     problems.push(problem);
     const ref = formatRef(refOf(desired.object));
@@ -73,35 +86,49 @@ export async function syncDirectory(
   }
   const after = withVanished(new Map(listed), pruning.remaining);
   const inventory = await writeInventory(clusterApi, source, covering, after, signal);
-  return { inventory, problems: [...problems, ...pruning.problems] };
+  return { inventory, problems: [...problems, ...pruning.problems], warnings: plan.warnings };
 }
 
 interface ApplyContext extends SyncDeps {
   readonly kinds: Kinds;
   readonly source: ManifestSource;
   readonly known: ReadonlySet<string>;
+  readonly applied: AppliedObjects;
 }
 
 async function applyOne(
-  { clusterApi, logger, kinds, source, known }: ApplyContext,
-  { object, file, line }: DesiredObject,
+  { clusterApi, logger, kinds, source, known, applied }: ApplyContext,
+  desired: DesiredObject,
   signal: AbortSignal,
-): Promise<FileProblem | undefined> {
+): Promise<Remark | undefined> {
+  const { object, file, line } = desired;
   const ref = refOf(object);
+  const key = formatRef(ref);
+  if (isApplied(applied.get(key), desired)) return undefined;
+  applied.delete(key);
   const resource = kinds.find(ref);
-  if (resource === undefined) {
-    return { file, line, problem: `this cluster has no kind ${ref.kind} in ${ref.apiVersion}` };
-  }
+  if (resource === undefined)
+    return {
+      file,
+      line,
+      problem: `this cluster has no kind ${ref.kind} in ${ref.apiVersion}${kinds.suggest(ref)}`,
+    };
   const { id, policy } = source;
-  const target = { resource, object, origin: `${id}/${file}`, policy, isKnown: known.has(formatRef(ref)) };
+  const target = { resource, object, origin: `${id}/${file}`, policy, isKnown: known.has(key) };
   try {
-    const result = await applyManifest(clusterApi, target, signal);
-    if (result === 'changed' || result === 'created') {
-      logger.info({ object: describeRef(ref), file, result }, 'applied a manifest');
-    }
+    const { outcome, resourceVersion } = await applyManifest(clusterApi, target, signal);
+    applied.set(key, { resource, file, object, resourceVersion });
+    if (outcome === 'changed' || outcome === 'created')
+      logger.info({ object: describeRef(ref), file, result: outcome }, 'applied a manifest');
     return undefined;
   } catch (error) {
     signal.throwIfAborted();
-    return { file, line, problem: `${describeRef(ref)}: ${describeError(error)}` };
+    return (
+      explainRefusal(desired, error) ?? {
+        file,
+        line,
+        problem: `${describeRef(ref)}: ${describeError(error)}`,
+      }
+    );
   }
 }

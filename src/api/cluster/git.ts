@@ -28,7 +28,12 @@ export interface GitCommit {
 export interface GitContent {
   readonly commit: GitCommit;
   /** Keyed by path from the repository's root. The output of kustomize is one file, named after the kustomization. */
-  readonly files: readonly { readonly file: string; readonly text: string }[];
+  readonly files: readonly {
+    readonly file: string;
+    readonly text: string;
+    /** Set if the file is not Unicode text. */
+    readonly encodingProblem?: { readonly line?: number; readonly problem: string };
+  }[];
   /** The files are kustomize output, so their line numbers match no source. */
   readonly isBuilt: boolean;
 }

@@ -109,7 +109,7 @@ export interface GitRepositoryStatus {
    */
   leftOver?: string[] | undefined;
   /**
-   * The conditions that controllers report for this object.
+   * Ready: the newest commit is applied. Drifted: objects differ from it. ManifestProblems: it was applied, but a file has a warning, such as a misspelled key in metadata.
    */
   conditions?: Condition[] | undefined;
 }

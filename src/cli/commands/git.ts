@@ -75,10 +75,12 @@ export async function showRepository(connection: ClusterConnection, name: string
   const drift = status.drift?.map(({ object, fields, managers }) => {
     return `${object}: ${fields?.join(', ') ?? 'deleted'}${managers === undefined ? '' : ` (by ${managers.join(', ')})`}`;
   });
+  const warning = findCondition(status, 'ManifestProblems');
   const lists = {
     Problems: status.problems,
     Drifted: drift,
     'Removed from the repository, but not deleted': status.leftOver,
+    Warnings: warning && [warning.message],
   };
   console.log(`${reason}: ${message}`);
   for (const [title, lines] of Object.entries(lists))

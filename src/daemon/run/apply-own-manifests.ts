@@ -1,8 +1,19 @@
 import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { MemberStatus } from '../../api/generated/member.ts';
+import type { Clock } from '../../base/clock.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
+import { oneAtATime } from '../../base/turns.ts';
+import { manifestFieldManager } from '../../manifests/apply-manifest.ts';
+import { reportFindings, type Findings } from '../../manifests/problems-condition.ts';
 import { reconcileManifests, type ManifestsDeps } from '../../manifests/reconcile-manifests.ts';
 import type { ManifestSource } from '../../manifests/sync-directory.ts';
+import { editOwnStatus } from '../../membership/edit-own-status.ts';
+import { backoffMs, pause } from '../../runtime/backoff.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { MemberContext } from './member-context.ts';
+
+const backoff = { initialMs: 2_000, maxMs: 60_000 };
 
 /** Keeps the directories applied that were given to this member by `--manifests`. */
 export async function applyOwnManifests(
@@ -13,7 +24,53 @@ export async function applyOwnManifests(
   const { clock, random, logger, config } = context;
   const sources = context.manifests.map((directory) => describeSource(config.name, directory));
   const deps = { clusterApi, events, revision, clock, random, logger };
-  await Promise.all(sources.map((source) => reconcileManifests(deps, source, signal)));
+  const publish = createPublisher(clusterApi, config.name, clock);
+  await Promise.all(
+    sources.map((source) =>
+      reconcileManifests(
+        { ...deps, publish: (findings, until) => publish(source.id, findings, until) },
+        source,
+        signal,
+      ),
+    ),
+  );
+  // An earlier run of this member may have had a directory, and left its condition.
+  for (let failures = 1; sources.length === 0; failures += 1) {
+    const isCleared = await publish('', { problems: [], warnings: [] }, signal).then(
+      () => true,
+      () => false,
+    );
+    if (isCleared || !(await pause(clock, backoffMs(backoff, failures, random), signal))) return;
+  }
+}
+
+/** Returns a function that reports the findings of all directories in one condition of the Member. */
+function createPublisher(
+  clusterApi: ClusterApi,
+  name: string,
+  clock: Clock,
+): (source: string, findings: Findings, signal: AbortSignal) => Promise<void> {
+  const bySource = new Map<string, Findings>();
+  const inTurn = oneAtATime();
+  let published: Findings | undefined;
+  return (source, findings, signal) =>
+    inTurn(async () => {
+      const all = [...bySource.set(source, findings).values()];
+      const merged = {
+        problems: all.flatMap((one) => one.problems),
+        warnings: all.flatMap((one) => one.warnings),
+      };
+      if (isDeepStrictEqual(merged, published)) return;
+      const edit = (status: MemberStatus): void => reportFindings(status, merged, clock.now());
+      const member = await editOwnStatus(
+        clusterApi,
+        { name, fieldManager: manifestFieldManager },
+        edit,
+        signal,
+      );
+      if (member === undefined) throw new Error(`the Member ${name} is missing, or has just changed`);
+      published = merged;
+    });
 }
 
 /** The same directory of the same member is the same source after a restart. */

@@ -22,6 +22,8 @@ export interface JailedStep {
   readonly input?: string;
   /** Only steps that contact the server get a network. */
   readonly hasNetwork?: true;
+  /** The output is base64, and its limit applies to the decoded bytes. */
+  readonly isBase64?: true;
   /** A host file that is mounted as `/program`. */
   readonly program?: string;
 }
@@ -61,7 +63,7 @@ export async function openGitJail(
   const proxies = gate === undefined ? [] : [`all_proxy=http://127.0.0.1:${gate.listeners[0] ?? 0}`];
   const held = undo.move();
   return {
-    async run({ words, input = '', hasNetwork, program, ...step }) {
+    async run({ words, input = '', hasNetwork, isBase64, program, ...step }) {
       const args = [
         ...[
           `--fsize=${limits.packMiB * mebibyte}`,
@@ -75,7 +77,9 @@ export async function openGitJail(
         ...(program === undefined ? [] : [`--program=${program}`]),
         ...['--', 'env', ...environment, ...proxies, ...words],
       ];
-      const bounds = { timeoutMs: limits.seconds * 1_000, outputLimitBytes: limits.outputMiB * mebibyte };
+      const outputBytes = limits.outputMiB * mebibyte;
+      const outputLimitBytes = isBase64 === true ? 4 * Math.ceil(outputBytes / 3) : outputBytes;
+      const bounds = { timeoutMs: limits.seconds * 1_000, outputLimitBytes };
       try {
         return await commands.run(
           { program: 'prlimit', args, input: { kind: 'text', text: input }, ...bounds },

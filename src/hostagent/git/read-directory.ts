@@ -1,8 +1,9 @@
-import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { GitError, shortenCommit, type GitContent, type GitRequest } from '../../api/cluster/git.ts';
 import { briefLine } from '../../base/plain-line.ts';
+import { mebibyte } from '../../base/sizes.ts';
+import { decodeLeniently } from '../../documents/decode-text.ts';
 import { limits, type GitJail, type JailedStep } from './git-jail.ts';
 
 interface Entry {
@@ -15,7 +16,7 @@ interface Entry {
 type Run = (
   doing: string,
   words: readonly string[],
-  more?: Pick<JailedStep, 'input' | 'program'>,
+  more?: Pick<JailedStep, 'input' | 'isBase64' | 'program'>,
 ) => Promise<string>;
 
 const kustomizations = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
@@ -74,6 +75,12 @@ export async function readDirectory(
     throw refuse(`${briefLine(stranger.file, 200)} is ${what}, which is not followed`);
   }
   const wanted = entries.filter(({ file }) => isManifest(file.slice(prefix.length)));
+  if (wanted.reduce((sum, { bytes }) => sum + bytes + 3, 0) > limits.outputMiB * mebibyte) {
+    const { file } = wanted.reduce((left, right) => (right.bytes > left.bytes ? right : left));
+    throw refuse(
+      `reading its manifests: it exceeds ${limits.outputMiB} MiB; the largest file is ${briefLine(file, 200)}`,
+    );
+  }
   return { files: await readFiles(run, wanted), isBuilt: false };
 }
 
@@ -91,14 +98,17 @@ function isFile({ mode }: Entry): boolean {
 }
 
 async function readFiles(run: Run, entries: readonly Entry[]): Promise<GitContent['files']> {
-  // Sizes count bytes, and we are given text. No file can have this line: it was not there when the file was written.
-  const boundary = randomUUID();
   const input = entries.map(({ id }) => `${id}\n`).join('');
-  const all = await run('reading its manifests', ['git', 'cat-file', `--batch=${boundary}`], { input });
-  const texts = all.split(`${boundary}\n`).slice(1);
-  if (texts.length !== entries.length)
-    throw new GitError('CommitRefused', 'the commit lacks some of its files');
-  return entries.map(({ file }, index) => ({ file, text: texts[index]?.slice(0, -1) ?? '' }));
+  const words = ['sh', '-c', 'git cat-file --batch=x >files && base64 -w0 files'];
+  const all = Buffer.from(await run('reading its manifests', words, { input, isBase64: true }), 'base64');
+  let end = 0;
+  // Each file comes as "x", a newline, its bytes and another newline.
+  const files = entries.map(({ file, bytes }) => {
+    end += bytes + 3;
+    return { file, ...decodeLeniently(all.subarray(end - 1 - bytes, end - 1)) };
+  });
+  if (end !== all.length) throw new GitError('CommitRefused', 'the commit lacks some of its files');
+  return files;
 }
 
 /** Only ordinary files are written out: links and submodules are missing, and kustomize says so where it wants one. */

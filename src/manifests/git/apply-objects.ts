@@ -3,9 +3,10 @@ import { isApiError } from '../../api/api-error.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { withoutOwners } from '../../api/without-owners.ts';
 import { describeError } from '../../base/describe-error.ts';
+import type { Remark } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { explainRefusal } from '../explain-keys.ts';
 import { describeRef, refOf } from '../object-ref.ts';
-import type { FileProblem } from '../plan-directory.ts';
 import { findDrift, gitFieldManager, type Drift } from './find-drift.ts';
 import type { FindOwner } from './find-owner.ts';
 import type { PlannedObject } from './plan-commit.ts';
@@ -70,8 +71,8 @@ export async function applyObjects(
   objects: readonly PlannedObject[],
   manner: Manner,
   signal: AbortSignal,
-): Promise<readonly FileProblem[]> {
-  const problems: FileProblem[] = [];
+): Promise<readonly Remark[]> {
+  const problems: Remark[] = [];
   for (const planned of objects) {
     const known = recall(deps, planned);
     if (known !== undefined && (manner.isDryRun || known.drift === undefined)) continue;
@@ -107,12 +108,14 @@ async function applyAndNote(
 
 /** Throws what is not about the object. */
 export function toProblem(
-  { key: _key, resource: _resource, object, ...place }: PlannedObject,
+  { key: _key, resource: _resource, object, unknownKeys, ...place }: PlannedObject,
   error: unknown,
   signal: AbortSignal,
-): FileProblem {
+): Remark {
   signal.throwIfAborted();
   if (isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
+  const explained = explainRefusal({ object, unknownKeys }, error);
+  if (explained !== undefined) return explained;
   const isQuoting = object.kind === 'Secret' && isApiError(error, 'Invalid', 'BadRequest');
   const fields = isQuoting ? (error.status.details?.causes ?? []).map(({ field }) => field).join(', ') : '';
   // More people may read the repository's status than its Secrets.

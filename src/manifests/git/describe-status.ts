@@ -1,9 +1,9 @@
 import { shortenCommit } from '../../api/cluster/git.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { GitRepositoryStatus } from '../../api/generated/git-repository.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import type { Remark } from '../../documents/document-error.ts';
 import { describeRef } from '../object-ref.ts';
-import { describeProblem, type FileProblem } from '../plan-directory.ts';
+import { formatBriefly, summarize } from '../problems-condition.ts';
 import { describeCommit } from './enforce-commit.ts';
 import type { Drift } from './find-drift.ts';
 import type { Fetched, RepositoryState } from './repository-state.ts';
@@ -12,13 +12,15 @@ export interface Pass {
   /** The fetch result for this generation. Absent while the fetch is in progress. */
   readonly fetched: Fetched | undefined;
   /** The problems of the stored commit. */
-  readonly problems: readonly FileProblem[];
+  readonly problems: readonly Remark[];
 }
 
 export interface Report {
   /** Absent leaves the condition unchanged. */
   readonly ready: ConditionText | undefined;
   readonly drifted?: ConditionText;
+  /** Of the commit that is enforced. Absent leaves the condition unchanged. */
+  readonly warnings?: readonly Remark[];
   readonly fields?: Omit<GitRepositoryStatus, 'conditions'>;
 }
 
@@ -36,11 +38,12 @@ export function describeStatus(state: RepositoryState, pass: Pass): Report {
   };
   const ofFetch = fetched && {
     syncRequest: fetched.syncRequest,
-    problems: firstOf([...(refusal?.problems ?? []), ...problems])?.map(formatProblem),
+    problems: firstOf([...(refusal?.problems ?? []), ...problems])?.map(formatBriefly),
   };
   return {
     ready: describeReady(state, pass),
     drifted,
+    warnings: kept?.plan.warnings ?? [],
     fields: { drift: firstOf(drift), ...ofKept, ...ofFetch },
   };
 }
@@ -77,14 +80,6 @@ function describeReady(
   if (problems.length === 0) return { status: 'True', reason: 'Applied', message: describeCommit(commit) };
   const message = `${shortenCommit(commit.id)} is partly applied: ${summarize(problems)}`;
   return { status: 'False', reason: 'ApplyFailed', message, isStalled: true };
-}
-
-function summarize([first, ...others]: readonly FileProblem[]): string {
-  return `${first === undefined ? '' : formatProblem(first)}${others.length > 0 ? ` (and ${others.length} more)` : ''}`;
-}
-
-function formatProblem(problem: FileProblem): string {
-  return briefLine(describeProblem(problem), 600);
 }
 
 function firstOf<T>(all: readonly T[]): T[] | undefined {

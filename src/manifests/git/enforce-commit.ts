@@ -3,11 +3,13 @@ import { shortenCommit, type GitCommit } from '../../api/cluster/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { Remark } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import { inventoryName, parseInventory, withVanished, writeInventory } from '../inventory.ts';
 import { describeRef, formatRef } from '../object-ref.ts';
-import { listVanished, type FileProblem } from '../plan-directory.ts';
+import { listVanished } from '../plan-directory.ts';
+import { formatBriefly } from '../problems-condition.ts';
 import { pruneObjects, type Pruning } from '../prune-objects.ts';
 import { applyObjects, type ApplyDeps } from './apply-objects.ts';
 import { describeDrift, type Drift } from './find-drift.ts';
@@ -24,6 +26,8 @@ interface EnforceDeps extends ApplyDeps {
 }
 
 const mostNamed = 5;
+// Leaves the repository's Event budget room for the commit's own Event.
+const mostWarnings = 10;
 
 /** Applies the commit, or looks for drift from it; then prunes. Answers what stands in the way. */
 export async function enforceCommit(
@@ -31,7 +35,7 @@ export async function enforceCommit(
   state: RepositoryState,
   kept: Kept,
   signal: AbortSignal,
-): Promise<readonly FileProblem[]> {
+): Promise<readonly Remark[]> {
   const { repository, fetched } = state;
   const { plan, stored, done, isApplied } = kept;
   const { commit } = stored.content;
@@ -55,6 +59,8 @@ export async function enforceCommit(
   const pruning = await prune(deps, state, kept, signal);
   kept.pruning = { ...pruning, after: fetched };
   kept.isApplied = true;
+  for (const warning of isApplied ? [] : plan.warnings.slice(0, mostWarnings))
+    deps.events.record(repository, 'Warning', 'ManifestWarning', formatBriefly(warning));
   const deeds = describeDeeds({ ...(!isApplied && done), deleted: pruning.deleted.map(describeRef) });
   if (deeds !== '') {
     deps.events.record(repository, 'Normal', 'Applied', `${describeCommit(commit)}: ${deeds}`);

@@ -1,10 +1,21 @@
 import { setImmediate as letOthersWork } from 'node:timers/promises';
+import { customResourceDefinitions } from '../../api/builtin.ts';
 import type { GitContent } from '../../api/cluster/git.ts';
-import { ensureSpace, parseManifest, type ManifestObject, type BodyQuota } from '../parse-manifest.ts';
-import type { FileProblem, ParsedFile } from '../plan-directory.ts';
+import type { Remark } from '../../documents/document-error.ts';
+import { createExpansionBudget, type ExpansionBudget } from '../../documents/limits.ts';
+import { childOf, textOf } from '../../documents/node.ts';
+import type { Definition } from '../kinds.ts';
+import {
+  parseManifest,
+  readObjects,
+  type ManifestNodes,
+  type ManifestText,
+  type ParsedFile,
+} from '../parse-manifest.ts';
+import { createSchemaFinder } from '../schemas.ts';
 
 export interface ParsedCommit extends Pick<GitContent, 'isBuilt'> {
-  readonly files: readonly (FileProblem | ParsedFile)[];
+  readonly files: readonly (ParsedFile | Remark)[];
 }
 
 // As much as the API takes of YAML: while it is read, this member serves nobody.
@@ -13,36 +24,55 @@ const mostObjects = 2_000;
 // Git takes names of any length, and each object carries that of its file.
 const longestPath = 4_096;
 
-export async function parseCommit({ files, isBuilt }: Omit<GitContent, 'commit'>): Promise<ParsedCommit> {
-  const capacity = ensureSpace(files.reduce((sum, { text }) => sum + text.length, 0));
-  const parsed: (FileProblem | ParsedFile)[] = [];
+/** `definitions` are the cluster's. Those in the commit take their place. */
+export async function parseCommit(
+  { files, isBuilt }: Omit<GitContent, 'commit'>,
+  definitions: readonly Definition[],
+): Promise<ParsedCommit> {
+  const budget = createExpansionBudget(files.reduce((sum, { text }) => sum + text.length, 0));
+  const parsed: (ManifestNodes | Remark)[] = [];
   let count = 0;
-  for (const { file, text } of files) {
-    const found = await parsePieces(file, isBuilt ? text.split(/^---$/m) : [text], capacity);
-    count += 'objects' in found ? found.objects.length : 0;
+  for (const manifest of files) {
+    const found = await parsePieces(manifest, isBuilt, budget);
+    count += 'nodes' in found ? found.nodes.length : 0;
     if (count > mostObjects) {
       const problem = `there are more than ${mostObjects} objects: split the directory among several GitRepositories`;
-      return { files: [{ file, problem }], isBuilt };
+      return { files: [{ file: manifest.file, problem }], isBuilt };
     }
     parsed.push(found);
   }
-  return { files: parsed, isBuilt };
+  const findSchema = createSchemaFinder([...definitions, ...listOwnDefinitions(parsed)]);
+  return { files: parsed.map((one) => ('nodes' in one ? readObjects(one, findSchema) : one)), isBuilt };
+}
+
+function listOwnDefinitions(parsed: readonly (ManifestNodes | Remark)[]): readonly Definition[] {
+  const nodes = parsed
+    .flatMap((one) => ('nodes' in one ? one.nodes : []))
+    .filter((node) => textOf(childOf(node, 'kind')) === customResourceDefinitions.kind);
+  return readObjects({ file: '', nodes, warnings: [] }, createSchemaFinder([])).objects.map(
+    ({ object }) => object,
+  );
 }
 
 async function parsePieces(
-  file: string,
-  pieces: readonly string[],
-  capacity: BodyQuota,
-): Promise<FileProblem | ParsedFile> {
+  manifest: ManifestText,
+  isBuilt: boolean,
+  budget: ExpansionBudget,
+): Promise<ManifestNodes | Remark> {
+  const { file, text } = manifest;
   if (file.length > longestPath)
     return { file: file.slice(0, 200), problem: `its name has more than ${longestPath} characters` };
-  const objects: (readonly ManifestObject[])[] = [];
-  for (const piece of pieces) {
+  const pieces: ManifestNodes[] = [];
+  for (const piece of isBuilt ? text.split(/^---$/m) : [text]) {
     if (piece.length > mostChars) return { file, problem: 'it has a document larger than 1 MiB' };
     await letOthersWork();
-    const parsed = parseManifest(piece, capacity);
-    if (parsed.problem !== undefined) return { file, ...parsed };
-    objects.push(parsed.objects);
+    const parsed = parseManifest({ ...manifest, text: piece }, budget);
+    if ('problem' in parsed) return parsed;
+    pieces.push(parsed);
   }
-  return { file, objects: objects.flat() };
+  return {
+    file,
+    nodes: pieces.flatMap(({ nodes }) => nodes),
+    warnings: pieces.flatMap(({ warnings }) => warnings),
+  };
 }

@@ -5,26 +5,29 @@ import type { GitRepository } from '../../api/generated/git-repository.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { isJsonObject } from '../../base/json-object.ts';
+import type { Remark } from '../../documents/document-error.ts';
 import { buildDesired } from '../apply-manifest.ts';
 import type { Inventory } from '../inventory.ts';
 import { listDefined, type Kinds } from '../kinds.ts';
 import { describeRef, formatRef, refOf } from '../object-ref.ts';
-import { planDirectory, type DesiredObject, type FileProblem } from '../plan-directory.ts';
+import { planDirectory, type DesiredObject } from '../plan-directory.ts';
 import type { ParsedCommit } from './parse-commit.ts';
 
-export interface PlannedObject extends Omit<FileProblem, 'problem'> {
+export interface PlannedObject extends Omit<Remark, 'problem'> {
   /** The result of `formatRef`. */
   readonly key: string;
   readonly resource: Resource<KubernetesObject>;
   /** The object to send. */
   readonly object: KubernetesObject;
+  readonly unknownKeys: DesiredObject['unknownKeys'];
 }
 
 export interface CommitPlan {
   /** In apply order. */
   readonly objects: readonly PlannedObject[];
   readonly inventory: Inventory;
-  readonly problems: readonly FileProblem[];
+  readonly problems: readonly Remark[];
+  readonly warnings: readonly Remark[];
 }
 
 type Named = Pick<GitRepository, 'metadata'>;
@@ -44,22 +47,32 @@ export function planCommit(repository: Named, { files, isBuilt }: ParsedCommit, 
   // Whether an object of a kind that the commit itself defines has a namespace is known only now.
   const plan = coming.some((kind) => known.find(kind) === undefined) ? planWith(kinds) : first;
   const { apply, inventory } = plan;
-  const placeOf = ({ file, line }: Omit<FileProblem, 'problem'>) =>
+  const placeOf = ({ file, line }: Omit<Remark, 'problem'>) =>
     isBuilt || line === undefined ? { file } : { file, line };
-  const problems = plan.problems.map((found) => ({ ...placeOf(found), problem: found.problem }));
+  const relocate = (found: Remark): Remark => ({ ...placeOf(found), problem: found.problem });
+  const problems = plan.problems.map(relocate);
   const objects = apply.flatMap((desired): PlannedObject[] => {
     const ref = refOf(desired.object);
     const resource = kinds.find(ref);
     if (resource !== undefined) {
-      return [{ ...placeOf(desired), key: formatRef(ref), resource, object: stamp(repository, desired) }];
+      const unknownKeys = desired.unknownKeys.map((found) => ({ ...relocate(found), path: found.path }));
+      return [
+        {
+          ...placeOf(desired),
+          key: formatRef(ref),
+          resource,
+          object: stamp(repository, desired),
+          unknownKeys,
+        },
+      ];
     }
     problems.push({
       ...placeOf(desired),
-      problem: `${describeRef(ref)}: this cluster has no such kind in ${ref.apiVersion}`,
+      problem: `${describeRef(ref)}: this cluster has no such kind in ${ref.apiVersion}${kinds.suggest(ref)}`,
     });
     return [];
   });
-  return { objects, inventory, problems };
+  return { objects, inventory, problems, warnings: plan.warnings.map(relocate) };
 }
 
 function stamp(repository: Named, { object, file }: DesiredObject): KubernetesObject {

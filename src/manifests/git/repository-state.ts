@@ -1,7 +1,7 @@
 import type { GitContent, GitError } from '../../api/cluster/git.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
+import type { Remark } from '../../documents/document-error.ts';
 import type { Kinds } from '../kinds.ts';
-import type { FileProblem } from '../plan-directory.ts';
 import type { Pruning } from '../prune-objects.ts';
 import type { Finding } from './apply-objects.ts';
 import type { CommitPlan } from './plan-commit.ts';
@@ -32,7 +32,7 @@ export interface Kept {
 export interface Refusal {
   /** The `Fetched` result that was rejected. */
   readonly about: string;
-  readonly problems: readonly FileProblem[];
+  readonly problems: readonly Remark[];
   readonly tries: number;
   readonly retryAtMs: number;
 }

@@ -12,6 +12,7 @@ import { commit } from '../../runtime/commit.ts';
 import type { ClusterApiConnection } from '../../runtime/create-cluster-api.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
+import { reportFindings } from '../problems-condition.ts';
 import { describeStatus, type Report } from './describe-status.ts';
 import { enforceCommit } from './enforce-commit.ts';
 import { gitFieldManager } from './find-drift.ts';
@@ -105,11 +106,12 @@ function describeRest({ metadata, spec }: GitRepository): Report & { readonly is
 async function writeReport(
   { clusterApi, events, clock }: SyncRepositoryDeps,
   stored: GitRepository,
-  { ready, drifted, fields }: Report,
+  { ready, drifted, warnings, fields }: Report,
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const status = { ...structuredClone(stored.status), ...fields };
   if (drifted !== undefined) reportCondition(stored.metadata, status, 'Drifted', drifted, clock.now());
+  if (warnings !== undefined) reportFindings(status, { problems: [], warnings }, clock.now());
   const change = ready && reportCondition(stored.metadata, status, readyCondition, ready, clock.now());
   const draft = { ...stored, status };
   await commit(

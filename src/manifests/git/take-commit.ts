@@ -3,10 +3,10 @@ import { isApiError } from '../../api/api-error.ts';
 import { configMaps } from '../../api/builtin.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import type { Clock } from '../../base/clock.ts';
+import type { Remark } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { inventoryName, mergeInventories, parseInventory, writeInventory } from '../inventory.ts';
-import { readKinds } from '../kinds.ts';
-import type { FileProblem } from '../plan-directory.ts';
+import { listKinds, readDefinitions } from '../kinds.ts';
 import type { ApplyDeps } from './apply-objects.ts';
 import { parseCommit } from './parse-commit.ts';
 import { nameSource, planCommit } from './plan-commit.ts';
@@ -58,8 +58,9 @@ export async function prepareCommit(
   stored: StoredCommit,
   signal: AbortSignal,
 ): Promise<Kept> {
-  const kinds = await readKinds(clusterApi, signal);
-  const plan = planCommit(repository, await parseCommit(stored.content), kinds);
+  const definitions = await readDefinitions(clusterApi, signal);
+  const kinds = listKinds(definitions);
+  const plan = planCommit(repository, await parseCommit(stored.content, definitions), kinds);
   return { stored, plan, kinds, isApplied: false, done: { created: [], changed: [] } };
 }
 
@@ -68,7 +69,7 @@ async function evaluateAndStore(
   repository: GitRepository,
   { stored, plan }: Kept,
   signal: AbortSignal,
-): Promise<readonly FileProblem[]> {
+): Promise<readonly Remark[]> {
   const { clusterApi } = deps;
   const file = stored.path ?? '.';
   if (plan.problems.length > 0) return plan.problems;

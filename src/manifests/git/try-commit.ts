@@ -1,8 +1,8 @@
 import { isApiError, limitRequiredCause } from '../../api/api-error.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import type { Remark } from '../../documents/document-error.ts';
 import { isSameRequest } from '../../runtime/commit.ts';
 import { formatKind, listDefined } from '../kinds.ts';
-import type { FileProblem } from '../plan-directory.ts';
 import { applyPlanned, recall, toProblem, type ApplyDeps } from './apply-objects.ts';
 import type { PlannedObject } from './plan-commit.ts';
 
@@ -13,8 +13,8 @@ export async function tryCommit(
   deps: ApplyDeps,
   objects: readonly PlannedObject[],
   signal: AbortSignal,
-): Promise<readonly FileProblem[]> {
-  const problems: FileProblem[] = [];
+): Promise<readonly Remark[]> {
+  const problems: Remark[] = [];
   const coming = new Set<string>();
   const expect = (planned: PlannedObject): void => {
     for (const thing of listBrought(planned)) coming.add(thing);

@@ -27,7 +27,11 @@ describe('manifests: the default roles after an upgrade', () => {
 
   async function sow(text: string): Promise<void> {
     const source = { id: 'default', directory: '/seeds', policy: 'seed', files: [{ file, text }] } as const;
-    assert.deepEqual((await syncDirectory({ clusterApi, logger }, source, neverAborted)).problems, []);
+    const memory = { parsed: new WeakMap(), applied: new Map() };
+    assert.deepEqual(
+      (await syncDirectory({ clusterApi, logger }, source, memory, neverAborted)).problems,
+      [],
+    );
   }
   const mayTransfer = async (role: string): Promise<boolean> =>
     (await admin.send('GET', `${roles}/${role}`)).text.includes('instances/transfer');

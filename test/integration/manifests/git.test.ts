@@ -12,6 +12,7 @@ import {
   secrets,
   serviceAccounts,
 } from '../../../src/api/builtin.ts';
+import { findCondition } from '../../../src/api/conditions.ts';
 import type { GitRepository } from '../../../src/api/generated/git-repository.ts';
 import { clusters, gitRepositories, instances } from '../../../src/api/generated/resources.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
@@ -148,7 +149,11 @@ describe('daemon: a Git repository', function () {
       ['a: 1\n\tb: 2', /z\.yaml:2: /],
       [
         `# one\n\n${JSON.stringify(build('Instance', 'web', { image: 'a', cpu: 1 }))}`,
-        /z\.yaml:3: Instance t\d+\/web: .*cpu/,
+        /z\.yaml:3: Instance t\d+\/web: unknown key "cpu" in spec/,
+      ],
+      [
+        Buffer.from(JSON.stringify(buildConfigMap('z', '\u00e4')), 'latin1'),
+        /z\.yaml:1: the text is not UTF-8/,
       ],
       [build('Instance', 'web', { image: 'a', running: 'yes' }), /z\.yaml:1: Instance .*running/],
       [build('Thing', 'x', {}), /Thing x: this cluster has no such kind/],
@@ -173,6 +178,21 @@ describe('daemon: a Git repository', function () {
       [await valueOf('a'), await valueOf('b'), (await read()).status?.problems],
       ['2', undefined, undefined],
     );
+  });
+
+  it('reads UTF-16, and applies a file with a warning in an Event and a condition', async () => {
+    const text =
+      '\ufeffapiVersion: v1\r\nkind: ConfigMap\r\nmetadata: {name: a, lables: {}}\r\ndata: {value: 1.10}\r\n';
+    assert.match(
+      await add({ 'a.yaml': Buffer.from(text, 'utf16le'), 'b.yaml': buildConfigMap('b') }),
+      /^Applied/,
+    );
+    assert.deepEqual([await valueOf('a'), await valueOf('b')], ['1.10', '1']);
+    const warning = /a\.yaml:3: ConfigMap t\d+\/a: unknown key "lables" in metadata; did you mean "labels"/;
+    await waitForEvent(warning);
+    assert.match(findCondition((await read()).status, 'ManifestProblems')?.message ?? '', warning);
+    await push({ 'a.yaml': buildConfigMap('a') });
+    assert.equal(findCondition((await read()).status, 'ManifestProblems'), undefined);
   });
 
   it('takes a commit whose objects need one another', async () => {

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { configMaps, events } from '../../../src/api/builtin.ts';
+import { findCondition } from '../../../src/api/conditions.ts';
+import { members } from '../../../src/api/generated/resources.ts';
 import { isApiError } from '../../../src/api/api-error.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
@@ -57,6 +59,28 @@ describe('daemon: a directory of manifests', function () {
   it('applies what lies there at the start', async () => {
     await waitForValue('one', '1');
     await waitForValue('two', '1');
+  });
+
+  it('reports unknown keys by line, in an Event and a condition, until they are fixed', async () => {
+    const waitForCondition = (reason: string | undefined) =>
+      waitUntilFound(`the reason ${String(reason)}`, async () => {
+        const member = await clusterApi.get(members, { name: 'n1' }, signal);
+        return findCondition(member?.status, 'ManifestProblems')?.reason === reason || undefined;
+      });
+    await write('k.yaml', configMap('keys', '1').replace('data:\n  value', '  lables: {}\ndata:\n  value'));
+    await waitForValue('keys', '1');
+    await waitForWarning(
+      /^k\.yaml:5: ConfigMap default\/keys: unknown key "lables" in metadata; did you mean "labels"/,
+    );
+    await waitForCondition('AppliedWithWarnings');
+    await write('k.yaml', `${configMap('keys', '2')}imutable: true\n`);
+    await waitForWarning(
+      /^k\.yaml:7: ConfigMap default\/keys: unknown key "imutable"; did you mean "immutable"/,
+    );
+    await waitForCondition('NotApplied');
+    assert.equal(await valueOf('keys'), '1');
+    await write('k.yaml', configMap('keys', '3'));
+    await waitForCondition(undefined);
   });
 
   it('follows a change, and leaves foreign fields alone', async () => {

@@ -46,13 +46,16 @@ class OneObjectApi implements Pick<ClusterApi, 'apply' | 'get'> {
   };
 }
 
+const apply: (...args: Parameters<typeof applyManifest>) => Promise<string> = async (...args) =>
+  (await applyManifest(...args)).outcome;
+
 describe('manifests/apply-manifest', () => {
   it('applies what the file says, and no field that the server owns', async () => {
     const clusterApi = new OneObjectApi();
     const stray = target({ x: '1' });
     Object.assign(stray.object, { status: { a: 1 } });
     Object.assign(stray.object.metadata, { uid: 'u', resourceVersion: '7' });
-    assert.equal(await applyManifest(clusterApi, stray, signal), 'created');
+    assert.equal(await apply(clusterApi, stray, signal), 'created');
     assert.deepEqual(clusterApi.stored, {
       ...{ apiVersion: 'v1', kind: 'ConfigMap', data: { x: '1' } },
       metadata: {
@@ -65,37 +68,33 @@ describe('manifests/apply-manifest', () => {
   it('takes back by force what a person has changed', async () => {
     const clusterApi = new OneObjectApi();
     clusterApi.owned = ['.data.x'];
-    await applyManifest(clusterApi, target({ x: '1' }), signal);
+    await apply(clusterApi, target({ x: '1' }), signal);
     assert.deepEqual(clusterApi.stored?.data, { x: '1' });
   });
 
   it('sows a seed once, and again only as another text', async () => {
     const clusterApi = new OneObjectApi();
-    await applyManifest(clusterApi, target({ x: '1' }, { policy: 'seed' }), signal);
-    const again = await applyManifest(clusterApi, target({ x: '1' }, { policy: 'seed' }), signal);
-    const other = await applyManifest(clusterApi, target({ x: '2' }, { policy: 'seed' }), signal);
+    await apply(clusterApi, target({ x: '1' }, { policy: 'seed' }), signal);
+    const again = await apply(clusterApi, target({ x: '1' }, { policy: 'seed' }), signal);
+    const other = await apply(clusterApi, target({ x: '2' }, { policy: 'seed' }), signal);
     assert.deepEqual([again, other, clusterApi.applies], ['unchanged', 'changed', 2]);
   });
 
   it('leaves to a person the fields of a seed that he has changed', async () => {
     const clusterApi = new OneObjectApi();
-    await applyManifest(clusterApi, target({ x: '1', 'a.b': '1' }, { policy: 'seed' }), signal);
+    await apply(clusterApi, target({ x: '1', 'a.b': '1' }, { policy: 'seed' }), signal);
     clusterApi.owned = ['.data.a.b'];
-    await applyManifest(clusterApi, target({ x: '2', 'a.b': '2' }, { policy: 'seed' }), signal);
+    await apply(clusterApi, target({ x: '2', 'a.b': '2' }, { policy: 'seed' }), signal);
     assert.deepEqual(clusterApi.stored?.data, { x: '2' });
   });
 
   it('does not make again what a person has deleted, where the file is only a seed', async () => {
     const clusterApi = new OneObjectApi();
     const seed = target({ x: '1' }, { policy: 'seed', isKnown: true });
-    assert.equal(await applyManifest(clusterApi, seed, signal), 'deleted-by-user');
+    assert.equal(await apply(clusterApi, seed, signal), 'deleted-by-user');
     const metadata = { name: 'a', namespace: 'default', deletionTimestamp: '2026-01-01T00:00:00Z' };
     clusterApi.stored = { apiVersion: 'v1', kind: 'ConfigMap', metadata };
-    assert.equal(
-      await applyManifest(clusterApi, seed, signal),
-      'deleted-by-user',
-      'while it is still moving out',
-    );
+    assert.equal(await apply(clusterApi, seed, signal), 'deleted-by-user', 'while it is still moving out');
     assert.equal(clusterApi.applies, 0);
   });
 });

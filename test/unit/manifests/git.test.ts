@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
+import { formatRemark } from '../../../src/documents/document-error.ts';
 import { findDrift } from '../../../src/manifests/git/find-drift.ts';
 import { isSpared } from '../../../src/manifests/git/is-spared.ts';
 import { parseCommit } from '../../../src/manifests/git/parse-commit.ts';
 import { planCommit } from '../../../src/manifests/git/plan-commit.ts';
-import { readKinds } from '../../../src/manifests/kinds.ts';
-import { describeProblem } from '../../../src/manifests/plan-directory.ts';
+import { listKinds } from '../../../src/manifests/kinds.ts';
 import { readDefinitions } from '../../support/kinds.ts';
 
 const build = (kind: string, metadata: object = {}, rest: object = {}): KubernetesObject => ({
@@ -74,17 +74,13 @@ describe('manifests/git', () => {
 
   describe('plan-commit', () => {
     async function plan(objects: readonly object[], isBuilt = false) {
-      const kinds = await readKinds(
-        { list: () => Promise.resolve({ resourceVersion: '1', items: [] }) },
-        new AbortController().signal,
-      );
       const files = [
         { file: 'a.yaml', text: objects.map((object) => JSON.stringify(object)).join('\n---\n') },
       ];
       return planCommit(
         { metadata: { name: 'r', namespace: 'blue' } },
-        await parseCommit({ files, isBuilt }),
-        kinds,
+        await parseCommit({ files, isBuilt }, []),
+        listKinds([]),
       );
     }
     const define = (spec: unknown) => ({
@@ -145,14 +141,30 @@ describe('manifests/git', () => {
 
     it('refuses a name of a file that is longer than any path, since each of its objects carries it', async () => {
       const files = [{ file: `${'a'.repeat(5_000)}.yaml`, text: JSON.stringify(build('ConfigMap')) }];
-      assert.match(JSON.stringify(await parseCommit({ files, isBuilt: false })), /its name has more than/);
+      assert.match(
+        JSON.stringify(await parseCommit({ files, isBuilt: false }, [])),
+        /its name has more than/,
+      );
+    });
+
+    it('reads an object by the schema that the same commit defines, even a malformed one', async () => {
+      const data = async (openAPIV3Schema: unknown) => {
+        const versions = [{ name: 'v1', served: true, schema: { openAPIV3Schema } }];
+        const definition = define({ group: 'a.org', names: { kind: 'Thing', plural: 'things' }, versions });
+        const { objects } = await plan([
+          { ...build('Thing', {}, { data: 1 }), apiVersion: 'a.org/v1' },
+          definition,
+        ]);
+        return (objects[1]?.object as { data?: unknown }).data;
+      };
+      assert.equal(await data({ properties: { data: { type: 'string' } } }), '1');
+      for (const schema of [null, { properties: null }, { properties: { data: null }, items: 1 }])
+        assert.equal(await data(schema), 1);
     });
 
     it('names no line of what kustomize has built', async () => {
       const { problems } = await plan([build('Thing')], true);
-      assert.deepEqual(problems.map(describeProblem), [
-        'a.yaml: Thing a: this cluster has no such kind in v1',
-      ]);
+      assert.deepEqual(problems.map(formatRemark), ['a.yaml: Thing a: this cluster has no such kind in v1']);
     });
 
     it('reads no more than 1 MiB at once, but all that kustomize has built', async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { planDirectory } from '../../../src/manifests/plan-directory.ts';
 import type { ObjectRef } from '../../../src/manifests/object-ref.ts';
+import { readManifestFiles } from '../../support/read-manifest.ts';
 
 const muster = 'muster.dev/v1alpha1';
 const manifest = (kind: string, name: string): string =>
@@ -8,9 +9,8 @@ const manifest = (kind: string, name: string): string =>
 const ref = (kind: string, name: string): ObjectRef => ({ apiVersion: muster, kind, name });
 
 function plan(files: Record<string, string>, before: Record<string, ObjectRef[]> = {}) {
-  const texts = Object.entries(files).map(([file, text]) => ({ file, text }));
   const { apply, prune, problems, inventory } = planDirectory(
-    texts,
+    readManifestFiles(files),
     new Map(Object.entries(before)),
     (object) => object,
   );

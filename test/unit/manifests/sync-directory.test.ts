@@ -25,7 +25,12 @@ describe('manifests: a seed', () => {
         return Promise.resolve(object);
       },
     } as unknown as ClusterApi;
-    await syncDirectory({ clusterApi, logger: silentLogger }, source, term.signal);
+    await syncDirectory(
+      { clusterApi, logger: silentLogger },
+      source,
+      { parsed: new WeakMap(), applied: new Map() },
+      term.signal,
+    );
   }
 
   for (const fault of ['cut off', 'refused'] as const) {

@@ -1,0 +1,33 @@
+import { isApiError } from '../api/api-error.ts';
+import type { Remark } from '../documents/document-error.ts';
+import { describeRef, refOf } from './object-ref.ts';
+import type { ManifestObject } from './parse-manifest.ts';
+
+type Keyed = Pick<ManifestObject, 'object' | 'unknownKeys'>;
+
+/** Replaces the API's refusal of an undeclared field, which knows neither the line nor the key that was meant. */
+export function explainRefusal(keyed: Keyed, error: unknown): Remark | undefined {
+  const isAboutKey = isApiError(error) && error.message.includes('field not declared in schema');
+  return isAboutKey ? describeKeys(keyed, (path) => !isDropped(path))[0] : undefined;
+}
+
+/** The unknown keys that never reach the API. Earlier releases applied such objects, so they stay warnings. */
+export function listDroppedKeys(keyed: Keyed): readonly Remark[] {
+  return describeKeys(keyed, isDropped);
+}
+
+function isDropped(path: string): boolean {
+  return path === 'metadata';
+}
+
+function describeKeys(
+  { object, unknownKeys }: Keyed,
+  isWanted: (path: string) => boolean,
+): readonly Remark[] {
+  return unknownKeys
+    .filter(({ path }) => isWanted(path))
+    .map(({ path: _path, problem, ...place }) => ({
+      ...place,
+      problem: `${describeRef(refOf(object))}: ${problem}`,
+    }));
+}

@@ -1,0 +1,36 @@
+import { setCondition } from '../api/conditions.ts';
+import type { Condition } from '../api/meta.ts';
+import { briefLine } from '../base/plain-line.ts';
+import { formatRemark, type Remark } from '../documents/document-error.ts';
+
+export interface Findings {
+  /** What was not applied. */
+  readonly problems: readonly Remark[];
+  /** What was applied, but perhaps not as its author meant. */
+  readonly warnings: readonly Remark[];
+}
+
+export const problemsCondition = 'ManifestProblems';
+
+/** Sets the condition in a draft's status, or removes it if there is nothing to report. */
+export function reportFindings(
+  status: { conditions?: Condition[] | undefined },
+  { problems, warnings }: Findings,
+  nowMs: number,
+): void {
+  const all = [...problems, ...warnings];
+  if (all.length === 0) {
+    status.conditions = status.conditions?.filter(({ type }) => type !== problemsCondition);
+    return;
+  }
+  const reason = problems.length > 0 ? 'NotApplied' : 'AppliedWithWarnings';
+  setCondition(status, { type: problemsCondition, status: 'True', reason, message: summarize(all) }, nowMs);
+}
+
+export function summarize([first, ...others]: readonly Remark[]): string {
+  return `${first === undefined ? '' : formatBriefly(first)}${others.length > 0 ? ` (and ${others.length} more)` : ''}`;
+}
+
+export function formatBriefly(remark: Remark): string {
+  return briefLine(formatRemark(remark), 600);
+}
