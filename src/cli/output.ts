@@ -1,8 +1,9 @@
 import type { KubernetesObject } from '../api/meta.ts';
 import { withoutOwners } from '../api/without-owners.ts';
+import { formatCsv } from './format-csv.ts';
 import { formatYaml } from './yaml.ts';
 import { formatTable } from '../base/format-table.ts';
-import { plainLine, plainLines } from '../base/plain-line.ts';
+import { plainLines } from '../base/plain-line.ts';
 
 export const outputForms = ['table', 'wide', 'name', 'csv', 'json', 'yaml'] as const;
 export type OutputForm = (typeof outputForms)[number];
@@ -39,9 +40,7 @@ export function formatObjects<T extends KubernetesObject>(
     case 'name':
       return objects.map((object) => `${nameOf(object)}\n`).join('');
     case 'csv':
-      return rowsOf(columns.filter(({ isWide = false }) => !isWide))
-        .map((row) => `${row.map(plainLine).map(quoteForCsv).join(',')}\n`)
-        .join('');
+      return formatCsv(rowsOf(columns.filter(({ isWide = false }) => !isWide)));
     case 'table':
     case 'wide': {
       const shown = columns.filter(({ isWide = false }) => form === 'wide' || !isWide);
@@ -60,8 +59,4 @@ function nameOf({ apiVersion, kind, metadata }: KubernetesObject): string {
   const [group, version] = apiVersion.split('/');
   const suffix = version === undefined ? '' : `.${group}`;
   return `${kind.toLowerCase()}${suffix}/${metadata.name}`;
-}
-
-function quoteForCsv(cell: string): string {
-  return /[",]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
 }
