@@ -40,7 +40,7 @@ export async function withCluster<T>(
   const own = await chooseEndpoint(endpoints, systemClock, signal);
   const link = process.env[linkVariable] ?? '';
   const endpoint = link === '' ? own : linkEndpoint(own, link);
-  const clusterApi = createClusterApi(endpoint);
+  const clusterApi = createClusterApi({ ...endpoint, fieldValidation: 'Strict' });
   try {
     return await run({ clusterApi, endpoint, namespace, signal });
   } finally {

@@ -14,6 +14,8 @@ export interface ClusterApiOptions extends ApiEndpoint {
   readonly deadlineMs?: number;
   /** The response size limit, for untrusted servers. */
   readonly mostAnswerBytes?: number;
+  /** Makes every write fail for an unknown field, which the server would otherwise drop. */
+  readonly fieldValidation?: 'Strict';
 }
 
 /** A `ClusterApi` that releases its connections when it is closed. */
@@ -28,7 +30,7 @@ const defaultDeadlineMs = 15_000;
  * are written back in another form, and it costs every member that loads it 60 MB.
  */
 export function createClusterApi(options: ClusterApiOptions): ClusterApiConnection {
-  const { deadlineMs = defaultDeadlineMs, mostAnswerBytes: mostBytes = Infinity } = options;
+  const { deadlineMs = defaultDeadlineMs, mostAnswerBytes: mostBytes = Infinity, fieldValidation } = options;
   const connection = openApiConnection(options);
   const send = createRequester({
     connection,
@@ -69,19 +71,23 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
       return watchResource({ connection, clock: systemClock, path, query }, signal);
     },
 
-    create(resource, object, signal, { isDryRun = false, fieldValidation } = {}) {
+    create(resource, object, signal, { isDryRun = false, ...own } = {}) {
       const path = resourcePath(resource, namespaceOf(object.metadata));
-      const query = { fieldValidation, dryRun: isDryRun ? 'All' : undefined };
+      const query = {
+        fieldValidation: own.fieldValidation ?? fieldValidation,
+        dryRun: isDryRun ? 'All' : undefined,
+      };
       return send({ method: 'POST', path, query, body: object }, signal);
     },
 
     update(resource, object, signal) {
-      return send({ method: 'PUT', path: resourcePath(resource, object.metadata), body: object }, signal);
+      const path = resourcePath(resource, object.metadata);
+      return send({ method: 'PUT', path, query: { fieldValidation }, body: object }, signal);
     },
 
     mergePatch(resource, name, patch, { subresource, fieldManager, isDryRun = false }, signal) {
       const path = resourcePath(resource, name) + (subresource === undefined ? '' : `/${subresource}`);
-      const query = { fieldManager, dryRun: isDryRun ? 'All' : undefined };
+      const query = { fieldManager, fieldValidation, dryRun: isDryRun ? 'All' : undefined };
       return send({ method: 'PATCH', path, query, body: patch }, signal);
     },
 
@@ -89,6 +95,7 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
       const path = resourcePath(resource, object.metadata);
       const query = {
         fieldManager,
+        fieldValidation,
         force: isForced ? 'true' : undefined,
         dryRun: isDryRun ? 'All' : undefined,
       };

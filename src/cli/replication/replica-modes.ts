@@ -92,7 +92,7 @@ async function checkOther(
   name: string,
   { link, ...roles }: Pick<OtherNamespace, 'isStandbyHere' | 'isTarget'> & { readonly link: string },
 ): Promise<void> {
-  const other = createClusterApi(linkEndpoint(endpoint, link));
+  const other = createClusterApi({ ...linkEndpoint(endpoint, link), fieldValidation: 'Strict' });
   try {
     const state = readReplicaState(await other.get(namespaces, { name }, signal));
     const [theirs, ours] = [await listDisks(other, name, signal), await listDisks(clusterApi, name, signal)];

@@ -87,7 +87,12 @@ function issueCertificate(
   const { apiVersion } = identities;
   const path = `${resourcePath(identities, { name })}/certificate`;
   const body = { apiVersion, kind: 'CertificateRequest', spec };
-  return requestOnce<Issued>(endpoint, { method: 'POST', path, body }, issueMs, signal);
+  return requestOnce<Issued>(
+    endpoint,
+    { method: 'POST', path, query: { fieldValidation: 'Strict' }, body },
+    issueMs,
+    signal,
+  );
 }
 
 async function describeLogin(
