@@ -1,5 +1,5 @@
 import { isApiError } from '../api/api-error.ts';
-import type { KubernetesObject } from '../api/meta.ts';
+import type { KubernetesObject, ObjectMeta } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { UsageError } from './usage-error.ts';
@@ -9,13 +9,13 @@ export async function createObject<T extends KubernetesObject>(
   { clusterApi, namespace, signal }: Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>,
   resource: Resource<T>,
   name: string,
-  fields: Omit<T, 'apiVersion' | 'kind' | 'metadata'>,
+  fields: Omit<T, 'apiVersion' | 'kind' | 'metadata'> & { readonly metadata?: Partial<ObjectMeta> },
   ifTaken?: string,
 ): Promise<T> {
   const { apiVersion, kind, namespaced } = resource;
-  const metadata = namespaced ? { name, namespace } : { name };
+  const metadata = { ...fields.metadata, name, ...(namespaced && { namespace }) };
   try {
-    return await clusterApi.create(resource, { apiVersion, kind, metadata, ...fields } as T, signal);
+    return await clusterApi.create(resource, { apiVersion, kind, ...fields, metadata } as T, signal);
   } catch (error) {
     throw ifTaken !== undefined && isApiError(error, 'AlreadyExists') ? new UsageError(ifTaken) : error;
   }

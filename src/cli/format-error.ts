@@ -48,7 +48,7 @@ function describeRefusal({
   return [`${kind} "${name}" is invalid:`, ...lines].join(lines.length === 1 ? ' ' : '\n  ');
 }
 
-function describeCause({ field = '', message }: StatusCause): string {
+export function describeCause({ field = '', message }: StatusCause): string {
   if (/\.proxy\.(?:listen|connect)$/.test(field) && message.includes('should match'))
     return `${field}: ${addressRule}`;
   // Of a rule that fails, Kubernetes gives the type as the value.

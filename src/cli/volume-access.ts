@@ -7,6 +7,8 @@ import type { ClusterConnection } from './cluster-connection.ts';
 import { requireExisting } from './instances/require-existing.ts';
 import { UsageError } from './usage-error.ts';
 import { waitUntilMade } from './wait-until-ready.ts';
+import { patchSpec } from '../lxd/translate-config.ts';
+import type { ObjectMeta } from '../api/meta.ts';
 
 export interface TargetFlags {
   /** Selects the volume of that name on this member. */
@@ -17,12 +19,10 @@ export async function makeVolume(
   connection: ClusterConnection,
   name: string,
   spec: StorageVolume['spec'],
+  metadata: Pick<ObjectMeta, 'annotations' | 'labels'> = {},
 ): Promise<StorageVolume> {
-  return connection.clusterApi.create(
-    storageVolumes,
-    await nameVolume(connection, name, spec),
-    connection.signal,
-  );
+  const volume = await nameVolume(connection, name, spec);
+  return connection.clusterApi.create(storageVolumes, patchSpec(volume, { metadata }), connection.signal);
 }
 
 /** Where another member or pool has a volume of the name, the object gets a name of its own. */

@@ -185,7 +185,16 @@ export function buildProgram(): Command {
     });
 
   addStopInstancesCommand(program);
+  addValidateCommand(program);
   return program;
+}
+
+/** Hidden: "muster init" runs it before it touches the host. */
+function addValidateCommand(program: Command): void {
+  program
+    .command('validate', { hidden: true })
+    .description('print what a new cluster would refuse in the JSON list of objects on standard input')
+    .action(async () => (await import('./commands/validate.ts')).validateObjects());
 }
 
 function addStopInstancesCommand(program: Command): void {

@@ -1,4 +1,5 @@
 import type { Network } from '../api/generated/network.ts';
+import { sha256Hex } from '../base/sha256-hex.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { integer } from './key-tables.ts';
 import type { Values } from './lxd-objects.ts';
@@ -30,6 +31,21 @@ export function describeParentNetwork(device: Values, namespace: string, where: 
     ...(vlan === undefined ? {} : { vlan: Number(vlan) }),
     ...grantTo(device, type, [`${namespace}/*`]),
   };
+}
+
+/** Returns the name that such a Network gets. */
+export function nameParentNetwork({ nictype = '', parent, vlan }: Values): string {
+  const words = [nictype, parent, vlan].filter((word) => word !== undefined).join('-');
+  if (/^[a-z][a-z0-9.-]{0,13}[a-z0-9]$/.test(words)) return words;
+  return `${nictype}-${sha256Hex(words).slice(0, 6)}`;
+}
+
+/** Returns the name of an existing Network with the same type, parent and VLAN. */
+export function findParentNetwork(wanted: Spec, networks: ReadonlyMap<string, Spec>): string | undefined {
+  return [...networks].find(
+    ([, { type, parent, vlan, members = [] }]) =>
+      type === wanted.type && vlan === wanted.vlan && (parent ?? members[0]?.parent) === wanted.parent,
+  )?.[0];
 }
 
 function grantTo(device: Values, type: Spec['type'], instances: string[]): Partial<Spec> {

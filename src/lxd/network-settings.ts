@@ -1,10 +1,8 @@
 import type { Network } from '../api/generated/network.ts';
-import { list, networkKeys, readKey, setByPath } from './key-tables.ts';
+import { list, networkKeys, setByPath } from './key-tables.ts';
+import { KeyError } from './key-error.ts';
+import { readSetting as readRuled, type ConfigRules } from './translate-config.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { nameKnown } from '../base/name-known.ts';
-
-// Not for a preseed: that brings no ACLs, and a network that names a missing one passes nothing.
-const keys: typeof networkKeys.keys = { ...networkKeys.keys, 'security.acls': list('acls') };
 
 /** LXD's keys for what has another shape here. */
 const otherWays: readonly (readonly [RegExp, string])[] = [
@@ -14,6 +12,22 @@ const otherWays: readonly (readonly [RegExp, string])[] = [
   [/^ipv[46]\.routes$/, 'set routes on a NIC, within spec.grants of the Network'],
   [/^dns\.zone\./, 'list the network in a NetworkZone'],
 ];
+
+export const networkRules: ConfigRules = {
+  owner: 'a network',
+  keys: Object.fromEntries(
+    Object.entries({ ...networkKeys.keys, 'security.acls': list('acls') }).toSorted(([a], [b]) =>
+      a.localeCompare(b),
+    ),
+  ),
+  free: /^user\./,
+  needless: /^ipv[46]\.firewall=true$/,
+  musterOnly: /^(bridge\.tunnel\..*|description|namespaces|peers|unfiltered_instances)$/,
+  explain(key) {
+    const way = otherWays.find(([pattern]) => pattern.test(key))?.[1];
+    return way === undefined ? undefined : `a network has no setting "${key}"; ${way}`;
+  },
+};
 
 /** The spec with LXD's keys set; one without a value gets its default. `target` is the member whose own settings are meant. */
 export function withSettings(
@@ -53,7 +67,7 @@ function checkTarget(
 ): void {
   const own = settings.find(({ path }) => path[0] === 'member');
   if (own !== undefined && target === undefined)
-    throw new UsageError(`${own.key} is member-specific: pass --target MEMBER`);
+    throw new KeyError([own.key], `${own.key} is member-specific: pass --target MEMBER`);
   if (own === undefined && target !== undefined)
     throw new UsageError(`${settings[0]?.key ?? 'a network'} is the same on all members: omit --target`);
 }
@@ -65,15 +79,5 @@ function readSetting(
 ): { readonly path: readonly string[]; readonly value: unknown } {
   // The one setting of a member that has a default for all.
   if (key === 'parent' && target === undefined) return { path: [key], value: text };
-  if (key.startsWith('user.')) return { path: ['config', key], value: text };
-  const rule = Object.hasOwn(keys, key) ? keys[key] : undefined;
-  if (rule === undefined) {
-    const way = otherWays.find(([pattern]) => pattern.test(key))?.[1];
-    throw new UsageError(
-      `a network has no setting "${key}"; ${way ?? nameKnown(key, Object.keys(keys).toSorted())}`,
-    );
-  }
-  const read = text === undefined ? { path: rule.path, value: undefined } : readKey(rule, text);
-  if (read === undefined) throw new UsageError(`${key}: "${text ?? ''}" is not ${rule.expects}`);
-  return read;
+  return readRuled(networkRules, [key, text]);
 }

@@ -1,3 +1,4 @@
+import { nameKnown } from '../base/name-known.ts';
 import { UsageError } from '../base/usage-error.ts';
 
 type Key = readonly [field: string, read?: (value: string, key: string) => unknown];
@@ -27,10 +28,6 @@ const keys: ReadonlyMap<string, Key> = new Map<string, Key>([
   ['source.take_over', ['takeOver', readSwitch]],
 ]);
 
-export function isPoolSetting(key: string): boolean {
-  return keys.has(key);
-}
-
 /** A part of a StoragePool's spec. */
 export function readPoolSettings(settings: Readonly<Record<string, string>>): object {
   const plain: Record<string, unknown> = {};
@@ -39,7 +36,7 @@ export function readPoolSettings(settings: Readonly<Record<string, string>>): ob
     const [field, read] = keys.get(key) ?? [];
     if (field === undefined)
       throw new UsageError(
-        `a storage pool has no setting "${key}"; valid keys: ${[...keys.keys(), 'source'].join(', ')}`,
+        `a storage pool has no setting "${key}"; ${nameKnown(key, [...keys.keys(), 'source'])}`,
       );
     const value = read === undefined ? text : read(text, key);
     const [outer = '', inner] = field.split('.');

@@ -1,33 +1,122 @@
+import { isJsonObject, valueAt } from '../base/json-object.ts';
+import { nameKnown } from '../base/name-known.ts';
+import { KeyError } from './key-error.ts';
 import { findRule, inKeyOrder, readKey, setByPath, type KeyTable } from './key-tables.ts';
 import type { Described, Translation, Values } from './lxd-objects.ts';
 
 export interface ConfigRules {
   readonly keys: KeyTable['keys'];
+  /** Such as "an instance", for messages. */
+  readonly owner?: string;
   /** Keys that are copied unchanged into `spec.config`. */
   readonly free?: RegExp;
-  /** Matches each `KEY=VALUE` that can be dropped silently: LXD's internal state, and Muster's fixed behavior. */
+  /** Matches each `KEY=VALUE` that needs no field: LXD's internal state, and Muster's fixed behavior. */
   readonly needless?: RegExp;
+  /** Keys of the table that LXD does not have. A `config` from LXD says nothing about their fields. */
+  readonly musterOnly?: RegExp;
+  /** Returns a better refusal of a key than the list of the known ones. Also asked for free keys. */
+  readonly explain?: (key: string) => string | undefined;
 }
 
-/** Unlike a preseed, what exists is not refused for a key that is not served: the key is named. */
-export function translateConfig(config: Values, { keys, free, needless }: ConfigRules): Translation<object> {
+export type Setting = readonly [key: string, value: string | undefined];
+
+/** Returns the field of a key and its value, which is undefined for no text. Throws a `KeyError`. */
+export function readSetting(
+  rules: ConfigRules,
+  [key, text]: Setting,
+): { readonly path: readonly string[]; readonly value: unknown } {
+  const rule = findRule(rules.keys, key);
+  if (rule === undefined) {
+    const problem =
+      rules.explain?.(key) ?? (rules.free?.test(key) === true ? undefined : describeUnknown(rules, key));
+    if (problem !== undefined) throw new KeyError([key], problem);
+    return { path: ['config', key], value: text };
+  }
+  const read =
+    text === undefined || text === '' ? { path: rule.path, value: undefined } : readKey(rule, text);
+  if (read === undefined) throw new KeyError([key], `${key}: "${text ?? ''}" is not ${rule.expects}`);
+  return read;
+}
+
+function describeUnknown({ keys, free, owner = 'it' }: ConfigRules, key: string): string {
+  const prefixes = ['environment.*', 'user.*'].filter((prefix) => free?.test(prefix) === true);
+  return `${owner} has no setting "${key}"; ${nameKnown(key, [...Object.keys(keys), ...prefixes])}`;
+}
+
+/** Returns every field that a key can be stored in. */
+export function listPaths(rules: ConfigRules, key: string): readonly (readonly string[])[] {
+  const other = findRule(rules.keys, key)?.or?.path;
+  return [readSetting(rules, [key, undefined]).path, ...(other === undefined ? [] : [other])];
+}
+
+/** For `set` and `unset`: returns a merge patch of the spec. */
+export function patchConfig(rules: ConfigRules, settings: Iterable<Setting>): object {
+  const patch = {};
+  for (const setting of inKeyOrder(settings)) {
+    const { path, value } = readSetting(rules, setting);
+    for (const one of value === undefined ? listPaths(rules, setting[0]) : [path])
+      setByPath(patch, one, value ?? null);
+  }
+  return patch;
+}
+
+/** For `edit` and `create`: returns `spec` with `config` in place of all that LXD's keys can express. Throws a `KeyError`. */
+export function replaceConfig<Spec extends object>(
+  rules: ConfigRules,
+  spec: Spec,
+  config: Values,
+  note: (text: string) => void,
+): Spec {
+  const cleared = { config: null };
+  for (const [key, { path, or }] of Object.entries(rules.keys))
+    if (rules.musterOnly?.test(key) !== true)
+      for (const one of [path, or?.path ?? path]) if (one[0] !== 'config') setByPath(cleared, one, null);
+  const entries = Object.entries(config).filter(([key]) => !isState(key));
+  const needless = entries.filter((entry) => isNeedless(rules, entry));
+  for (const [key, value] of needless) note(`${key}=${value} has no effect in Muster, and is left out`);
+  // As in LXD, an empty value is the same as no key.
+  const given = entries.filter((entry) => !needless.includes(entry) && entry[1] !== '');
+  return patchSpec(patchSpec(spec, cleared), patchConfig(rules, given));
+}
+
+/** For `import` and `adopt`, which do not refuse what exists: a key that cannot be translated is named. */
+export function translateConfig(config: Values, rules: ConfigRules): Translation<object> {
   const spec = {};
   const left = [];
-  for (const [key, value] of inKeyOrder(Object.entries(config))) {
-    if (
-      value === '' ||
-      key === keptKey ||
-      key.startsWith('volatile.') ||
-      needless?.test(`${key}=${value}`) === true
-    )
-      continue;
-    const rule = findRule(keys, key);
-    const read = rule === undefined ? undefined : readKey(rule, value);
-    if (read !== undefined) setByPath(spec, read.path, read.value);
-    else if (free?.test(key) === true) setByPath(spec, ['config', key], value);
-    else left.push(rule === undefined ? key : `${key}=${value}`);
+  for (const [key, text] of inKeyOrder(Object.entries(config))) {
+    if (text === '' || isState(key) || isNeedless(rules, [key, text])) continue;
+    try {
+      const { path, value } = readSetting(rules, [key, text]);
+      setByPath(spec, path, value);
+    } catch (error) {
+      if (!(error instanceof KeyError)) throw error;
+      left.push(findRule(rules.keys, key) === undefined ? key : `${key}=${text}`);
+    }
   }
   return { spec, left };
+}
+
+/** Whether LXD writes the key for itself. */
+function isState(key: string): boolean {
+  return key === keptKey || /^(volatile|image)\./.test(key);
+}
+
+function isNeedless({ needless }: ConfigRules, [key, value]: readonly [string, string]): boolean {
+  return value !== '' && needless?.test(`${key}=${value}`) === true;
+}
+
+/** Applies a JSON merge patch, and drops the maps that it empties. */
+export function patchSpec<Spec extends object>(spec: Spec, patch: object): Spec {
+  const changed = Object.entries(patch).map(([key, value]: [string, unknown]) => {
+    const before = valueAt(spec, [key]);
+    return [key, isJsonObject(value) ? patchSpec(isJsonObject(before) ? before : {}, value) : value] as const;
+  });
+  const isEmpty = (value: unknown): boolean =>
+    value === null || value === undefined || (isJsonObject(value) && Object.keys(value).length === 0);
+  return Object.fromEntries([
+    ...Object.entries(spec).filter(([key]) => !Object.hasOwn(patch, key)),
+    ...changed.filter(([, value]) => !isEmpty(value)),
+  ]) as Spec; // the API validates it
 }
 
 /** On the old side: what `muster adopt` has changed there, as it was before. */

@@ -1,3 +1,4 @@
+import { nameKnown } from '../base/name-known.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { flag, integer, list } from './key-tables.ts';
 import type { Values } from './lxd-objects.ts';
@@ -43,6 +44,7 @@ const fieldsOf: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<
       name: 'name',
       network: 'network',
       'queue.tx.length': 'queueLength',
+      'security.acls': 'acls',
       'security.port_isolation': 'isolated',
       vlan: 'vlan',
       'vlan.tagged': 'taggedVlans',
@@ -75,7 +77,7 @@ const numbers: ReadonlySet<string> = new Set([
   'uid',
   'vlan',
 ]);
-const lists: ReadonlySet<string> = new Set(['ipv4Routes', 'ipv6Routes']);
+const lists: ReadonlySet<string> = new Set(['acls', 'ipv4Routes', 'ipv6Routes']);
 const flags: ReadonlySet<string> = new Set([
   'isolated',
   'nat',
@@ -149,10 +151,12 @@ function requireServed(type: string, fields: Values, where: string): Values {
       `${where}: the device type "${type}" is not supported by this release; use one of ${[...fieldsOf.keys()].join(', ')}`,
     );
   }
-  const unknown = Object.keys(fields).find((field) => known[field] === undefined);
+  const unknown = Object.keys(fields).find((field) => !Object.hasOwn(known, field));
   if (unknown !== undefined) {
-    const hint = ['nictype', 'parent'].includes(unknown) ? `; ${parentHint}` : '';
-    throw new UsageError(`${where}: the key "${unknown}" is not supported by this release${hint}`);
+    const hint = ['nictype', 'parent'].includes(unknown)
+      ? parentHint
+      : nameKnown(unknown, Object.keys(known));
+    throw new UsageError(`${where}: the key "${unknown}" is not supported by this release; ${hint}`);
   }
   return known;
 }

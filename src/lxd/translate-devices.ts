@@ -1,6 +1,7 @@
 import type { InstanceDevice } from '../api/generated/instance.ts';
 import { translateDevice } from './translate-device.ts';
 import { UsageError } from '../base/usage-error.ts';
+import { atKey, KeyError } from './key-error.ts';
 import type { LxdDevices, Translation, Values } from './lxd-objects.ts';
 import { mapName } from './map-name.ts';
 
@@ -30,6 +31,35 @@ const ownDrives = ['agent:config', 'cloud-init:config'];
 const filters = ['security.ipv4_filtering', 'security.ipv6_filtering'];
 const notOnBorrowed = [...filters, 'security.acls', 'ipv4.routes', 'ipv6.routes'];
 
+/** Whether the disk is one that LXD generates for a VM. Muster attaches its own. */
+export function isOwnDrive({ source = '' }: Values): boolean {
+  return ownDrives.includes(source);
+}
+
+/** Translates a whole device, or throws a `KeyError` for the first key that would be lost. */
+export function readDevice(device: Values, naming: Naming, where: string): InstanceDevice {
+  const said = withoutNeedless(device);
+  const { type = '', network, nictype, parent } = said;
+  atKey(['type'], () => translateDevice({ type }, where));
+  if (type === 'nic' && network !== undefined && (nictype ?? parent) !== undefined)
+    throw new KeyError(['network'], `${where}: network cannot be combined with nictype or parent`);
+  const ours = inOurWords(said, naming);
+  for (const [key, value] of Object.entries(ours ?? said))
+    atKey([key], () => translateDevice({ type, [key]: value }, where));
+  if (ours !== undefined) return translateDevice(ours, where) as InstanceDevice; // the API checks it
+  if (type === 'nic') throw new KeyError([], `${where}: a NIC needs a network, or a nictype and a parent`);
+  throw new KeyError(
+    ['source'],
+    `${where}: a disk needs a pool, or a source that is a path on the host or a custom volume`,
+  );
+}
+
+function withoutNeedless(device: Values): Values {
+  return Object.fromEntries(
+    Object.entries(device).filter(([key, value]) => !needless.test(`${key}=${value}`)),
+  );
+}
+
 export function translateDevices(
   devices: LxdDevices,
   naming: Naming,
@@ -37,7 +67,7 @@ export function translateDevices(
   const nics = Object.values(devices).filter(({ type }) => type === 'nic');
   const isBorrowed = (nic: Values): boolean => naming.isBorrowed?.(naming.networkOf(nic) ?? '') === true;
   const translated = Object.entries(devices)
-    .filter(([, { source = '' }]) => !ownDrives.includes(source))
+    .filter(([, device]) => !isOwnDrive(device))
     .map(([name, device]) => {
       const lacking = device['type'] === 'proxy' && nics.some(isBorrowed) ? ['nat'] : [];
       const keys = device['type'] === 'nic' && isBorrowed(device) ? notOnBorrowed : lacking;
@@ -57,16 +87,12 @@ function translateOne(
   naming: Naming,
   lacking: readonly string[],
 ): Translation<InstanceDevice> | undefined {
-  const said = Object.entries(device).filter(([key, value]) => !needless.test(`${key}=${value}`));
-  const { type = '', ...fields } = inOurWords(Object.fromEntries(said), naming) ?? {};
+  const { type = '', ...fields } = inOurWords(withoutNeedless(device), naming) ?? {};
   if (!isServed({ type })) return undefined;
   const { true: taken = [], false: left = [] } = Object.groupBy(Object.entries(fields), ([key, value]) =>
-    String(!lacking.includes(key) && (key === 'security.acls' || isServed({ type, [key]: value }))),
+    String(!lacking.includes(key) && isServed({ type, [key]: value })),
   );
-  const { 'security.acls': acls, ...served } = Object.fromEntries(taken);
-  const spec = translateDevice({ type, ...served }, '') as InstanceDevice; // the API checks it
-  if (spec.nic !== undefined && acls !== undefined)
-    spec.nic.acls = acls.split(',').map((name) => naming.nameOf('acl', name.trim()));
+  const spec = translateDevice({ type, ...Object.fromEntries(taken) }, '') as InstanceDevice; // the API checks it
   const unfiltered = filters.filter((key) => lacking.includes(key) && device[key] === 'true');
   return {
     spec,
@@ -99,7 +125,9 @@ function inOurWords(device: Values, naming: Naming): Values | undefined {
       // The VLAN of a NIC on a parent is part of its Network.
       const isOwnVlan = vlan !== undefined && device['nictype'] === undefined;
       const own = { ...(hwaddr && { hwaddr: hwaddr.toLowerCase() }), ...(isOwnVlan && { vlan }) };
-      return network === undefined ? undefined : { ...rest, ...own, network };
+      const acls = device['security.acls']?.split(',').map((name) => naming.nameOf('acl', name.trim()));
+      if (network === undefined) return undefined;
+      return { ...rest, ...own, ...(acls && { 'security.acls': acls.join(',') }), network };
     }
     case 'proxy':
       return ['container', 'guest'].includes(device['bind'] ?? '') ? { ...device, bind: 'instance' } : device;

@@ -1,27 +1,11 @@
 import type { InstanceSpec } from '../api/generated/instance.ts';
 import type { Profile } from '../api/generated/profile.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { instanceKeys, profileKeys, snapshotKeys, text } from './key-tables.ts';
+import { instanceRules, profileRules } from './instance-settings.ts';
 import type { LxdDevices, LxdInstance, LxdProfile, LxdVolume, Translation, Values } from './lxd-objects.ts';
 import { describe, translateConfig, type ConfigRules } from './translate-config.ts';
 import { plainNaming, translateDevices, type Naming } from './translate-devices.ts';
-
-const needless = [
-  'image\\..*',
-  // An instance that should run is always restarted.
-  'boot\\.autorestart=.*',
-  'security\\.idmap\\.isolated=.*',
-  'security\\.idmap\\.size=auto',
-  'security\\.(devlxd|guestapi|csm|syscalls\\.intercept\\.(?!mknod=|setxattr=)\\w+)=false',
-  'limits\\.memory\\.enforce=hard',
-];
-const rules = (keys: ConfigRules['keys']): ConfigRules => ({
-  keys,
-  free: /^(environment|user)\./,
-  needless: new RegExp(`^(${needless.join('|')})$`, 's'),
-});
-const profileRules = rules(profileKeys.keys);
-const instanceRules = rules(instanceKeys);
+import { volumeRules } from './volume-settings.ts';
 
 // What LXD gives a machine whose root disk names no size.
 const usualMachineDisk = '10GiB';
@@ -80,11 +64,6 @@ function listOwnDevices({ config, devices, expanded_devices }: LxdInstance, isMa
   });
   return Object.fromEntries(own);
 }
-
-const volumeRules: ConfigRules = {
-  keys: { size: text('size'), ...snapshotKeys },
-  needless: /^(security\.shifted|block\.filesystem|block\.mount_options)=/,
-};
 
 /** `pool` is the name here. */
 export function translateVolume(volume: LxdVolume, pool: string): Translation<StorageVolume['spec']> {

@@ -34,6 +34,13 @@ export interface AdmissionRequest {
   readonly stored?: JsonObject;
 }
 
+/** A rule that looks only at the object, so that it can also run without a cluster. It throws the refusal. */
+export type ObjectRule = (
+  request: Pick<AdmissionRequest, 'object' | 'place' | 'stored' | 'subresource'> & {
+    readonly kind: Pick<ResourceKind, 'served'>;
+  },
+) => undefined;
+
 export interface Admitted {
   /** Replaces the request's `object`. */
   readonly object?: JsonObject;

@@ -3,7 +3,7 @@ import { musterGroup } from '../../api/meta.ts';
 import type { Condition, WriteOperation } from '../../consensus/store/store.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { JsonObject } from '../../base/json-object.ts';
-import type { AdmissionRequest, AdmissionRule, Admitted, WriteDeps } from './admission-rule.ts';
+import type { AdmissionRequest, AdmissionRule, Admitted, ObjectRule, WriteDeps } from './admission-rule.ts';
 import { admitBackupRestore } from './backup-restore.ts';
 import { admitBackupSchedule } from './backup-schedule.ts';
 import { admitExcusedSnapshot } from './excused-snapshot.ts';
@@ -42,6 +42,8 @@ const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
   throw forbiddenWrite(kind, place.name, problem);
 };
 
+export const objectRules: readonly ObjectRule[] = [admitVolumeSchedule, admitVolumeSize];
+
 const rules: readonly AdmissionRule[] = [
   admitMemberScope,
   admitReports,
@@ -75,8 +77,7 @@ const rules: readonly AdmissionRule[] = [
   admitMemberChange,
   admitEvacuation,
   admitInstanceSet,
-  admitVolumeSchedule,
-  admitVolumeSize,
+  ...objectRules,
   admitRestriction,
   admitLimitRange,
   admitQuota,

@@ -5,10 +5,10 @@ import { storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
-import type { AdmissionRule } from './admission-rule.ts';
+import type { ObjectRule } from './admission-rule.ts';
 
 /** A mistake in a schedule would otherwise be noticed on the day that a snapshot is needed. */
-export const admitVolumeSchedule: AdmissionRule = ({ kind: { served }, object, place }) => {
+export const admitVolumeSchedule: ObjectRule = ({ kind: { served }, object, place }) => {
   if (object === undefined || served.group !== musterGroup || served.plural !== storageVolumes.plural)
     return undefined;
   const schedule = (object as unknown as StorageVolume).spec.snapshots?.schedule ?? ''; // validated before
@@ -24,7 +24,7 @@ export const admitVolumeSchedule: AdmissionRule = ({ kind: { served }, object, p
 };
 
 /** Its member would refuse to shrink a disk too, but placement would by then have given the room to others. */
-export const admitVolumeSize: AdmissionRule = ({ kind: { served }, object, stored, place }) => {
+export const admitVolumeSize: ObjectRule = ({ kind: { served }, object, stored, place }) => {
   if (served.group !== musterGroup || served.plural !== storageVolumes.plural) return undefined;
   const [before, after] = [stored, object] as unknown as (StorageVolume | undefined)[]; // validated before
   const size = after?.spec.size;

@@ -1,11 +1,10 @@
 import { findNameProblem } from '../../api/cluster/member-name.ts';
-import { Fields } from '../init/fields.ts';
+import { Fields } from '../../documents/fields.ts';
+import { parseDocument } from '../../documents/parse-yaml.ts';
 import { UsageError } from '../usage-error.ts';
-import { parseYaml } from '../yaml.ts';
 import { parseDiskFilter, type DiskFilter } from './disk-filter.ts';
 import { localDrivers, type CephSetup, type DiskSetup, type LocalDriver, type OvnSetup } from './setup.ts';
 import { parseRange } from '../../base/net/address-ranges.ts';
-import { describeError } from '../../base/describe-error.ts';
 
 /** MicroCloud's preseed, which is the same file on all hosts. */
 export interface CloudPreseed {
@@ -42,8 +41,8 @@ export interface PreseedFilter {
 /** Who has recorded a session can try passphrases at leisure. */
 const shortestPassphrase = 16;
 
-export function parseCloudPreseed(text: string): CloudPreseed {
-  const file = new Fields(readYaml(text), '');
+export function parseCloudPreseed(text: string, name = 'preseed'): CloudPreseed {
+  const file = new Fields(parseDocument(text, name));
   const [storage, ceph, ovn] = [file.map('storage'), file.map('ceph'), file.map('ovn')];
   const config = ceph.textMap('config');
   const nameservers = ovn.text('dns_servers')?.split(/[\s,]+/);
@@ -102,15 +101,6 @@ function findProblem({
   return names.map(findNameProblem).find((problem) => problem !== undefined);
 }
 
-function readYaml(text: string): unknown {
-  try {
-    return parseYaml(text, { maxAliases: 1_000 });
-  } catch (error) {
-    // The parser would quote the lines around it, and one of them may have the passphrase.
-    throw new UsageError(`preseed: invalid YAML: ${describeError(error).split('\n')[0] ?? ''}`);
-  }
-}
-
 function readSystem(system: Fields): PreseedSystem {
   const name = system.requireText('name');
   const storage = system.map('storage');
@@ -144,7 +134,10 @@ function readFilter(filter: Fields): PreseedFilter {
 
 function readWipe(disk: Fields): boolean {
   if (disk.flag('encrypt') === true)
-    throw new UsageError('preseed: Muster does not encrypt disks; name a device that cryptsetup has opened');
+    throw disk.problem(
+      'encrypt',
+      'is not supported: Muster does not encrypt disks; name a device that cryptsetup has opened',
+    );
   return disk.flag('wipe') ?? false;
 }
 
@@ -152,7 +145,7 @@ function readNumber(fields: Fields, name: string): number | undefined {
   const text = fields.text(name);
   if (text === undefined) return undefined;
   if (/^\d{1,5}$/.test(text)) return Number(text);
-  throw new UsageError(`preseed: ${name} must be an integer, not "${text}"`);
+  throw fields.problem(name, `must be an integer, not "${text}"`);
 }
 
 function readDriver(text: string | undefined): LocalDriver | undefined {

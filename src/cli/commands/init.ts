@@ -1,6 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { text } from 'node:stream/consumers';
 import { decodeJoinToken } from '../../api/formats/join-token.ts';
 import { systemClock } from '../../base/clock.ts';
 import { findUserProblem } from '../../base/find-user-problem.ts';
@@ -9,7 +8,7 @@ import { fetchToken } from '../../membership/client/fetch-token.ts';
 import { fetchFingerprint } from '../../membership/client/inspect-member.ts';
 import { interfaceAddressOf } from '../discovery/interface-address.ts';
 import { carryOut, nameOf } from '../init/carry-out.ts';
-import { findDaemon } from '../init/daemon.ts';
+import { findDaemon, validateOffline } from '../init/daemon.ts';
 import type { Asker } from '../init/asker.ts';
 import { detectHost } from '../init/detect-host.ts';
 import { findListeningProblem } from '../init/find-listening-problem.ts';
@@ -22,6 +21,8 @@ import type { Preseed } from '../init/preseed.ts';
 import { readHeldMember } from '../init/read-held-member.ts';
 import { surveyHost } from '../init/survey-host.ts';
 import { openTerminalAsker } from '../init/terminal-asker.ts';
+import { readStandardInput, readTextFile, standardInput } from '../../documents/read-text.ts';
+import { printNote } from '../forms/read-input.ts';
 import { readGivenFile } from '../read-given-file.ts';
 import { UsageError } from '../usage-error.ts';
 
@@ -45,10 +46,14 @@ export async function initHost(flags: InitFlags): Promise<void> {
   const daemon = findDaemon();
   const host = detectHost();
   const report: (line: string) => void = console.error;
-  const plan = planHeldMember(flags) ?? planInit(await readPreseed(flags), host);
+  const notes = new Set<string>();
+  const note = (text: string): void => void notes.add(text);
+  const plan =
+    planHeldMember(flags) ?? planInit(await readPreseed(flags), host, { validate: validateOffline, note });
   if (flags.discover === true && flags.yes !== true && !process.stdin.isTTY) {
     throw new UsageError('stdin is not a terminal, so joining hosts cannot be confirmed: pass --yes');
   }
+  for (const text of notes) printNote(text);
   await carryOut(plan, { daemon, dataDir, report });
   if (flags.discover !== true) return;
   const { openSession } = await import('../discovery/open-session.ts');
@@ -75,7 +80,8 @@ export function planHeldMember({
 }
 
 async function readPreseed({ dataDir, preseed }: InitFlags): Promise<Preseed> {
-  if (preseed !== undefined) return withCertificate(parsePreseed(await readInput(preseed)));
+  if (preseed === '-') return withCertificate(parsePreseed(await readStandardInput(), standardInput));
+  if (preseed !== undefined) return withCertificate(parsePreseed(await readTextFile(preseed), preseed));
   if (!process.stdin.isTTY) {
     throw new UsageError('stdin is not a terminal: pass --preseed FILE, or "--preseed -" for standard input');
   }
@@ -127,8 +133,4 @@ async function withCertificate(preseed: Preseed): Promise<Preseed> {
   if (cluster === undefined || file === undefined || cluster.clusterCertificate !== undefined) return preseed;
   const problem = `preseed: cannot read cluster.cluster_certificate_path ${file}`;
   return { ...preseed, cluster: { ...cluster, clusterCertificate: await readGivenFile(file, problem) } };
-}
-
-function readInput(file: string): Promise<string> {
-  return file === '-' ? text(process.stdin) : readGivenFile(file, `cannot read the preseed ${file}`);
 }

@@ -8,6 +8,11 @@ import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags, WaitFlags } from '../program/flags.ts';
 import { isWorthShowing, openProgressLine } from '../progress-line.ts';
 import { UsageError } from '../usage-error.ts';
+import { printNote, type InputFlags } from '../forms/read-input.ts';
+import { Fields } from '../../documents/fields.ts';
+import { readBody } from '../../lxd/forms/lxd-form.ts';
+import { projectForm } from '../../lxd/forms/project-form.ts';
+import { inDocument } from '../../lxd/key-error.ts';
 
 const namesShown = 5;
 const lookEveryMs = 300;
@@ -26,8 +31,23 @@ export async function listProjects(
   process.stdout.write(formatObjects(items, columns, output));
 }
 
-export async function createProject(connection: ClusterConnection, name: string): Promise<void> {
-  await createObject(connection, namespaces, name, {}, `namespace "${name}" already exists`);
+export async function createProject(
+  connection: ClusterConnection,
+  name: string,
+  { input }: InputFlags,
+): Promise<void> {
+  const annotations =
+    input &&
+    inDocument(input, () =>
+      projectForm.translate(readBody(new Fields(input), projectForm), {}, { note: printNote }),
+    );
+  await createObject(
+    connection,
+    namespaces,
+    name,
+    { metadata: { ...(annotations && { annotations }) } },
+    `namespace "${name}" already exists`,
+  );
   console.error(`Namespace ${name} created; select it with "-n ${name}"`);
 }
 

@@ -7,11 +7,11 @@ import { formatYaml } from '../yaml.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
 import { translateProxyKeys } from '../../lxd/proxy-keys.ts';
 import { changeCluster } from '../members/change-cluster.ts';
-import { clusterChangeFor, isClusterSetting, readClusterSetting } from '../members/cluster-setting-edit.ts';
-import { readKeyValues } from '../words/key-values.ts';
+import { clusterChangeFor, isClusterSetting, readClusterSetting } from '../../lxd/cluster-settings.ts';
+import { readKeyValues } from '../../lxd/words/key-values.ts';
 import { changeMember, getMember } from '../members/member-access.ts';
 import type { GlobalFlags } from '../program/flags.ts';
-import { changeForAll, readSetting, readSettings } from '../members/setting-edit.ts';
+import { changeForAll, readSetting, readSettings } from '../../lxd/member-settings.ts';
 import { storeTrustPassword } from '../members/store-trust-password.ts';
 import { UsageError } from '../usage-error.ts';
 

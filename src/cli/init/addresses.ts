@@ -18,16 +18,17 @@ export function readAddresses(
   host: HostDefaults,
 ): { readonly address: string; readonly clientAddresses: readonly string[] } {
   const core = config['core.https_address'];
-  const own = config['cluster.https_address'];
+  const own = config['cluster.https_address'] || undefined;
   if (own !== undefined && isWildcard(own)) {
     throw new UsageError('preseed: config: cluster.https_address: wildcard addresses are not allowed');
   }
-  if (own === undefined && core !== undefined && isWildcard(core)) {
-    throw new UsageError(
-      'preseed: config: core.https_address is a wildcard, so cluster.https_address must give the address at which other members reach this one',
-    );
-  }
-  const address = withPort(own ?? core ?? host.address, 'config: cluster.https_address');
+  // Other members need one address, so a wildcard stands for the host's primary one.
+  const port = /:\d+$/.exec(readClientAddresses(config)[0] ?? '')?.[0] ?? '';
+  const primary =
+    core === undefined || isWildcard(core)
+      ? withPort(host.address, 'the address of this host').replace(/:\d+$/, port || '$&')
+      : core;
+  const address = withPort(own ?? primary, 'config: cluster.https_address');
   const clientAddresses = readClientAddresses(config).filter((client) => client !== address);
   return { address, clientAddresses };
 }

@@ -1,7 +1,9 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, openSync } from 'node:fs';
 import path from 'node:path';
+import type { StatusCause } from '../../api/api-error.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
 import { findReleaseRoot } from '../../base/release-root.ts';
 
 /** Runs `musterd` of the same release as this program. */
@@ -12,6 +14,7 @@ export interface Daemon {
   start(dataDir: string): Promise<string>;
 }
 
+const validateMs = 120_000;
 const unit = 'muster.service';
 const dataDirOfUnit = '/var/lib/muster';
 
@@ -43,6 +46,18 @@ export function findDaemon(): Daemon {
       return `started as process ${String(child.pid)}; its log is ${logFile}`;
     },
   };
+}
+
+/** Returns for each object what a new cluster would refuse in it. musterd has the schemas and the rules. */
+export function validateOffline(objects: readonly KubernetesObject[]): readonly (readonly StatusCause[])[] {
+  const [program, ...first] = musterdCommand();
+  const options = {
+    input: JSON.stringify(objects),
+    encoding: 'utf8',
+    timeout: validateMs,
+    maxBuffer: Infinity,
+  } as const;
+  return JSON.parse(execFileSync(program, [...first, 'validate'], options)) as StatusCause[][]; // of the same release
 }
 
 /** The bundle where there is one, and otherwise the source. */

@@ -1,5 +1,5 @@
 import { BlockList, isIPv4 } from 'node:net';
-import { UsageError } from '../usage-error.ts';
+import { KeyError } from '../../lxd/key-error.ts';
 import type { HostDefaults } from './addresses.ts';
 import type { PreseedNetwork } from './preseed.ts';
 
@@ -12,7 +12,10 @@ export function replaceFanKeys(network: PreseedNetwork, host: HostDefaults): Pre
   } = network.config;
   const problem = findUnderlayProblem(underlay, host);
   if (problem !== undefined)
-    throw new UsageError(`preseed: networks: ${network.name}: config: fan.underlay_subnet: ${problem}`);
+    throw new KeyError(
+      ['config', 'fan.underlay_subnet'],
+      `networks: ${network.name}: fan.underlay_subnet: ${problem}`,
+    );
   const address = underlay === 'auto' ? undefined : findAddressIn(underlay, host);
   return {
     ...network,

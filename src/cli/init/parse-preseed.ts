@@ -1,84 +1,54 @@
-import { parseYaml } from '../yaml.ts';
-import { UsageError } from '../usage-error.ts';
-import { Fields } from './fields.ts';
-import type { Preseed, PreseedCluster, PreseedNetwork, PreseedPool, PreseedProfile } from './preseed.ts';
+import { Fields } from '../../documents/fields.ts';
+import { parseDocument } from '../../documents/parse-yaml.ts';
+import { groupForm } from '../../lxd/forms/cluster-forms.ts';
+import { profileForm } from '../../lxd/forms/instance-forms.ts';
+import { readBody, type LxdForm } from '../../lxd/forms/lxd-form.ts';
+import { networkForm } from '../../lxd/forms/network-forms.ts';
+import { projectForm } from '../../lxd/forms/project-form.ts';
+import { poolForm, volumeForm } from '../../lxd/forms/storage-forms.ts';
+import type { Preseed, PreseedCluster, PreseedNetwork } from './preseed.ts';
 
-const notServed = 'is not supported by this release';
-
-/** LXD's preseed YAML, strictly: every field is understood or refused by name. */
-export function parsePreseed(text: string): Preseed {
-  const root = new Fields(load(text), '');
+/** Reads a preseed as LXD 3 to 6 and Incus print it. Every field is understood, or refused with its line. */
+export function parsePreseed(text: string, file = 'preseed'): Preseed {
+  const source = parseDocument(text, file);
+  const root = new Fields(source);
   const cluster = root.has('cluster') ? parseCluster(root.map('cluster')) : undefined;
   const preseed = {
+    source,
     config: root.textMap('config'),
     networks: root.list('networks').map(parseNetwork),
-    storagePools: root.list('storage_pools').map(parsePool),
-    profiles: root.list('profiles').map(parseProfile),
-    projects: root.list('projects').map(parseNamed),
+    storagePools: root
+      .list('storage_pools')
+      .map((pool) => ({ ...readEntry(pool, poolForm), driver: pool.requireText('driver') })),
+    storageVolumes: root
+      .list('storage_volumes')
+      .map((volume) => ({ ...readEntry(volume, volumeForm), pool: volume.requireText('pool') })),
+    profiles: root.list('profiles').map((profile) => ({ devices: {}, ...readEntry(profile, profileForm) })),
+    projects: root.list('projects').map((project) => readEntry(project, projectForm)),
+    clusterGroups: root.list('cluster_groups').map((group) => readEntry(group, groupForm)),
     ...(cluster === undefined ? {} : { cluster }),
   };
-  root.refuse('storage_volumes', notServed);
+  root.refuse('certificates', 'is not supported: add logins with "muster auth add" afterwards');
   root.finish();
-  return preseed;
+  return preseed as Preseed; // `readBody` sets no field to undefined
 }
 
-function load(text: string): unknown {
-  try {
-    return text.trim() === '' ? {} : parseYaml(indentCertificate(text));
-  } catch (error) {
-    throw new UsageError('preseed: invalid YAML', { cause: error });
-  }
-}
-
-/** LXD's documents have the lines of a quoted certificate unindented, which its reader takes and YAML does not. */
-function indentCertificate(text: string): string {
-  return text.replace(/^( *)cluster_certificate: *"[^"]*"/m, (field, indent: string) =>
-    field.replaceAll('\n', `\n${indent} `),
-  );
-}
-
-function readNamed(fields: Fields) {
-  const description = fields.text('description');
+function readEntry(fields: Fields, form: Pick<LxdForm<never>, 'fields' | 'readOnly'>) {
+  const body = readBody(fields, form);
+  const project = fields.text('project') ?? '';
   return {
+    ...body,
     name: fields.requireText('name'),
-    config: fields.textMap('config'),
-    ...(description === undefined || description === '' ? {} : { description }),
+    config: body.config ?? {},
+    ...(project !== '' && { project }),
   };
 }
 
-function parseNamed(fields: Fields) {
-  const named = readNamed(fields);
-  fields.finish();
-  return named;
-}
-
+/** Networks belong to the whole cluster here. */
 function parseNetwork(fields: Fields): PreseedNetwork {
-  const network = { ...readNamed(fields), type: fields.text('type') ?? 'bridge' };
-  refuseProject(fields);
-  fields.finish();
-  return network;
-}
-
-function parsePool(fields: Fields): PreseedPool {
-  const pool = { ...readNamed(fields), driver: fields.requireText('driver') };
-  fields.finish();
-  return pool;
-}
-
-function parseProfile(fields: Fields): PreseedProfile {
-  const devices = fields.map('devices');
-  const named = readNamed(fields);
-  const parsed = Object.fromEntries(devices.names().map((name) => [name, devices.textMap(name)]));
-  refuseProject(fields);
-  fields.finish();
-  return { ...named, devices: parsed };
-}
-
-/** Networks and pools belong to the whole cluster here; profiles of other namespaces are applied with kubectl. */
-function refuseProject(fields: Fields): void {
-  const project = fields.text('project') ?? 'default';
-  if (project !== 'default' && project !== '')
-    fields.refuse('project', `"${project}" ${notServed}: use "default"`);
+  const { project = 'default', type = 'bridge', ...network } = readEntry(fields, networkForm);
+  if (project !== 'default') throw fields.problem('project', `"${project}" is not supported: use "default"`);
+  return { ...network, type };
 }
 
 function parseCluster(fields: Fields): PreseedCluster {

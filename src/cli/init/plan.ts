@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import type { StatusCause } from '../../api/api-error.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { FetchTokenOptions } from '../../membership/client/fetch-token.ts';
 import { findPasswordProblem } from '../../membership/client/trust-password.ts';
@@ -7,7 +8,9 @@ import { UsageError } from '../usage-error.ts';
 import type { Preseed, PreseedCluster, PreseedMemberConfig } from './preseed.ts';
 import { readAddresses, readClientAddresses, withPort, type HostDefaults } from './addresses.ts';
 import { replaceFanKeys } from './fan-keys.ts';
-import { translateObjects, trustPasswordKey } from './translate.ts';
+import { atKey, inDocument, KeyError } from '../../lxd/key-error.ts';
+import { describeCause } from '../format-error.ts';
+import { translatePreseed, trustPasswordKey, type Translated } from './translate.ts';
 
 /** What `muster init` will do to this host. */
 export type InitPlan = BootstrapPlan | JoinPlan;
@@ -37,30 +40,93 @@ export interface JoinPlan {
   readonly memberConfig: readonly PreseedMemberConfig[];
 }
 
-export function planInit(preseed: Preseed, host: HostDefaults): InitPlan {
-  const { cluster } = preseed;
-  if (cluster !== undefined && isJoin(cluster))
-    return planJoin(cluster, host, readClientAddresses(preseed.config));
-  if (cluster !== undefined) checkBootstrap(cluster);
-  const { address, clientAddresses } = readAddresses(preseed.config, host);
-  const name = cluster?.serverName ?? host.name;
-  const networks = preseed.networks.map((network) => replaceFanKeys(network, host));
-  const objects = translateObjects({ ...preseed, networks }, name);
-  const plan = {
-    kind: 'bootstrap' as const,
-    name,
-    address,
-    clientAddresses,
-    objects,
-    ...readMaas(preseed.config),
-  };
-  const trustPassword = readTrustPassword(preseed.config);
-  return trustPassword === undefined ? plan : { ...plan, trustPassword };
+export interface PlanOptions {
+  /** Returns for each object what the API would refuse in it. */
+  readonly validate?: (objects: readonly KubernetesObject[]) => readonly (readonly StatusCause[])[];
+  /** Receives each difference from what LXD would do. */
+  readonly note?: (text: string) => void;
 }
 
-function readTrustPassword({ [trustPasswordKey]: password }: Preseed['config']): string | undefined {
+/** Throws for everything that is wrong with the preseed, so that nothing fails once the host has been changed. */
+export function planInit(
+  preseed: Preseed,
+  host: HostDefaults,
+  { validate, note = () => undefined }: PlanOptions = {},
+): InitPlan {
+  const { cluster } = preseed;
+  if (cluster !== undefined && isJoin(cluster)) {
+    const unused = listUnusedByJoin(preseed);
+    if (unused.length > 0)
+      note(
+        `a joining host takes its settings from the cluster, so these are not applied: ${unused.join(', ')}`,
+      );
+    return planJoin(cluster, host, readClientAddresses(preseed.config));
+  }
+  if (cluster !== undefined) checkBootstrap(cluster);
+  const name = cluster?.serverName ?? host.name;
+  return inDocument(preseed.source, () => {
+    const addresses = readAddresses(preseed.config, host);
+    const networks = preseed.networks.map((network, index) =>
+      atKey(['networks', String(index)], () => replaceFanKeys(network, host)),
+    );
+    const translated = translatePreseed({ ...preseed, networks }, name, note);
+    if (validate !== undefined) requireValid(translated, validate);
+    const objects = translated.map(({ object }) => object);
+    const plan = { kind: 'bootstrap' as const, name, ...addresses, objects, ...readMaas(preseed.config) };
+    const trustPassword = readTrustPassword(preseed.config, note);
+    return trustPassword === undefined ? plan : { ...plan, trustPassword };
+  });
+}
+
+function listUnusedByJoin({
+  config,
+  networks,
+  storagePools,
+  storageVolumes = [],
+  profiles,
+  projects,
+  clusterGroups = [],
+}: Preseed): readonly string[] {
+  const sections = {
+    networks,
+    storage_pools: storagePools,
+    storage_volumes: storageVolumes,
+    profiles,
+    projects,
+    cluster_groups: clusterGroups,
+  };
+  return [
+    ...Object.keys(config).filter((key) => key !== 'core.https_address'),
+    ...Object.entries(sections).flatMap(([key, entries]) => (entries.length === 0 ? [] : [key])),
+  ];
+}
+
+function requireValid(
+  translated: readonly Translated[],
+  validate: NonNullable<PlanOptions['validate']>,
+): void {
+  const causes = validate(translated.map(({ object }) => object));
+  for (const [index, { object, locate }] of translated.entries()) {
+    const [cause] = causes[index] ?? [];
+    if (cause !== undefined)
+      throw new KeyError(
+        locate(cause.field ?? ''),
+        `${object.kind} "${object.metadata.name}" is invalid: ${describeCause(cause)}`,
+      );
+  }
+}
+
+function readTrustPassword(
+  { [trustPasswordKey]: password }: Preseed['config'],
+  note: (text: string) => void,
+): string | undefined {
+  if (password === 'true') {
+    note(`${trustPasswordKey} is "true", which LXD prints in place of the password; it is not applied`);
+    return undefined;
+  }
   const problem = password === undefined || password === '' ? undefined : findPasswordProblem(password);
-  if (problem !== undefined) throw new UsageError(`preseed: config: ${trustPasswordKey}: ${problem}`);
+  if (problem !== undefined)
+    throw new KeyError(['config', trustPasswordKey], `${trustPasswordKey}: ${problem}`);
   return password;
 }
 

@@ -1,3 +1,6 @@
+import type { YamlNode } from '../../documents/node.ts';
+import type { LxdBody } from '../../lxd/forms/lxd-form.ts';
+
 /** The fields of `lxd init --preseed`. All are optional, and no defaults are applied. */
 export interface Preseed {
   readonly config: Readonly<Record<string, string>>;
@@ -5,12 +8,17 @@ export interface Preseed {
   readonly storagePools: readonly PreseedPool[];
   readonly profiles: readonly PreseedProfile[];
   readonly projects: readonly PreseedProject[];
+  readonly storageVolumes?: readonly (LxdBody & Named)[];
+  readonly clusterGroups?: readonly (LxdBody & Named)[];
   readonly cluster?: PreseedCluster;
+  /** The file that it was read from, for the lines in messages. */
+  readonly source?: YamlNode;
 }
 
 interface Named {
   readonly name: string;
-  readonly description?: string;
+  readonly description?: string | undefined;
+  readonly project?: string | undefined;
   readonly config: Readonly<Record<string, string>>;
 }
 

@@ -1,18 +1,27 @@
 import { isApiError } from '../../api/api-error.ts';
 import { namespaces, secrets } from '../../api/builtin.ts';
-import { clusters, networks, profiles, storagePools } from '../../api/generated/resources.ts';
+import {
+  clusterGroups,
+  clusters,
+  networks,
+  profiles,
+  storagePools,
+  storageVolumes,
+} from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { isSameRequest } from '../../runtime/commit.ts';
 
 const made: readonly Resource<KubernetesObject>[] = [
+  clusterGroups,
   clusters,
   namespaces,
   networks,
   profiles,
   secrets,
   storagePools,
+  storageVolumes,
 ] as readonly Resource<KubernetesObject>[]; // only the paths matter here
 
 /** Fields that the preseed does not name keep what they have, as in LXD. */

@@ -1,141 +1,240 @@
-import { clusters, networks, profiles, storagePools } from '../../api/generated/resources.ts';
 import { namespaces } from '../../api/builtin.ts';
+import type { Network } from '../../api/generated/network.ts';
+import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
+import {
+  clusterGroups,
+  clusters,
+  networks,
+  profiles,
+  storagePools,
+  storageVolumes,
+} from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName, defaultNamespace } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
-import type { Values } from '../../lxd/lxd-objects.ts';
-import { UsageError } from '../usage-error.ts';
+import { clusterRules } from '../../lxd/cluster-settings.ts';
+import { describeParentNetwork, nameParentNetwork } from '../../lxd/describe-parent-network.ts';
+import { groupForm } from '../../lxd/forms/cluster-forms.ts';
+import { profileForm } from '../../lxd/forms/instance-forms.ts';
 import {
-  clusterKeys,
-  findRule,
-  inKeyOrder,
-  networkKeys,
-  profileKeys,
-  readKey,
-  refuseClientSecret,
-  setByPath,
-  type KeyTable,
-} from '../../lxd/key-tables.ts';
+  findOrigin,
+  translateCommon,
+  type LxdBody,
+  type LxdForm,
+  type Site,
+} from '../../lxd/forms/lxd-form.ts';
+import { networkForm } from '../../lxd/forms/network-forms.ts';
+import { projectForm } from '../../lxd/forms/project-form.ts';
+import { findManagedParent, fitName } from '../../lxd/forms/site-naming.ts';
+import { poolForm, volumeForm } from '../../lxd/forms/storage-forms.ts';
+import { atKey, KeyError, type KeyPath } from '../../lxd/key-error.ts';
+import type { Values } from '../../lxd/lxd-objects.ts';
+import type { NamedKind } from '../../lxd/map-name.ts';
 import { proxyKeys, translateProxyKeys } from '../../lxd/proxy-keys.ts';
-import type { Preseed, PreseedNetwork, PreseedPool, PreseedProfile, PreseedProject } from './preseed.ts';
-import { extractNetworks } from './extract-networks.ts';
-import { translatePoolConfig } from './translate-pool-config.ts';
-import { translateDevice } from '../../lxd/translate-device.ts';
+import type { Preseed } from './preseed.ts';
 
 export const trustPasswordKey = 'core.trust_password';
-const maasKeys = ['maas.api.url', 'maas.api.key', 'maas.machine'];
+/** These are not part of the Cluster: addresses are the member's, and the password and the MAAS server are Secrets. */
+const plannedKeys =
+  /^((cluster|core)\.https_address|core\.trust_password|maas\.(api\.url|api\.key|machine))$/;
+
+/** An object of a preseed. */
+export interface Translated {
+  readonly object: KubernetesObject & { readonly spec?: object };
+  /** Returns the key of the preseed that a field of the object came from. */
+  readonly locate: (field: string) => KeyPath;
+}
+
+interface Entry extends LxdBody {
+  readonly name: string;
+  readonly project?: string | undefined;
+}
+
+interface Section<Spec> {
+  readonly key: string;
+  readonly kind: NamedKind;
+  readonly resource: Resource<KubernetesObject>;
+  readonly form: LxdForm<Spec>;
+  readonly empty: Spec;
+}
+
+const poolSection: Section<StoragePoolSpec> = {
+  key: 'storage_pools',
+  kind: 'pool',
+  resource: storagePools,
+  form: poolForm,
+  empty: { driver: 'dir' },
+};
+const networkSection: Section<Network['spec']> = {
+  ...{ key: 'networks', kind: 'network', resource: networks, empty: { type: 'bridge' } },
+  form: networkForm,
+};
+const groupSection = {
+  key: 'cluster_groups',
+  kind: 'group',
+  resource: clusterGroups,
+  form: groupForm,
+  empty: {},
+} as const;
+const projectSection = {
+  key: 'projects',
+  kind: 'project',
+  resource: namespaces,
+  form: projectForm,
+  empty: {},
+} as const;
+const volumeSection = {
+  key: 'storage_volumes',
+  kind: 'volume',
+  resource: storageVolumes,
+  form: volumeForm,
+  empty: { pool: '' },
+} as const;
+const profileSection = {
+  key: 'profiles',
+  kind: 'profile',
+  resource: profiles,
+  form: profileForm,
+  empty: {},
+} as const;
 
 /**
- * The objects that say what the preseed says, in the order in which they have to be made. The pool `local`, the
- * network `musterbr0` and the profile `default` are in every new cluster; a preseed that names them changes them.
+ * Returns the objects of a preseed in the order of their creation. Every new cluster has the pool `local`, the network
+ * `musterbr0` and the profile `default`; a preseed that names them changes them. Throws a `KeyError`.
  */
-export function translateObjects(preseed: Preseed, member: string): readonly KubernetesObject[] {
-  const { profiles: withNetworks, specs } = extractNetworks(preseed);
+export function translatePreseed(
+  preseed: Preseed,
+  member: string,
+  note: Site['note'],
+): readonly Translated[] {
+  const base = { member, note };
+  const pools = translateSection(poolSection, preseed.storagePools, base);
+  const declared = translateSection(networkSection, preseed.networks.map(withStockNat), base);
+  const projects = translateSection(projectSection, preseed.projects, base).flatMap(toNamespace);
+  const managed = new Map([['musterbr0', networkSection.empty], ...listSpecs(declared)]);
+  const parents = extractNetworks(preseed, managed, note);
+  const site = {
+    ...base,
+    networks: new Map([...listSpecs(parents), ...managed]),
+    pools: ['local', ...pools.map(({ object }) => object.metadata.name)],
+  };
+  const inProjects = [
+    ...translateSection(volumeSection, preseed.storageVolumes ?? [], site),
+    ...translateSection(profileSection, preseed.profiles, site),
+  ];
+  const known = [defaultNamespace, ...preseed.projects.map(({ name }) => fitName('project', name, note))];
+  const homeless = inProjects.find(({ object }) => !known.includes(object.metadata.namespace ?? ''));
+  if (homeless !== undefined)
+    throw new KeyError(
+      homeless.locate('spec.project'),
+      `the project "${homeless.object.metadata.namespace ?? ''}" is not among the projects of the preseed`,
+    );
+  // The first member is in the group "default", and in no other.
+  const groups = (preseed.clusterGroups ?? []).map((group) =>
+    group.name === 'default' ? { ...group, members: [] } : group,
+  );
   return [
-    ...clusterObjects(preseed.config),
-    ...preseed.storagePools.map((pool) => poolObject(pool, member)),
-    ...preseed.networks.map((network) => networkObject(network, member)),
-    ...[...specs].map(([name, spec]) => build(networks, name, spec)),
-    ...preseed.projects.filter(({ name }) => name !== defaultNamespace).map(namespaceObject),
-    ...withNetworks.map(profileObject),
+    ...translateCluster(preseed.config, base),
+    ...translateSection(groupSection, groups, base),
+    ...[...pools, ...declared, ...parents, ...projects, ...inProjects],
   ];
 }
 
-function clusterObjects(config: Values): readonly KubernetesObject[] {
-  for (const key of Object.keys(config)) refuseClientSecret(key);
-  const { proxy, secret } = translateProxyKeys(new Map(Object.entries(config))) ?? {};
-  // What is no part of the Cluster is read by who plans: addresses are the member's, and the password and MAAS are secrets.
-  const rest = Object.entries(config).filter(
-    ([key]) =>
-      !key.endsWith('.https_address') &&
-      key !== trustPasswordKey &&
-      !maasKeys.includes(key) &&
-      !proxyKeys.has(key),
-  );
-  const spec = { ...translate(Object.fromEntries(rest), clusterKeys, 'config'), ...(proxy && { proxy }) };
-  return [...(secret === undefined ? [] : [secret]), build(clusters, clusterName, spec)];
-}
-
-function poolObject(pool: PreseedPool, member: string): KubernetesObject {
-  const { name, driver, description } = pool;
-  return build(storagePools, name, {
-    driver,
-    ...describe(description),
-    ...translatePoolConfig(pool, member),
+function translateSection<Spec extends object>(
+  { key, kind, resource, form, empty }: Section<Spec>,
+  entries: readonly Entry[],
+  site: Site,
+): readonly Translated[] {
+  const names = entries.map(({ name }) => fitName(kind, name, site.note));
+  return entries.map((entry, index) => {
+    const [name = '', path] = [names[index], [key, String(index)]];
+    const twin = entries.find((other, at) => names[at] === name && other.name !== entry.name);
+    if (twin !== undefined)
+      throw new KeyError(
+        path,
+        `${key}: "${entry.name}" and "${twin.name}" would both be named "${name}"; rename one`,
+      );
+    const where = `${key}: ${entry.name}: `;
+    const note = (text: string): void => site.note(where + text);
+    const spec = atKey(path, () => form.translate(entry, empty, { ...site, note }), where);
+    const namespace = resource.namespaced
+      ? fitName('project', entry.project ?? defaultNamespace, site.note)
+      : undefined;
+    return {
+      object: build(resource, name, spec, namespace),
+      locate: (field) => [...path, ...findOrigin(form, entry, field)],
+    };
   });
 }
 
-function networkObject(
-  { name, type, description, config }: PreseedNetwork,
-  member: string,
-): KubernetesObject {
-  const { member: own, ...spec } = translate(config, networkKeys, `networks: ${name}: config`);
-  return build(networks, name, { type, ...describe(description), ...spec, ...ownPart(member, own) });
-}
-
-function namespaceObject({ name, description, config }: PreseedProject): KubernetesObject {
-  const refused = Object.keys(config).find((key) => !key.startsWith('user.'));
-  if (refused !== undefined) throw notServed(`projects: ${name}: config`, refused);
-  const notes = { ...describe(description), ...config };
-  const annotations = Object.fromEntries(
-    Object.entries(notes).map(([key, value]) => [`muster.dev/${key.replace(/^user\./, '')}`, value]),
-  );
-  return { apiVersion: namespaces.apiVersion, kind: namespaces.kind, metadata: { name, annotations } };
-}
-
-function profileObject({ name, description, config, devices }: PreseedProfile): KubernetesObject {
-  const translated = Object.entries(devices).map(([device, fields]) => [
-    device,
-    translateDevice(fields, `preseed: profiles: ${name}: devices.${device}`),
-  ]);
-  const spec = {
-    ...describe(description),
-    ...translate(config, profileKeys, `profiles: ${name}: config`),
-    ...(translated.length === 0 ? {} : { devices: Object.fromEntries(translated) as object }),
+function translateCluster(config: Values, site: Site): readonly Translated[] {
+  const { proxy, secret } =
+    atKey(['config'], () => translateProxyKeys(new Map(Object.entries(config)))) ?? {};
+  const body = {
+    config: Object.fromEntries(
+      Object.entries(config).filter(([key]) => !plannedKeys.test(key) && !proxyKeys.has(key)),
+    ),
   };
-  return build(profiles, name, spec, defaultNamespace);
+  const spec = { ...translateCommon(clusterRules, body, {}, site), ...(proxy && { proxy }) };
+  const locate = (field: string): KeyPath => [
+    'config',
+    ...findOrigin({ rules: clusterRules }, body, field).slice(1),
+  ];
+  return [...(secret === undefined ? [] : [secret]), build(clusters, clusterName, spec)].map((object) => ({
+    object,
+    locate,
+  }));
 }
 
-interface Translated {
-  readonly [field: string]: unknown;
-  /** What belongs into this member's entry of `spec.members`. */
-  readonly member?: object;
+/** As in LXD, a network that exists keeps what the preseed does not name, and `musterbr0` has NAT. */
+function withStockNat(network: Entry): Entry {
+  const isFixed = network.name === 'musterbr0' && network.config?.['ipv4.address']?.includes('/') === true;
+  return isFixed ? { ...network, config: { 'ipv4.nat': 'true', ...network.config } } : network;
 }
 
-function translate(config: Values, table: KeyTable, where: string): Translated {
-  const spec = {};
-  for (const [key, value] of inKeyOrder(Object.entries(config))) {
-    if (key.startsWith('user.') && !Object.hasOwn(table.keys, key) && table.takesUserKeys) {
-      setByPath(spec, ['config', key], value);
-      continue;
+function toNamespace({ object: { spec = {}, ...namespace }, locate }: Translated): readonly Translated[] {
+  const annotations = spec as Record<string, string>; // see projectForm
+  if (namespace.metadata.name === defaultNamespace && Object.keys(annotations).length === 0) return [];
+  return [{ object: { ...namespace, metadata: { ...namespace.metadata, annotations } }, locate }];
+}
+
+/** In LXD a NIC names an interface of the host itself. Here a Network does, so one is created for each such NIC. */
+function extractNetworks(
+  { profiles: all }: Preseed,
+  managed: Site['networks'],
+  note: Site['note'],
+): readonly Translated[] {
+  const found = new Map<string, Translated>();
+  for (const [index, { devices, project = defaultNamespace }] of all.entries())
+    for (const [device, nic] of Object.entries(devices)) {
+      if (
+        nic['type'] !== 'nic' ||
+        !nic['nictype'] ||
+        findManagedParent(nic, { networks: managed }) !== undefined
+      )
+        continue;
+      const path = ['profiles', String(index), 'devices', device];
+      const spec = atKey(path, () =>
+        describeParentNetwork(nic, fitName('project', project, note), `device ${device}`),
+      );
+      const name = nameParentNetwork(nic);
+      const before = found.get(name)?.object.spec as Network['spec'] | undefined; // set below
+      const grants = [...(before?.grants ?? []), ...(spec.grants ?? [])];
+      const object = build(networks, name, { ...before, ...spec, ...(grants.length > 0 && { grants }) });
+      found.set(name, { object, locate: () => path });
     }
-    const rule = findRule(table.keys, key);
-    if (rule === undefined) throw notServed(where, key);
-    const read = readKey(rule, value);
-    if (read === undefined)
-      throw new UsageError(`preseed: ${where}: ${key}: "${value}" is not ${rule.expects}`);
-    setByPath(spec, read.path, read.value);
-  }
-  return spec;
+  return [...found.values()];
 }
 
-function ownPart(name: string, part: object | undefined): object {
-  return part === undefined ? {} : { members: [{ name, ...part }] };
+function listSpecs(translated: readonly Translated[]): readonly (readonly [string, Network['spec']])[] {
+  return translated.map(({ object }) => [object.metadata.name, object.spec as Network['spec']]); // only called for networks
 }
 
-function describe(description: string | undefined): { description?: string } {
-  return description === undefined ? {} : { description };
-}
-
-function build<T extends KubernetesObject>(
-  { apiVersion, kind }: Resource<T>,
+function build(
+  { apiVersion, kind }: Resource<KubernetesObject>,
   name: string,
   spec: object,
   namespace?: string,
-): KubernetesObject & { readonly spec: object } {
-  return { apiVersion, kind, metadata: { name, ...(namespace === undefined ? {} : { namespace }) }, spec };
-}
-
-function notServed(where: string, key: string): UsageError {
-  return new UsageError(`preseed: ${where}: the key "${key}" is not supported by this release`);
+): Translated['object'] {
+  return { apiVersion, kind, metadata: { name, ...(namespace !== undefined && { namespace }) }, spec };
 }

@@ -9,6 +9,7 @@ import { warnOfGit } from './warn-of-git.ts';
 
 /** Instances and profiles have the same settings and devices, so the same commands serve both. */
 export interface Configured {
+  readonly connection: ClusterConnection;
   readonly name: string;
   /** The command prefix, for hints. */
   readonly command: string;
@@ -29,14 +30,26 @@ export async function openConfigured(
     const change = async (spec: object): Promise<void> => {
       warnOfGit(await clusterApi.mergePatch(profiles, { namespace, name }, { spec }, {}, signal), 'changed');
     };
-    return { name, command: 'muster profile', spec: (await getProfile(connection, name)).spec, change };
+    return {
+      connection,
+      name,
+      command: 'muster profile',
+      spec: (await getProfile(connection, name)).spec,
+      change,
+    };
   }
   const change = async (spec: object): Promise<void> => {
     const changed = await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
     warnOfGit(changed, 'changed');
     await reportHindrance(connection, changed);
   };
-  return { name, command: 'muster config', spec: (await getInstance(connection, name)).spec, change };
+  return {
+    connection,
+    name,
+    command: 'muster config',
+    spec: (await getInstance(connection, name)).spec,
+    change,
+  };
 }
 
 export async function getProfile(

@@ -1,9 +1,10 @@
 import type { InstanceDevice, InstancePlacement, InstanceSpec } from '../../api/generated/instance.ts';
 import { translateDevice } from '../../lxd/translate-device.ts';
-import { readKeyValues } from '../words/key-values.ts';
+import { readKeyValues } from '../../lxd/words/key-values.ts';
 import { UsageError } from '../usage-error.ts';
 import { publishForm, readMount, readPublish, toName, volumeForm, type NamedDevice } from './docker-words.ts';
-import { configChangeFor } from './instance-config.ts';
+import { configPatchFor } from '../../lxd/instance-settings.ts';
+import { patchSpec } from '../../lxd/translate-config.ts';
 
 /** The options of `lxc launch`, apart from image and name. */
 export interface LaunchOptions {
@@ -29,31 +30,47 @@ export interface LaunchOptions {
   readonly rebuildOnImageUpdate?: boolean;
 }
 
-/** `findDevice` knows the devices that the profiles bring: one that is only changed here keeps the rest of itself. */
+/** Adds the profiles and the type from standard input, unless flags name them. */
+export function withInput(flags: LaunchOptions, { profiles, type }: InstanceSpec): LaunchOptions {
+  const namesProfiles = profiles !== undefined && namedProfiles(flags) === undefined;
+  return {
+    ...flags,
+    ...(namesProfiles && { profile: profiles, profiles: profiles.length > 0 }),
+    ...(type === 'virtual-machine' && { vm: true }),
+  };
+}
+
+/** The flags override `input`. `findDevice` knows the devices that the profiles bring: one that is only changed here keeps the rest of itself. */
 export function buildLaunchSpec(
   image: string | undefined,
   requests: LaunchOptions,
   findDevice: (name: string) => InstanceDevice | undefined,
+  input: InstanceSpec = {},
 ): InstanceSpec {
   const profiles = namedProfiles(requests);
-  const devices = [...readDevices(requests, findDevice), ...readDockerDevices(requests)];
+  const devices = [
+    ...Object.entries(input.devices ?? {}),
+    ...readDevices(requests, (name) => input.devices?.[name] ?? findDevice(name)),
+    ...readDockerDevices(requests),
+  ];
   return {
+    ...patchSpec(patchSpec(input, readSettings(requests)), readPlacement(requests)),
     image,
     ...(requests.vm === true ? { type: 'virtual-machine' } : {}),
     ...(requests.start === false ? { running: false } : {}),
     ...(profiles === undefined ? {} : { profiles: [...profiles] }),
-    ...readPlacement(requests),
-    ...readSettings(requests),
     ...(devices.length === 0 ? {} : { devices: Object.fromEntries(devices) }),
   };
 }
 
 function readSettings({ config, env = [], args = [], rebuildOnImageUpdate }: LaunchOptions): InstanceSpec {
   const variables = env.flatMap((one) => [...readKeyValues([one])]);
-  const spec: InstanceSpec = configChangeFor([
-    ...readKeyValues(config),
-    ...variables.map(([name, value]) => [`environment.${name}`, value] as const),
-  ]);
+  const spec: InstanceSpec = configPatchFor(
+    new Map([
+      ...readKeyValues(config),
+      ...variables.map(([name, value]) => [`environment.${name}`, value] as const),
+    ]),
+  );
   return {
     ...spec,
     ...(args.length > 0 && { application: { ...spec.application, args: [...args] } }),

@@ -2,11 +2,11 @@ import type { InstanceDevice, InstanceSpec } from '../../api/generated/instance.
 import type { Profile } from '../../api/generated/profile.ts';
 import { networks, profiles } from '../../api/generated/resources.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import { isJsonObject } from '../../base/json-object.ts';
+import { patchSpec } from '../../lxd/translate-config.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';
-import { readKeyValues } from '../words/key-values.ts';
-import { configPatchFor } from './instance-config.ts';
+import { readKeyValues } from '../../lxd/words/key-values.ts';
+import { configPatchFor } from '../../lxd/instance-settings.ts';
 import { readDevices } from './launch-spec.ts';
 import { listIfAllowed, requireExisting } from './require-existing.ts';
 
@@ -46,7 +46,7 @@ export function overrideSpec(
   getProfile: (name: string) => Profile | undefined,
 ): InstanceSpec {
   const values = [...readKeyValues(config)].map(([key, value]) => [key, value || undefined] as const);
-  const spec = applyPatch(original, configPatchFor(new Map(values))) as InstanceSpec; // the API validates it
+  const spec = patchSpec(original, configPatchFor(new Map(values)));
   if (profile.length > 0) spec.profiles = [...profile];
   const inherited = expandPresent({ spec }, getProfile).devices;
   const nics = new Map(network === undefined ? [] : connectTo(network, inherited));
@@ -74,17 +74,4 @@ function connectTo(
       const { ipv4Address: _ipv4, ipv6Address: _ipv6, ...nic } = { ...device.nic, network };
       return [name, { ...device, nic }];
     });
-}
-
-/** A JSON merge patch, which leaves no empty object behind. */
-function applyPatch(target: unknown, patch: unknown): unknown {
-  if (!isJsonObject(patch)) return patch;
-  const before = isJsonObject(target) ? target : {};
-  const changed = Object.entries(patch).map(([key, value]) => [key, applyPatch(before[key], value)] as const);
-  const isEmpty = (value: unknown): boolean =>
-    value === null || (isJsonObject(value) && Object.keys(value).length === 0);
-  return Object.fromEntries([
-    ...Object.entries(before).filter(([key]) => !Object.hasOwn(patch, key)),
-    ...changed.filter(([, value]) => !isEmpty(value)),
-  ]);
 }

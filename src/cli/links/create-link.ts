@@ -1,4 +1,3 @@
-import { text } from 'node:stream/consumers';
 import { secrets } from '../../api/builtin.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
@@ -13,6 +12,11 @@ import { createObject } from '../create-object.ts';
 import { UsageError } from '../usage-error.ts';
 import { getLink } from './link-access.ts';
 import { buildLinkSpec, type CreateFlags } from './link-spec.ts';
+import { readInput, type InputFlags } from '../forms/read-input.ts';
+import { patchSpec } from '../../lxd/translate-config.ts';
+import { knownOf } from '../../base/json-object.ts';
+import { linkForm } from '../../lxd/forms/cluster-forms.ts';
+import { readStandardInput } from '../../documents/read-text.ts';
 
 const verdictMs = 45_000;
 const lookEveryMs = 150;
@@ -22,12 +26,24 @@ export async function createLink(
   connection: ClusterConnection,
   name: string,
   words: readonly string[],
-  flags: CreateFlags,
+  flags: CreateFlags & InputFlags,
 ): Promise<void> {
   const { clusterApi, signal } = connection;
   const token = await readToken(flags);
-  const spec = buildLinkSpec(name, words, flags);
-  const link = await createObject(connection, clusterLinks, name, { spec }, `link "${name}" already exists`);
+  const asked = buildLinkSpec(name, words, flags);
+  const {
+    spec: given,
+    metadata,
+    write,
+  } = await readInput(connection, clusterLinks, { input: flags.input, form: linkForm, stored: {} });
+  if (given.type !== undefined && given.type !== asked.type)
+    throw new UsageError(
+      `standard input has the type ${given.type}; choose the type of a link with a flag, such as --inbound`,
+    );
+  const spec = patchSpec(given, knownOf({ ...asked }));
+  const link = await write(() =>
+    createObject(connection, clusterLinks, name, { metadata, spec }, `link "${name}" already exists`),
+  );
   try {
     if (token !== undefined) await takeToken(connection, link, token);
     else if (flags.public === true) await confirmSite(connection, name);
@@ -41,7 +57,7 @@ export async function createLink(
 
 async function readToken({ token: given }: CreateFlags): Promise<string | undefined> {
   if (given === undefined) return undefined;
-  const token = given === '-' ? await text(process.stdin) : given;
+  const token = given === '-' ? await readStandardInput() : given;
   const decoded = decodeLinkToken(token);
   if ('problem' in decoded) throw new UsageError(decoded.problem);
   return token;

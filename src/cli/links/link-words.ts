@@ -8,8 +8,10 @@ import type { ClusterConnection } from '../cluster-connection.ts';
 import { createListCommand } from '../list-command.ts';
 import { formatObject, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
-import { readKeyValues } from '../words/key-values.ts';
+import { readKeyValues } from '../../lxd/words/key-values.ts';
 import { getLink } from './link-access.ts';
+import { linkRules } from '../../lxd/forms/cluster-forms.ts';
+import { readSetting } from '../../lxd/translate-config.ts';
 
 const columns: readonly Column<ClusterLink>[] = [
   { title: 'NAME', cell: ({ metadata }) => metadata.name },
@@ -52,6 +54,7 @@ export async function printLinkInfo(connection: ClusterConnection, name: string)
 }
 
 export async function getLinkKey(connection: ClusterConnection, name: string, key: string): Promise<void> {
+  readSetting(linkRules, [key, undefined]);
   const { config = {} } = (await getLink(connection, name)).spec;
   console.log(Object.hasOwn(config, key) ? config[key] : '');
 }

@@ -1,13 +1,11 @@
-import type { Member, MemberSpec } from '../../api/generated/member.ts';
+import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
+import type { MemberChange } from '../../lxd/member-settings.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { retryOnConflict } from '../retry-on-conflict.ts';
 import { UsageError } from '../usage-error.ts';
 
 type MemberApi = Pick<ClusterApi, 'get' | 'list' | 'mergePatch'>;
-
-/** What a patch may say: null gives a field its default again. */
-export type MemberChange = { readonly [K in keyof MemberSpec]?: MemberSpec[K] | null };
 
 export async function getMember(
   clusterApi: Pick<ClusterApi, 'get' | 'list'>,

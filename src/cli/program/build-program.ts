@@ -27,6 +27,7 @@ import { addStorageCommands } from './storage-commands.ts';
 import { addStrayCommands } from './stray-commands.ts';
 import { addUiCommand } from './ui-commands.ts';
 import { does, doesInCluster, namespaceOption } from './flags.ts';
+import { addDashValues } from './input-hooks.ts';
 
 /** The commands of `muster`; `output` says where their help and complaints go, if not to the terminal. */
 export function buildProgram(output: OutputConfiguration = {}): Command {
@@ -43,6 +44,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
     outputError: (text, write) => write(`muster: ${text.replace(/^error: /, '')}`),
   });
   addClusterOption(program);
+  addDashValues(program);
   addInitCommand(program);
   addJoinCommand(program);
   addCloudCommands(program);

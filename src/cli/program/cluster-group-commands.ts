@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
-import { addList, doesInCluster, outputOption } from './flags.ts';
+import { addList, doesInCluster, longestMs, outputOption } from './flags.ts';
+import { takesInput } from './input-hooks.ts';
 
 /** `muster cluster group …`. */
 export function addClusterGroupCommands(cluster: Command): void {
@@ -16,7 +17,10 @@ export function addClusterGroupCommands(cluster: Command): void {
     .addOption(outputOption('yaml'))
     .action(doesInCluster(async () => (await load()).showGroup));
   group
-    .command('create <group>')
+    .command('edit <group>')
+    .description('edit a group in an editor, or from standard input')
+    .action(doesInCluster(async () => (await load()).editGroup, longestMs));
+  takesInput(group.command('create <group>'))
     .description('create an empty group')
     .option('--description <text>', 'a description')
     .action(doesInCluster(async () => (await load()).createGroup));

@@ -15,8 +15,8 @@ export function addConfigCommands(program: Command): void {
   const load = () => import('../commands/instance/instance-config.ts');
   const config = program.command('config').description("manage instance settings, with LXD's keys");
   config
-    .command('show <instance>')
-    .description("print an instance's own configuration, without its profiles")
+    .command('show [instance]')
+    .description("print an instance's own configuration, without its profiles; without a name, the cluster's")
     .option('-e, --expanded', 'include the configuration from its profiles')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).showConfig));
@@ -25,6 +25,7 @@ export function addConfigCommands(program: Command): void {
     'get <instance> [key]',
     'print the settings, or one: muster config get web limits.memory',
   )
+    .option('-e, --expanded', 'include the settings from its profiles')
     .addHelpText('after', help)
     .action(doesInCluster(async () => (await load()).printConfig));
   addNamespaced(
@@ -37,9 +38,11 @@ export function addConfigCommands(program: Command): void {
   addNamespaced(config, 'unset <instance> [key]', 'unset a setting, so that the profiles apply again').action(
     does(async () => (await load()).unsetConfig),
   );
-  addNamespaced(config, 'edit <instance>', "edit an instance's spec, or read it from standard input").action(
-    doesInCluster(async () => (await import('../commands/edit-settings.ts')).editInstance, longestMs),
-  );
+  addNamespaced(
+    config,
+    'edit [instance]',
+    'edit an instance, or the cluster, in an editor or from standard input',
+  ).action(doesInCluster(async () => (await import('../commands/edit-settings.ts')).editInstance, longestMs));
   addDeviceCommands(config, 'instance');
   addDeviceCommands(program, 'instance');
 }

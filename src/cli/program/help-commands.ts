@@ -6,7 +6,10 @@ import { findNearestWay, findUsageHint } from './lxc-words.ts';
 /** The program has over fifty commands, which nobody reads as one list. */
 const headings = [
   ['The cluster:', 'init join cloud cluster host adopt backup replicator git'],
-  ['Instances:', 'list launch compose info top start stop freeze unfreeze restart delete config device'],
+  [
+    'Instances:',
+    'list launch create compose info top start stop freeze unfreeze restart delete config device',
+  ],
   ['Instance disks:', 'snapshot restore publish export import copy move rename rebuild'],
   ['Inside instances:', 'exec shell log console file'],
   ['Resources:', 'project storage volume network image remote profile'],

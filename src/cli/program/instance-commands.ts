@@ -12,10 +12,12 @@ import {
   outputOption,
 } from './flags.ts';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
+import { takesInput } from './input-hooks.ts';
 
 const filtersHelp = `
-KEY=VALUE is a filter, and all filters must match: status, type, location, image, profile, ipv4 and ipv6 (an address or
-a subnet), or a setting such as user.team, also from a profile. Any one of several comma-separated values matches.`;
+KEY=VALUE is a filter, and all filters must match: name, status, type, location, image, profile, ipv4 and ipv6 (an address
+or a subnet), or a setting such as user.team, also from a profile. Any one of several comma-separated values matches.
+The value of a name or a setting can be a regular expression.`;
 
 const launchHelp = `
 Arguments after -- go to the entry point of an application container, in place of the image's command.`;
@@ -23,7 +25,16 @@ Arguments after -- go to the entry point of an application container, in place o
 /** The everyday commands of `lxc`, on the objects that kubectl shows as well. */
 export function addInstanceCommands(program: Command): void {
   addListCommand(program);
-  addLaunchCommand(program);
+  addLaunchCommand(
+    program,
+    'launch',
+    'create an instance and wait until it runs; REMOTE:ALIAS is a remote image, such as images:debian/13 or docker:nginx',
+  ).option('--no-start', 'create it without starting it, like "lxc init"');
+  addLaunchCommand(
+    program,
+    'create',
+    'create an instance without starting it, like "lxc init"',
+  ).setOptionValue('start', false);
   program
     .command('compose <file>')
     .description('convert a Compose file to YAML for "kubectl apply", and list what is not supported')
@@ -49,7 +60,11 @@ export function addInstanceCommands(program: Command): void {
 }
 
 function addListCommand(program: Command): void {
-  addNamespaced(program, 'list [instances...]', 'list instances, optionally filtered by name prefix')
+  addNamespaced(
+    program,
+    'list [instances...]',
+    'list instances, optionally filtered by name prefix or regular expression',
+  )
     .alias('ls')
     .option('-A, --all-namespaces', 'include all namespaces')
     .option('-l, --selector <labels>', 'label selector, as in kubectl')
@@ -60,12 +75,9 @@ function addListCommand(program: Command): void {
     .action(doesInCluster(async () => (await import('../commands/instance/list.ts')).listInstances));
 }
 
-function addLaunchCommand(program: Command): void {
-  program
-    .command('launch <image> [name] [command...]')
-    .description(
-      'create an instance and wait until it runs; REMOTE:ALIAS is a remote image, such as images:debian/13 or docker:nginx',
-    )
+function addLaunchCommand(program: Command, name: string, description: string): Command {
+  return takesInput(program.command(`${name} <image> [name] [command...]`))
+    .description(description)
     .addOption(listOption('-c, --config <key=value>', 'a setting, such as limits.memory=512MiB'))
     .addOption(
       listOption('-d, --device <device>', "a device, or an override of a profile's device: root,pool=fast"),
@@ -88,7 +100,6 @@ function addLaunchCommand(program: Command): void {
       '--placement-group <name>',
       'the PlacementGroup that spreads it apart from others, or keeps it with them',
     )
-    .option('--no-start', 'create it without starting it, like "lxc init"')
     .option('--vm', 'create a virtual machine')
     .option(
       '--empty',

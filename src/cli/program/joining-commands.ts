@@ -41,9 +41,11 @@ export function addInitCommand(program: Command): void {
   program
     .command('init')
     .description('create a cluster on this host or join one, interactively')
-    .option(
-      '--preseed <file>',
-      'answers in the format of "lxd init --preseed", instead of questions; "-" is standard input',
+    .addOption(
+      new Option(
+        '--preseed [file]',
+        'answers in the format of "lxd init --preseed", instead of questions; without a file, or with "-", from standard input',
+      ).preset('-'),
     )
     .option('--discover', 'then accept hosts on the same network that run "muster join --discover"')
     .option('--expect <hosts>', 'with --discover: stop after this many hosts have joined', readCount)

@@ -2,6 +2,7 @@ import { type Command, Option } from 'commander';
 import { linkVariable } from '../link-variable.ts';
 import { UsageError } from '../usage-error.ts';
 import { addList, doesInCluster, listOption, longestMs, outputOption } from './flags.ts';
+import { takesInput } from './input-hooks.ts';
 
 /** They work on this host, or write into a kubeconfig whom it trusts: another cluster has no say in either. */
 const ownCommands = new Set([
@@ -77,8 +78,7 @@ export function addLinkCommands(cluster: Command): void {
 }
 
 function addCreateCommand(link: Command): void {
-  link
-    .command('create <name> [key=value...]')
+  takesInput(link.command('create <name> [key=value...]'))
     .description('create a link: print a token for the other cluster, or use its token')
     .option('--token <token>', 'the token from the other cluster; "-" reads it from standard input')
     .addOption(listOption('--auth-group <group>', 'the local group that the other cluster joins'))

@@ -9,14 +9,12 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
   ['cluster enable', '"muster init"'],
   ['cluster info', '"muster cluster show MEMBER"'],
   ['config trust', '"muster auth add", "muster auth list", "muster auth revoke"'],
-  ['create', '"muster launch --no-start"'],
   ['file mount', '"muster file pull" and "muster file push", with --recursive'],
   ['images', '"muster image list"'],
   ['inspect', '"muster info", "muster config show"'],
   ['monitor', '"kubectl get events -A --watch"'],
   ['network attach-profile', '"muster profile device add PROFILE DEVICE nic network=NAME"'],
   ['network detach-profile', '"muster profile device remove PROFILE DEVICE"'],
-  ['network edit', '"kubectl edit network NAME"'],
   ['network list-allocations', '"muster network list-leases NAME", "muster network forward list"'],
   ['network load-balancer', '"muster network forward create" with several targets'],
   ['network peer', '"muster network set NAME peers=OTHER", for both'],
@@ -32,11 +30,7 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
   ['replicator rename', 'a new replicator, which continues from the existing copies'],
   ['run', '"muster launch"'],
   ['status', '"muster list", "muster cluster list", "muster doctor"'],
-  ['storage edit', '"kubectl edit storagepool NAME"'],
-  ['storage show', '"muster storage info NAME", "kubectl get storagepool NAME -o yaml"'],
-  ['storage volume edit', '"kubectl edit storagevolume NAME"'],
   ['storage volume rename', '"muster storage volume copy POOL/VOLUME POOL/NEW"'],
-  ['storage volume show', '"muster volume info POOL NAME", "kubectl get storagevolume NAME -o yaml"'],
   ['warning', '"muster doctor"'],
   ...['apply', 'describe', 'edit', 'explain', 'get', 'patch', 'wait'].map(
     (word) => [word, `"kubectl ${word}"`] as const,
@@ -46,7 +40,10 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
 /** Commands whose words differ from those of `lxc`, `incus` or `docker`, and what to tell those who get them wrong. */
 const usageHints: ReadonlyMap<string, string> = new Map([
   ['exec', 'Write -- before a command that has flags of its own: muster exec web -- ls -l'],
-  ['init', 'This command makes a host a member. For what "lxc init" does, use "muster launch --no-start".'],
+  [
+    'init',
+    'This command makes a host a member. For what "lxc init" does, use "muster launch --no-start" or "muster create".',
+  ],
   [
     'snapshot',
     '"muster info INSTANCE" lists them, "muster restore" goes back to one, "muster delete INSTANCE/NAME" deletes it.',

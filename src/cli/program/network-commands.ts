@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
-import { addList, addNamespaced, doesInCluster } from './flags.ts';
+import { addList, addNamespaced, doesInCluster, longestMs } from './flags.ts';
 import { addPolicyCommands } from './network-policy-commands.ts';
+import { takesInput } from './input-hooks.ts';
 
 const examples = `
   muster network create fabric bridge.mode=vxlan ipv6.address=auto
@@ -29,12 +30,16 @@ export function addNetworkCommands(program: Command): void {
     .command('list-leases <network>')
     .description('list the assigned addresses')
     .action(doesInCluster(async () => (await loadState()).listLeases));
-  network
-    .command('create <name> [settings...]')
+  takesInput(network.command('create <name> [settings...]'))
     .description('create a network on every member; with bridge.mode=vxlan it spans them')
-    .option('-t, --type <type>', 'network type, such as bridge, ovn or macvlan', 'bridge')
+    .option('-t, --type <type>', 'network type, such as ovn or macvlan; default: bridge')
     .option('--target <member>', 'the member, for member-specific settings')
     .action(doesInCluster(async () => (await load()).createNetwork, instanceCommandMs));
+  network
+    .command('edit <network>')
+    .description('edit a network in an editor, or from standard input')
+    .option('--target <member>', "the member, for member-specific keys in LXD's form")
+    .action(doesInCluster(async () => (await load()).editNetwork, longestMs));
   network
     .command('get <network> <key>')
     .description('print a setting, or nothing if it has its default')

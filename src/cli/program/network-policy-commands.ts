@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
-import { addNamespaced, doesInCluster, formatOption, listOption, outputOption } from './flags.ts';
+import { addNamespaced, doesInCluster, formatOption, listOption, longestMs, outputOption } from './flags.ts';
+import { takesInput } from './input-hooks.ts';
 
 const load = () => import('../commands/network/network-policies.ts');
 
@@ -13,7 +14,7 @@ subnets, $SET, LABEL=VALUE, * for the namespace and @internal for the network.
 export function addPolicyCommands(network: Command): void {
   addAclCommands(addKind(network, 'acl', 'manage network ACLs'));
   const set = addKind(network, 'address-set', 'manage address sets for ACL rules');
-  addNamespaced(set, 'create <name> [addresses...]', 'create an address set').action(
+  takesInput(addNamespaced(set, 'create <name> [addresses...]', 'create an address set')).action(
     doesInCluster(async () => (await load()).createAddressSet),
   );
   addNamespaced(set, 'add <name> <addresses...>', 'add addresses or subnets').action(
@@ -27,10 +28,12 @@ export function addPolicyCommands(network: Command): void {
     'forward',
     'manage addresses that forward to one instance, or balance over several',
   );
-  addNamespaced(
-    forward,
-    'create <name> <network> <listen-address> <targets...>',
-    'create a forward; a target is an instance, an address or LABEL=VALUE',
+  takesInput(
+    addNamespaced(
+      forward,
+      'create <name> <network> <listen-address> <targets...>',
+      'create a forward; a target is an instance, an address or LABEL=VALUE',
+    ),
   )
     .addOption(listOption('-p, --port <port>', 'forward only this port: 443, 443:8443, 8000-8010 or 53/udp'))
     .action(doesInCluster(async () => (await load()).createForward));
@@ -48,7 +51,7 @@ export function addPolicyCommands(network: Command): void {
 }
 
 function addAclCommands(acl: Command): void {
-  addNamespaced(acl, 'create <name>', 'create an ACL')
+  takesInput(addNamespaced(acl, 'create <name>', 'create an ACL'))
     .option(
       '-l, --selector <labels>',
       'the instances that it applies to: LABEL=VALUE, or * for the whole namespace',
@@ -79,6 +82,9 @@ function addKind(network: Command, word: 'acl' | 'address-set' | 'forward', desc
     .addOption(formatOption())
     .action(does('list'));
   addNamespaced(kind, 'show <name>', 'print one as YAML').action(does('show'));
+  addNamespaced(kind, 'edit <name>', 'edit one in an editor, or from standard input').action(
+    doesInCluster(async () => (await load()).kinds[word].edit, longestMs),
+  );
   addNamespaced(kind, 'delete <name>', 'delete one').action(does('delete'));
   return kind;
 }

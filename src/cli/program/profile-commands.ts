@@ -8,6 +8,7 @@ import {
   longestMs,
   outputOption,
 } from './flags.ts';
+import { takesInput } from './input-hooks.ts';
 
 const load = () => import('../commands/profile/profiles.ts');
 
@@ -25,9 +26,8 @@ export function addProfileCommands(program: Command): void {
   add('show <profile>', 'print a profile').action(
     doesWithConfigured('profile', async () => (await load()).showProfile),
   );
-  add(
-    'create <name> [settings...]',
-    'create a profile: muster profile create small limits.memory=256MiB',
+  takesInput(
+    add('create <name> [settings...]', 'create a profile: muster profile create small limits.memory=256MiB'),
   ).action(doesInCluster(async () => (await load()).createProfile));
   add('copy <profile> <name>', 'copy a profile').action(
     doesInCluster(async () => (await load()).copyProfile),
@@ -38,7 +38,7 @@ export function addProfileCommands(program: Command): void {
   add('delete <profile>', 'delete an unused profile')
     .alias('rm')
     .action(doesInCluster(async () => (await load()).deleteProfile));
-  add('edit <profile>', "edit a profile's spec, or read it from standard input").action(
+  add('edit <profile>', 'edit a profile in an editor, or from standard input').action(
     doesInCluster(async () => (await import('../commands/edit-settings.ts')).editProfile, longestMs),
   );
   add('get <profile> <key>', 'print a setting').action(

@@ -7,15 +7,18 @@ import {
   noWaitOption,
   outputOption,
 } from './flags.ts';
+import { takesInput } from './input-hooks.ts';
 
 /** `lxc replicator …`. */
 export function addReplicatorCommands(program: Command): void {
   const load = () => import('../replication/replicators.ts');
   const replicator = program.command('replicator').description('replicate a namespace to a linked cluster');
   const add = (usage: string, description: string): Command => addNamespaced(replicator, usage, description);
-  add(
-    'create <name> <key=value...>',
-    'create a replicator: cluster=LINK, and optionally schedule, pool, maxLagSeconds, user.*',
+  takesInput(
+    add(
+      'create <name> [key=value...]',
+      'create a replicator: cluster=LINK, and optionally schedule, pool, maxLagSeconds, user.*',
+    ),
   )
     .option('-d, --description <text>', 'a description')
     .action(doesInCluster(async () => (await load()).createReplicator));

@@ -12,6 +12,7 @@ import {
   outputOption,
   targetProjectOption,
 } from './flags.ts';
+import { takesInput } from './input-hooks.ts';
 
 const examples = `
   muster storage create fast btrfs size=50GiB
@@ -33,7 +34,14 @@ export function addStorageCommands(program: Command): void {
     .description("show a pool's state and usage on each member")
     .action(doesInCluster(async () => (await load()).printPool));
   storage
-    .command('create <pool> <driver> [settings...]')
+    .command('show <pool>')
+    .description('print a pool as YAML')
+    .action(doesInCluster(async () => (await load()).showPool));
+  storage
+    .command('edit <pool>')
+    .description('edit a pool in an editor, or from standard input')
+    .action(doesInCluster(async () => (await load()).editPool, longestMs));
+  takesInput(storage.command('create <pool> <driver> [settings...]'))
     .description('create a pool on every member, with the driver dir, btrfs, lvm, zfs, ceph or cephfs')
     .option('--target <member>', 'the member that source=... applies to')
     .action(doesInCluster(async () => (await load()).createPool, instanceCommandMs));
@@ -74,8 +82,8 @@ function addVolumeCommands(parent: Command): void {
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).printVolume));
-  volume
-    .command('create <pool> <volume> [settings...]')
+  addVolumeFormCommands(volume);
+  takesInput(volume.command('create <pool> <volume> [settings...]'))
     .description('create a volume, for example with size=20GiB')
     .addOption(
       new Option('--type <type>', 'content type; block is a disk for virtual machines').choices([
@@ -116,6 +124,16 @@ function addVolumeCommands(parent: Command): void {
   ).action(doesInCluster(async () => (await load()).detachVolume));
   addVolumeSnapshotCommands(volume);
   addVolumeCopyCommands(volume);
+}
+
+function addVolumeFormCommands(volume: Command): void {
+  const load = () => import('../commands/storage/storage-volumes.ts');
+  addNamespaced(volume, 'show <pool> <volume>', 'print a volume as YAML')
+    .addOption(whoseOption())
+    .action(doesInCluster(async () => (await load()).showVolume));
+  addNamespaced(volume, 'edit <pool> <volume>', 'edit a volume in an editor, or from standard input')
+    .addOption(whoseOption())
+    .action(doesInCluster(async () => (await load()).editVolume, longestMs));
 }
 
 function addVolumeSnapshotCommands(volume: Command): void {

@@ -9,13 +9,15 @@ import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { createObject } from '../create-object.ts';
 import { createListCommand } from '../list-command.ts';
-import { readKeyValues } from '../words/key-values.ts';
+import { readKeyValues } from '../../lxd/words/key-values.ts';
 import { formatObject, formatObjects, type Column } from '../output.ts';
 import type { OutputFlags, WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../usage-error.ts';
 import { waitUntil } from '../wait-until-ready.ts';
-
-const fields = ['cluster', 'schedule', 'pool', 'maxLagSeconds'] as const;
+import { readInput, type InputFlags } from '../forms/read-input.ts';
+import { patchConfig, patchSpec, readSetting } from '../../lxd/translate-config.ts';
+import { knownOf, valueAt } from '../../base/json-object.ts';
+import { replicatorForm, replicatorRules } from '../../lxd/forms/cluster-forms.ts';
 
 function describeLag(copiedAt: string | undefined): string | undefined {
   return copiedAt && `${Math.max(0, Math.round((systemClock.now() - Date.parse(copiedAt)) / 1_000))}s`;
@@ -79,23 +81,6 @@ export async function printReplicatorInfo(connection: ClusterConnection, name: s
   if (items.length > 0) process.stdout.write(`\n${formatObjects(items, transferColumns, 'table')}`);
 }
 
-/** As a merge patch of the spec; null takes a key away. */
-function toSpec(values: Iterable<readonly [string, string | null]>): Record<string, unknown> {
-  const spec: Record<string, unknown> = {};
-  for (const [key, value] of values) {
-    if (key.startsWith('user.'))
-      spec['config'] = { ...(spec['config'] as object | undefined), [key]: value }; // as set here
-    else spec[requireField(key)] = key === 'maxLagSeconds' && value !== null ? Number(value) : value;
-  }
-  return spec;
-}
-
-function requireField(key: string): (typeof fields)[number] {
-  const field = fields.find((one) => one === key);
-  if (field !== undefined) return field;
-  throw new UsageError(`a replicator has no key "${key}"; valid keys: ${fields.join(', ')} and user.*`);
-}
-
 /** A manifest may name a link that comes later; a person has more likely mistyped it. */
 export async function requireLink({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
   try {
@@ -113,14 +98,18 @@ export async function createReplicator(
   connection: ClusterConnection,
   name: string,
   words: readonly string[],
-  { description }: { readonly description?: string },
+  { description, input }: InputFlags & { readonly description?: string },
 ): Promise<void> {
-  const values = readKeyValues(words);
-  const cluster = values.get('cluster');
-  if (cluster === undefined) throw new UsageError('a replicator needs the key "cluster": cluster=LINK');
-  await requireLink(connection, cluster);
-  const spec = { ...toSpec(values), cluster, description };
-  await createObject(connection, replicators, name, { spec });
+  const patch = { ...patchConfig(replicatorRules, readKeyValues(words)), ...knownOf({ description }) };
+  const given = await readInput(connection, replicators, {
+    input,
+    form: replicatorForm,
+    stored: { cluster: '' },
+  });
+  const spec = patchSpec({ ...{ cluster: '' }, ...given.spec }, patch);
+  if (!spec.cluster) throw new UsageError('a replicator needs the key "cluster": cluster=LINK');
+  await requireLink(connection, spec.cluster);
+  await given.write(() => createObject(connection, replicators, name, { metadata: given.metadata, spec }));
   console.error(`Replicator ${name} created.`);
 }
 
@@ -136,7 +125,7 @@ export async function getReplicatorKey(
   key: string,
 ): Promise<void> {
   const { spec } = await getReplicator(connection, name);
-  console.log(`${(key.startsWith('user.') ? spec.config?.[key] : spec[requireField(key)]) ?? ''}`);
+  console.log([valueAt(spec, readSetting(replicatorRules, [key, undefined]).path)].join(''));
 }
 
 export async function setReplicatorKeys(
@@ -147,7 +136,7 @@ export async function setReplicatorKeys(
   const values = readKeyValues(words);
   const cluster = values.get('cluster');
   if (cluster !== undefined) await requireLink(connection, cluster);
-  await change(connection, name, toSpec(values));
+  await change(connection, name, patchConfig(replicatorRules, values));
 }
 
 export async function unsetReplicatorKey(
@@ -155,7 +144,7 @@ export async function unsetReplicatorKey(
   name: string,
   key: string,
 ): Promise<void> {
-  await change(connection, name, toSpec([[key, null]]));
+  await change(connection, name, patchConfig(replicatorRules, [[key, undefined]]));
 }
 
 export async function deleteReplicator(connection: ClusterConnection, name: string): Promise<void> {

@@ -39,12 +39,12 @@ describe('cli: help', () => {
     ['nonsense', /^muster: unknown command "muster nonsense"; available: init, join, .*cluster, /],
     ['get instances -o wide', /^muster: "muster get" is not supported yet; the closest is: "kubectl get"/],
     [
-      'storage edit local',
-      /^muster: "muster storage edit" is not supported yet; the closest is: "kubectl edit /,
+      'project show blue',
+      /^muster: "muster project show" is not supported yet; the closest is: "kubectl describe /,
     ],
     [
-      'volume show p v',
-      /^muster: "muster volume show" is not supported yet; the closest is: "muster volume info /,
+      'volume rename p v w',
+      /^muster: "muster volume rename" is not supported yet; the closest is: "muster storage volume copy /,
     ],
     ['nonsense --help', /^muster: unknown command "muster nonsense"/],
     ['help nonsense', /^muster: unknown command "muster nonsense"/],

@@ -4,12 +4,15 @@ import type { LxdApi } from '../../../src/cli/adopt/lxd-api.ts';
 import { planAdoption } from '../../../src/cli/adopt/plan-adoption.ts';
 import { readInventory } from '../../../src/cli/adopt/read-inventory.ts';
 import { parsePreseed } from '../../../src/cli/init/parse-preseed.ts';
-import { translateObjects } from '../../../src/cli/init/translate.ts';
+import { translatePreseed } from '../../../src/cli/init/translate.ts';
 import { checkOneLogin, translateProxyKeys } from '../../../src/lxd/proxy-keys.ts';
-import { clusterChangeFor } from '../../../src/cli/members/cluster-setting-edit.ts';
+import { clusterChangeFor } from '../../../src/lxd/cluster-settings.ts';
 
 const translate = (values: Readonly<Record<string, string | undefined>>) =>
   translateProxyKeys(new Map(Object.entries(values)));
+
+const translateObjects = (preseed: Parameters<typeof translatePreseed>[0], member: string) =>
+  translatePreseed(preseed, member, () => undefined).map(({ object }) => object);
 
 describe('lxd/translateProxyKeys', () => {
   it('takes the forms that LXD takes', () => {

@@ -16,7 +16,7 @@ import { formatJson, formatRow, tableHead } from '../../audit/format-entry.ts';
 import { followLogs, MemberLog, mergeLogs, type FollowDeps } from '../../audit/merge-logs.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { UsageError } from '../../usage-error.ts';
-import { splitList } from '../../words/split-list.ts';
+import { splitList } from '../../../lxd/words/split-list.ts';
 
 interface AuditFlags {
   readonly namespace?: string;

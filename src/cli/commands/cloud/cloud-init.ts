@@ -1,6 +1,5 @@
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { text } from 'node:stream/consumers';
+import { readStandardInput, readTextFile, standardInput } from '../../../documents/read-text.ts';
 import type { CephDisk } from '../../../api/generated/ceph-disk.ts';
 import { findUserProblem } from '../../../base/find-user-problem.ts';
 import { readSecret } from '../../../base/read-secret.ts';
@@ -126,10 +125,6 @@ export async function joinCloud(flags: JoinFlags): Promise<void> {
 
 async function readPreseed(file: string | undefined): Promise<CloudPreseed | undefined> {
   if (file === undefined) return undefined;
-  const content = file === '-' ? text(process.stdin) : readFile(file, 'utf8');
-  return parseCloudPreseed(
-    await content.catch((cause: unknown) => {
-      throw new UsageError(`cannot read the preseed ${file}`, { cause });
-    }),
-  );
+  if (file === '-') return parseCloudPreseed(await readStandardInput(), standardInput);
+  return parseCloudPreseed(await readTextFile(file), file);
 }

@@ -8,7 +8,10 @@ import { changeMember } from '../../members/member-access.ts';
 import { formatObject, formatObjects, type Column } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
-import { splitList } from '../../words/split-list.ts';
+import { splitList } from '../../../lxd/words/split-list.ts';
+import { readInput, type InputFlags } from '../../forms/read-input.ts';
+import { editObject } from '../../forms/edit-object.ts';
+import { groupForm } from '../../../lxd/forms/cluster-forms.ts';
 
 function groupColumns(all: readonly Member[]): readonly Column<ClusterGroup>[] {
   const namesIn = (group: string): string =>
@@ -45,16 +48,27 @@ export async function showGroup(
 export async function createGroup(
   connection: ClusterConnection,
   name: string,
-  { description }: { readonly description?: string },
+  { description, input }: InputFlags & { readonly description?: string },
 ): Promise<void> {
-  await createObject(
-    connection,
-    clusterGroups,
-    name,
-    { spec: { description } },
-    `group "${name}" already exists`,
+  const {
+    spec: given,
+    metadata,
+    write,
+  } = await readInput(connection, clusterGroups, { input, form: groupForm, stored: {} });
+  const spec = { ...given, ...(description !== undefined && { description }) };
+  await write(() =>
+    createObject(connection, clusterGroups, name, { metadata, spec }, `group "${name}" already exists`),
   );
   console.error(`Group ${name} created.`);
+}
+
+export async function editGroup(connection: ClusterConnection, name: string): Promise<void> {
+  const group = await getGroup(connection, name);
+  const { items } = await connection.clusterApi.list(members, {}, connection.signal);
+  const groupMembers = items
+    .filter(({ spec }) => memberSettings(spec).groups.includes(name))
+    .map(({ metadata }) => metadata.name);
+  await editObject(connection, clusterGroups, group, { form: groupForm, site: { groupMembers } });
 }
 
 export async function deleteGroup(connection: ClusterConnection, name: string): Promise<void> {

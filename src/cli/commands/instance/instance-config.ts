@@ -6,21 +6,36 @@ import { findDueRequests } from '../../../api/storage/disk-requests.ts';
 import { expandSpec } from '../../instances/expand-spec.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { openConfigured } from '../../instances/configured.ts';
-import { configPatchFor, readConfigKey } from '../../instances/instance-config.ts';
-import { readKeyValues } from '../../words/key-values.ts';
+import { configPatchFor, readConfigKey } from '../../../lxd/instance-settings.ts';
+import { readKeyValues } from '../../../lxd/words/key-values.ts';
 import type { GlobalFlags } from '../../program/flags.ts';
 import { changeSettings, isNoMember, printSetting, unsetSetting } from '../settings.ts';
+import { getCluster } from '../edit-settings.ts';
 
 interface ConfigFlags extends GlobalFlags {
   readonly namespace?: string;
 }
 
-/** Everything that the instance itself says; expanded, with what its profiles add. */
+interface ExpandedFlags {
+  readonly expanded?: boolean;
+}
+
+/** Prints an instance's spec, or without a name the cluster's. */
 export async function showConfig(
   connection: ClusterConnection,
-  name: string,
-  { expanded = false }: { readonly expanded?: boolean } = {},
+  name: string | undefined,
+  flags: ExpandedFlags = {},
 ): Promise<void> {
+  const spec =
+    name === undefined ? (await getCluster(connection)).spec : await readSpec(connection, name, flags);
+  process.stdout.write(formatYaml(spec ?? {}));
+}
+
+async function readSpec(
+  connection: ClusterConnection,
+  name: string,
+  { expanded = false }: ExpandedFlags,
+): Promise<InstanceSpec> {
   const { clusterApi, namespace, signal } = connection;
   const instance = await getInstance(connection, name);
   const spec = expanded
@@ -28,7 +43,7 @@ export async function showConfig(
     : instance.spec;
   if (spec === undefined)
     throw new Error(`a profile of ${name} does not exist; "muster info ${name}" shows which`);
-  process.stdout.write(formatYaml(withoutCarriedOut(spec, instance)));
+  return withoutCarriedOut(spec, instance);
 }
 
 /** People put these settings back later, or into another instance, whose disk those wishes would erase. */
@@ -43,10 +58,11 @@ export async function printConfig(
   connection: ClusterConnection,
   name: string,
   key: string | undefined,
+  flags: ExpandedFlags = {},
 ): Promise<void> {
   if (key === undefined && isNoMember(name)) await printSetting(connection, name, key);
-  else if (key === undefined) await showConfig(connection, name);
-  else console.log(readConfigKey((await getInstance(connection, name)).spec, key));
+  else if (key === undefined) await showConfig(connection, name, flags);
+  else console.log(readConfigKey(await readSpec(connection, name, flags), key));
 }
 
 export async function changeConfig(

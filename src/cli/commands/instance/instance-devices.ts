@@ -7,8 +7,10 @@ import type { ClusterConnection } from '../../cluster-connection.ts';
 import { translateDevice, translateUnset } from '../../../lxd/translate-device.ts';
 import { openConfigured, type Configured } from '../../instances/configured.ts';
 import { getInstance } from '../../instances/instance-access.ts';
-import { readKeyValues } from '../../words/key-values.ts';
+import { readKeyValues } from '../../../lxd/words/key-values.ts';
 import { UsageError } from '../../usage-error.ts';
+import { printNote, readSite } from '../../forms/read-input.ts';
+import { translateSiteDevice } from '../../../lxd/forms/instance-forms.ts';
 
 /** What it says itself; the devices of an instance's profiles are theirs. */
 export function printDevices({ spec }: Configured): void {
@@ -17,12 +19,15 @@ export function printDevices({ spec }: Configured): void {
 
 /** In the words of `lxc config device add`. */
 export async function addDevice(
-  { name, command, spec, change }: Configured,
+  { name, command, spec, change, connection }: Configured,
   device: string,
   type: string,
   settings: readonly string[],
 ): Promise<void> {
-  const added = readDevice(device, type, settings);
+  const given = { ...Object.fromEntries(readKeyValues(settings)), type };
+  // A parent stands for a Network, which has to exist. Other references may be created later.
+  const site = 'nictype' in given ? await readSite(connection) : {};
+  const added = translateSiteDevice(device, given, { ...site, isInUse: true, note: printNote });
   if (spec.devices?.[device] !== undefined)
     throw new UsageError(`${name} already has a device ${device}; "${command} device remove" removes it`);
   await change({ devices: { [device]: added } });

@@ -14,7 +14,12 @@ import {
 import { parseRemoteWord } from '../../../api/image/remote-word.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { createWithVolumes } from '../../instances/create-with-volumes.ts';
-import { buildLaunchSpec, namedProfiles, type LaunchOptions } from '../../instances/launch-spec.ts';
+import {
+  buildLaunchSpec,
+  namedProfiles,
+  withInput,
+  type LaunchOptions,
+} from '../../instances/launch-spec.ts';
 import {
   listIfAllowed,
   requireExisting,
@@ -27,6 +32,8 @@ import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import type { WaitFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
+import { readInput, type InputFlags } from '../../forms/read-input.ts';
+import { launchForm } from '../../../lxd/forms/instance-forms.ts';
 
 /** Without a name, the first word of the command has taken its place. */
 export async function launchWithWords(
@@ -34,7 +41,7 @@ export async function launchWithWords(
   image: string,
   first: string | undefined,
   rest: readonly string[],
-  requests: LaunchOptions & WaitFlags,
+  requests: InputFlags & LaunchOptions & WaitFlags,
 ): Promise<void> {
   const words = first === undefined ? [] : [first, ...rest];
   const [name, more] = words.slice(0, words.length - (requests.args?.length ?? 0));
@@ -55,25 +62,32 @@ async function launchInstance(
   connection: ClusterConnection,
   word: string,
   given: string | undefined,
-  requests: LaunchOptions & WaitFlags,
+  flags: InputFlags & LaunchOptions & WaitFlags,
 ): Promise<void> {
   const { namespace } = connection;
   await requireNamespace(connection, namespace);
+  const input = await readInput(connection, instances, {
+    input: flags.input,
+    form: launchForm,
+    stored: {},
+    site: { isInUse: true },
+  });
+  const requests = withInput(flags, input.spec);
   const image = await findImage(connection, word, given, requests);
   await requireExisting(connection, namespace, namedIn(image, requests));
   const devices = await readProfileDevices(connection, image, requests);
   const vm = await isMachine(connection, image, requests);
-  const spec = buildLaunchSpec(image, { ...requests, vm }, (device) => devices.get(device));
+  const spec = buildLaunchSpec(image, { ...requests, vm }, (device) => devices.get(device), input.spec);
   const all = new Map([...devices, ...Object.entries(spec.devices ?? {})]);
   await requireExisting(connection, namespace, namedByDevices([...all.values()]));
   const pool = all.values().find(({ disk }) => disk?.path === '/')?.disk?.pool;
   await requireRootPool(connection, pool);
   const name = image === undefined ? word : (given ?? makeName(image));
   const { apiVersion, kind } = instances;
-  const wanted = { apiVersion, kind, metadata: { namespace, name }, spec };
-  const created = await createWithVolumes(connection, wanted, pool, requests.volume ?? []);
+  const wanted = { apiVersion, kind, metadata: { ...input.metadata, namespace, name }, spec };
+  const created = await input.write(() => createWithVolumes(connection, wanted, pool, requests.volume ?? []));
   console.error(`${requests.start === false ? 'Creating' : 'Launching'} ${name}`);
-  if (requests.wait !== false) await awaitLaunch(connection, created);
+  if (flags.wait !== false) await awaitLaunch(connection, created);
 }
 
 async function awaitLaunch(connection: ClusterConnection, created: Instance): Promise<void> {

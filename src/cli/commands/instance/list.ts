@@ -4,7 +4,7 @@ import type { ClusterConnection } from '../../cluster-connection.ts';
 import { describeOtherNamespaces } from '../../instances/describe-other-namespaces.ts';
 import { expandSpec } from '../../instances/expand-spec.ts';
 import { instanceColumns } from '../../instances/instance-columns.ts';
-import { parseFilter } from '../../instances/parse-filter.ts';
+import { parseFilter, parseNameFilter } from '../../instances/parse-filter.ts';
 import { formatObjects } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
@@ -64,5 +64,6 @@ async function printInstances(
 
 function choose(items: readonly Instance[], words: readonly string[]): readonly Instance[] {
   if (words.length === 0) return items;
-  return items.filter(({ metadata }) => words.some((word) => metadata.name.startsWith(word)));
+  const tests = words.map(parseNameFilter);
+  return items.filter((instance) => tests.some((holds) => holds(instance)));
 }

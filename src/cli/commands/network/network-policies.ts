@@ -13,19 +13,24 @@ import { retryOnConflict } from '../../retry-on-conflict.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntil, waitUntilReady } from '../../wait-until-ready.ts';
 import { nameKnown } from '../../../base/name-known.ts';
-import {
-  parseAction,
-  parseDirection,
-  parseForwardPort,
-  parseRule,
-  parseSelector,
-  parseTarget,
-} from './policy-words.ts';
+import { parseForwardPort, parseTarget } from './policy-words.ts';
+import { readInput, type InputFlags } from '../../forms/read-input.ts';
+import { editObject } from '../../forms/edit-object.ts';
+import { patchSpec } from '../../../lxd/translate-config.ts';
+import { knownOf } from '../../../base/json-object.ts';
+import { parseAction, parseDirection, parseSelector, readAclRule } from '../../../lxd/acl-rule.ts';
+import type { LxdForm } from '../../../lxd/forms/lxd-form.ts';
+import { aclForm, addressSetForm } from '../../../lxd/forms/network-forms.ts';
+import { readKeyValues } from '../../../lxd/words/key-values.ts';
 
 type Policy = NetworkACL | NetworkAddressSet | NetworkForward;
 
 /** What the three kinds have in common. */
-function openKind<T extends Policy>(resource: Resource<T>, own: readonly Column<T>[] = []) {
+function openKind<T extends Policy>(
+  resource: Resource<T>,
+  own: readonly Column<T>[],
+  form?: LxdForm<T['spec']>,
+) {
   const columns: readonly Column<T>[] = [
     { title: 'NAME', cell: ({ metadata }) => metadata.name },
     ...own,
@@ -56,6 +61,9 @@ function openKind<T extends Policy>(resource: Resource<T>, own: readonly Column<
     show: async (connection: ClusterConnection, name: string): Promise<void> => {
       process.stdout.write(formatObject(await get(connection, name), columns, 'yaml'));
     },
+    edit: async (connection: ClusterConnection, name: string): Promise<void> => {
+      await editObject<T['spec']>(connection, resource, await get(connection, name), { form });
+    },
     delete: async (connection: ClusterConnection, name: string): Promise<void> => {
       const { metadata } = await get(connection, name);
       await connection.clusterApi.delete(resource, metadata, {}, connection.signal);
@@ -81,15 +89,15 @@ function openKind<T extends Policy>(resource: Resource<T>, own: readonly Column<
 }
 
 export const kinds = {
-  acl: openKind(networkACLs, [{ title: 'PRIORITY', cell: ({ spec }) => spec.priority?.toString() }]),
-  'address-set': openKind(networkAddressSets),
+  acl: openKind(networkACLs, [{ title: 'PRIORITY', cell: ({ spec }) => spec.priority?.toString() }], aclForm),
+  'address-set': openKind(networkAddressSets, [], addressSetForm),
   forward: openKind(networkForwards, [
     { title: 'NETWORK', cell: ({ spec }) => spec.network },
     { title: 'LISTEN ADDRESS', cell: ({ spec }) => spec.listenAddress },
   ]),
 };
 
-interface AclFlags {
+interface AclFlags extends InputFlags {
   readonly selector?: string;
   readonly ingress?: string;
   readonly egress?: string;
@@ -100,7 +108,16 @@ export async function createAcl(connection: ClusterConnection, name: string, fla
     word === undefined ? undefined : { defaultAction: parseAction(word) },
   );
   const instanceSelector = flags.selector === undefined ? undefined : parseSelector(flags.selector);
-  await createObject(connection, networkACLs, name, { spec: { instanceSelector, ingress, egress } });
+  const {
+    spec: given,
+    metadata,
+    write,
+  } = await readInput(connection, networkACLs, { input: flags.input, form: aclForm, stored: {} });
+  const spec = {
+    ...patchSpec(given, knownOf({ ingress, egress })),
+    ...(instanceSelector && { instanceSelector }),
+  };
+  await write(() => createObject(connection, networkACLs, name, { metadata, spec }));
 }
 
 export function addRule(
@@ -111,7 +128,7 @@ export function addRule(
   { position }: { readonly position?: string },
 ): Promise<void> {
   const direction = parseDirection(word);
-  const rule = parseRule(direction, settings);
+  const rule = readAclRule(direction, readKeyValues(settings));
   return kinds.acl.change(connection, name, (spec) => {
     const rules: readonly object[] = spec[direction]?.rules ?? [];
     const index = position === undefined ? rules.length : parsePosition(position, rules.length + 1);
@@ -136,8 +153,15 @@ export async function createAddressSet(
   connection: ClusterConnection,
   name: string,
   addresses: string[],
+  { input }: InputFlags,
 ): Promise<void> {
-  const created = await createObject(connection, networkAddressSets, name, { spec: { addresses } });
+  const {
+    spec: given,
+    metadata,
+    write,
+  } = await readInput(connection, networkAddressSets, { input, form: addressSetForm, stored: {} });
+  const spec = { ...given, addresses: [...(given.addresses ?? []), ...addresses] };
+  const created = await write(() => createObject(connection, networkAddressSets, name, { metadata, spec }));
   await waitUntilReady(connection, networkAddressSets, created);
 }
 
@@ -165,17 +189,22 @@ export function removeAddresses(
 
 export async function createForward(
   connection: ClusterConnection,
-  ...[name, network, listenAddress, words, { port = [] }]: [
+  ...[name, network, listenAddress, words, { input, port = [] }]: [
     string,
     string,
     string,
     readonly string[],
-    { readonly port?: readonly string[] },
+    InputFlags & { readonly port?: readonly string[] },
   ]
 ): Promise<void> {
   const ports = port.length === 0 ? undefined : port.map(parseForwardPort);
-  const spec = { network, listenAddress, ports, targets: words.map(parseTarget) };
-  const created = await createObject(connection, networkForwards, name, { spec });
+  const {
+    spec: given,
+    metadata,
+    write,
+  } = await readInput(connection, networkForwards, { input, stored: {} });
+  const spec = { ...given, network, listenAddress, ...(ports && { ports }), targets: words.map(parseTarget) };
+  const created = await write(() => createObject(connection, networkForwards, name, { metadata, spec }));
   const { status } = await waitUntil(connection, networkForwards, created, (seen) =>
     isTrue(seen.status, acceptedCondition),
   );

@@ -12,13 +12,16 @@ import { findHindrance } from '../../instances/find-hindrance.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { requireExisting } from '../../instances/require-existing.ts';
 import { createListCommand } from '../../list-command.ts';
-import { readKeyValues } from '../../words/key-values.ts';
+import { readKeyValues } from '../../../lxd/words/key-values.ts';
 import { nameKnown } from '../../../base/name-known.ts';
 import { formatObject, type Column } from '../../output.ts';
 import { retryOnConflict } from '../../retry-on-conflict.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntilReady } from '../../wait-until-ready.ts';
 import { formatSetting, withSettings } from '../../../lxd/network-settings.ts';
+import { readInput, type InputFlags } from '../../forms/read-input.ts';
+import { editObject } from '../../forms/edit-object.ts';
+import { networkForm } from '../../../lxd/forms/network-forms.ts';
 
 interface TargetFlags {
   readonly target?: string;
@@ -42,6 +45,18 @@ export async function showNetwork(connection: ClusterConnection, name: string): 
   process.stdout.write(formatObject(await getNetwork(connection, name), columns, 'yaml'));
 }
 
+export async function editNetwork(
+  connection: ClusterConnection,
+  name: string,
+  { target }: TargetFlags,
+): Promise<void> {
+  await requireTarget(connection, target);
+  await editObject(connection, networks, await getNetwork(connection, name), {
+    form: networkForm,
+    site: { member: target },
+  });
+}
+
 export async function getNetwork({ clusterApi, signal }: ClusterConnection, name: string): Promise<Network> {
   const found = await clusterApi.get(networks, { name }, signal);
   if (found !== undefined) return found;
@@ -54,12 +69,23 @@ export async function createNetwork(
   connection: ClusterConnection,
   name: string,
   words: readonly string[],
-  { target, type }: Pick<Network['spec'], 'type'> & TargetFlags,
+  { input, target, type }: InputFlags & Partial<Pick<Network['spec'], 'type'>> & TargetFlags,
 ): Promise<void> {
-  const spec = withSettings({ type }, readKeyValues(words), target);
+  const stored = { type: type ?? 'bridge' };
+  const given = await readInput(connection, networks, {
+    input,
+    form: networkForm,
+    stored,
+    site: { member: target },
+  });
+  const base = { ...stored, ...given.spec, ...(type !== undefined && { type }) };
+  const spec =
+    input !== undefined && words.length === 0 ? base : withSettings(base, readKeyValues(words), target);
   await requireTarget(connection, target);
   const ifTaken = `network "${name}" already exists; change it with "muster network set", with --target for one member`;
-  const created = await createObject(connection, networks, name, { spec }, ifTaken);
+  const created = await given.write(() =>
+    createObject(connection, networks, name, { metadata: given.metadata, spec }, ifTaken),
+  );
   const { status } = await untilWorks(
     connection,
     created,

@@ -5,18 +5,16 @@ import type { ClusterConnection } from '../../cluster-connection.ts';
 import { createObject } from '../../create-object.ts';
 import { getProfile, openConfigured, type Configured } from '../../instances/configured.ts';
 import { getInstance } from '../../instances/instance-access.ts';
-import {
-  configChangeFor,
-  configPatchFor,
-  readConfigKey,
-  requireProfileKeys,
-} from '../../instances/instance-config.ts';
+import { configPatchFor, readConfigKey, profileRules } from '../../../lxd/instance-settings.ts';
 import { requireExisting } from '../../instances/require-existing.ts';
 import { createListCommand } from '../../list-command.ts';
 import type { Column } from '../../output.ts';
 import { UsageError } from '../../usage-error.ts';
-import { readKeyValues } from '../../words/key-values.ts';
+import { readKeyValues } from '../../../lxd/words/key-values.ts';
 import { formatYaml } from '../../yaml.ts';
+import { readInput, type InputFlags } from '../../forms/read-input.ts';
+import { patchSpec } from '../../../lxd/translate-config.ts';
+import { profileForm } from '../../../lxd/forms/instance-forms.ts';
 
 const columns: readonly Column<Profile>[] = [
   { title: 'NAME', cell: ({ metadata }) => metadata.name },
@@ -34,10 +32,15 @@ export async function createProfile(
   connection: ClusterConnection,
   name: string,
   settings: readonly string[],
+  { input }: InputFlags,
 ): Promise<void> {
-  const values = readKeyValues(settings);
-  requireProfileKeys(values.keys());
-  await create(connection, name, configChangeFor(values));
+  const patch = configPatchFor(readKeyValues(settings), profileRules);
+  const { spec, metadata, write } = await readInput(connection, profiles, {
+    input,
+    form: profileForm,
+    stored: {},
+  });
+  await write(() => create(connection, name, patchSpec(spec, patch), metadata));
 }
 
 export async function copyProfile(
@@ -68,14 +71,11 @@ export function printProfileKey({ spec }: Configured, key: string): void {
 }
 
 export async function setProfileKeys({ change }: Configured, settings: readonly string[]): Promise<void> {
-  const values = readKeyValues(settings);
-  requireProfileKeys(values.keys());
-  await change(configPatchFor(values));
+  await change(configPatchFor(readKeyValues(settings), profileRules));
 }
 
 export async function unsetProfileKey({ change }: Configured, key: string): Promise<void> {
-  requireProfileKeys([key]);
-  await change(configChangeFor([[key, undefined]]));
+  await change(configPatchFor(new Map([[key, undefined]]), profileRules));
 }
 
 export async function addProfile(
@@ -122,7 +122,12 @@ async function assign(connection: ClusterConnection, name: string, wanted: reado
   await instance.change({ profiles: wanted });
 }
 
-async function create(connection: ClusterConnection, name: string, spec: ProfileSpec): Promise<void> {
-  await createObject(connection, profiles, name, { spec });
+async function create(
+  connection: ClusterConnection,
+  name: string,
+  spec: ProfileSpec,
+  metadata = {},
+): Promise<void> {
+  await createObject(connection, profiles, name, { metadata, spec });
   console.error(`Profile ${name} created.`);
 }

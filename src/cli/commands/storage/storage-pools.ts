@@ -7,11 +7,15 @@ import type { ClusterConnection } from '../../cluster-connection.ts';
 import { createObject } from '../../create-object.ts';
 import { expandSpec } from '../../instances/expand-spec.ts';
 import { createListCommand } from '../../list-command.ts';
-import type { Column } from '../../output.ts';
+import { formatObject, type Column } from '../../output.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntilMade } from '../../wait-until-ready.ts';
-import { readKeyValues } from '../../words/key-values.ts';
+import { readKeyValues } from '../../../lxd/words/key-values.ts';
 import { readPoolSettings } from '../../../lxd/pool-settings.ts';
+import { readInput, type InputFlags } from '../../forms/read-input.ts';
+import { editObject } from '../../forms/edit-object.ts';
+import { patchSpec } from '../../../lxd/translate-config.ts';
+import { poolForm } from '../../../lxd/forms/storage-forms.ts';
 
 const columns: readonly Column<StoragePool>[] = [
   { title: 'NAME', cell: ({ metadata }) => metadata.name },
@@ -29,6 +33,14 @@ async function getPool({ clusterApi, signal }: ClusterConnection, name: string):
   const pool = await clusterApi.get(storagePools, { name }, signal);
   if (pool !== undefined) return pool;
   throw new UsageError(`storage pool "${name}" not found; "muster storage list" lists them`);
+}
+
+export async function showPool(connection: ClusterConnection, name: string): Promise<void> {
+  process.stdout.write(formatObject(await getPool(connection, name), columns, 'yaml'));
+}
+
+export async function editPool(connection: ClusterConnection, name: string): Promise<void> {
+  await editObject(connection, storagePools, await getPool(connection, name), { form: poolForm });
 }
 
 /** What each member has of it. */
@@ -53,19 +65,25 @@ export async function createPool(
   name: string,
   driver: string,
   words: readonly string[],
-  { target }: { readonly target?: string },
+  { input, target }: InputFlags & { readonly target?: string },
 ): Promise<void> {
   const { source, ...others } = Object.fromEntries(readKeyValues(words));
   const settings = readPoolSettings(others);
-  if ((source === undefined) !== (target === undefined))
+  const stored: StoragePool['spec'] = { driver: driver as StoragePool['spec']['driver'] }; // the API refuses others
+  const given = await readInput(connection, storagePools, {
+    input,
+    form: poolForm,
+    stored,
+    site: { member: target },
+  });
+  const hasSource = source !== undefined || given.spec.members?.some((one) => one.name === target) === true;
+  if (hasSource !== (target !== undefined))
     throw new UsageError('source=... is member-specific: pass --target MEMBER');
-  const members = target === undefined ? {} : { members: [{ name: target, source }] };
-  const spec = {
-    driver: driver as StoragePool['spec']['driver'],
-    ...settings,
-    ...members,
-  }; // the API refuses others
-  const created = await createObject(connection, storagePools, name, { spec });
+  const members = source === undefined ? {} : { members: [{ name: target, source }] };
+  const spec = patchSpec(given.spec, { ...stored, ...settings, ...members });
+  const created = await given.write(() =>
+    createObject(connection, storagePools, name, { metadata: given.metadata, spec }),
+  );
   await waitUntilMade(connection, storagePools, created, `muster storage delete ${name}`);
   console.error(`Storage pool ${name} is ready on all online members`);
 }

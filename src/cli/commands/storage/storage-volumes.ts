@@ -1,6 +1,6 @@
 import { findCondition } from '../../../api/conditions.ts';
 import { wantsRunning } from '../../../api/defaults.ts';
-import { instances, profiles, storageVolumes } from '../../../api/generated/resources.ts';
+import { instances, profiles, storagePools, storageVolumes } from '../../../api/generated/resources.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { nameInPool } from '../../../api/storage/name-in-pool.ts';
@@ -11,7 +11,7 @@ import { expandSpec } from '../../instances/expand-spec.ts';
 import { reportHindrance } from '../../instances/find-hindrance.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { describeSnapshots, getSnapshot, listSnapshots } from '../../instances/snapshot-access.ts';
-import { formatObjects, type Column } from '../../output.ts';
+import { formatObject, formatObjects, type Column } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
 import { takeSnapshotOf } from '../../instances/take-snapshot.ts';
 import { UsageError } from '../../usage-error.ts';
@@ -26,10 +26,16 @@ import {
 } from '../../volume-access.ts';
 import { waitUntilReady } from '../../wait-until-ready.ts';
 import { removeSnapshot } from '../instance/instance-snapshots.ts';
-import { readVolumePatch, readVolumeSettings } from '../../../lxd/volume-settings.ts';
-import { readKeyValues } from '../../words/key-values.ts';
+import { volumeRules } from '../../../lxd/volume-settings.ts';
+import { readKeyValues } from '../../../lxd/words/key-values.ts';
 import { plainLine } from '../../../base/plain-line.ts';
 import { runOperation } from '../../run-operation.ts';
+import { readInput, type InputFlags } from '../../forms/read-input.ts';
+import { editObject } from '../../forms/edit-object.ts';
+import { patchConfig, patchSpec } from '../../../lxd/translate-config.ts';
+import { volumeForm } from '../../../lxd/forms/storage-forms.ts';
+import { knownOf } from '../../../base/json-object.ts';
+import { requireExisting } from '../../instances/require-existing.ts';
 
 const columns: readonly Column<StorageVolume>[] = [
   { title: 'POOL', cell: ({ spec }) => spec.pool },
@@ -47,13 +53,36 @@ const columns: readonly Column<StorageVolume>[] = [
 ];
 
 export async function listVolumes(
-  { clusterApi, namespace, signal }: ClusterConnection,
+  connection: ClusterConnection,
   pool: string | undefined,
   { output }: OutputFlags,
 ): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
   const { items } = await clusterApi.list(storageVolumes, { namespace }, signal);
   const chosen = items.filter(({ spec }) => pool === undefined || spec.pool === pool);
+  if (pool !== undefined && chosen.length === 0)
+    await requireExisting(connection, '', [['storage pool', storagePools, [pool]]]);
   process.stdout.write(formatObjects(chosen, columns, output));
+}
+
+export async function showVolume(
+  connection: ClusterConnection,
+  pool: string,
+  name: string,
+  flags: TargetFlags,
+): Promise<void> {
+  process.stdout.write(formatObject(await getVolume(connection, pool, name, flags), columns, 'yaml'));
+}
+
+export async function editVolume(
+  connection: ClusterConnection,
+  pool: string,
+  name: string,
+  flags: TargetFlags,
+): Promise<void> {
+  await editObject(connection, storageVolumes, await getVolume(connection, pool, name, flags), {
+    form: volumeForm,
+  });
 }
 
 export async function printVolume(
@@ -86,17 +115,14 @@ export async function createVolume(
   pool: string,
   name: string,
   words: readonly string[],
-  { target, type }: TargetFlags & { readonly type?: 'block' | 'filesystem' },
+  { input, target, type }: InputFlags & TargetFlags & { readonly type?: 'block' | 'filesystem' },
 ): Promise<void> {
-  const { size = type === 'block' ? '10GiB' : undefined, ...settings } = readVolumeSettings(
-    readKeyValues(words),
-  );
+  const patch = patchConfig(volumeRules, readKeyValues(words));
+  const given = await readInput(connection, storageVolumes, { input, form: volumeForm, stored: { pool } });
   await requirePlace(connection, pool, target);
-  const spec = {
-    ...{ pool, size, ...settings, contentType: type },
-    ...(target === undefined ? {} : { member: target }),
-  };
-  const created = await makeVolume(connection, name, spec);
+  const wanted = patchSpec(given.spec, { ...patch, ...knownOf({ pool, contentType: type, member: target }) });
+  const spec = { ...(wanted.contentType === 'block' && { size: '10GiB' }), ...wanted };
+  const created = await given.write(() => makeVolume(connection, name, spec, given.metadata));
   if (target !== undefined) await waitForVolume(connection, created);
   const where =
     target === undefined ? '; it will be placed with the first instance that uses it' : ` on ${target}`;
@@ -111,7 +137,7 @@ export async function changeVolume(
   flags: TargetFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
-  const spec = readVolumePatch(readKeyValues(words));
+  const spec = patchConfig(volumeRules, readKeyValues(words));
   const { name } = (await getVolume(connection, pool, volume, flags)).metadata;
   const changed = await clusterApi.mergePatch(storageVolumes, { namespace, name }, { spec }, {}, signal);
   if (changed.status?.member === undefined) return;

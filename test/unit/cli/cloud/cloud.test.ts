@@ -180,7 +180,7 @@ describe('cli/cloud: a preseed', () => {
     ['{}', /systems is missing/],
     ['systems: [{ name: a }, { name: a }]', /names a twice/],
     ['systems: [{ name: z }]', /z in the preseed is not an/],
-    [ofA('storge: {}'), /unknown field systems\[0\]\.storge/],
+    [ofA('storge: {}'), /unknown key "storge" in systems\[0\]; did you mean "storage"/],
     [ofA('', 'session_passphrase: foo'), /16 characters/],
     ['session_passphrase: hunter2hunter2hunter2\n x: [', /^(?![^]*hunter2)[^]*invalid YAML/],
     [forCeph('/dev/sdx'), /a has no disk \/dev\/sdx/],

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import {
-  parseForwardPort,
-  parseRule,
-  parseTarget,
-} from '../../../../src/cli/commands/network/policy-words.ts';
+import { parseForwardPort, parseTarget } from '../../../../src/cli/commands/network/policy-words.ts';
+import { readAclRule } from '../../../../src/lxd/acl-rule.ts';
+import { readKeyValues } from '../../../../src/lxd/words/key-values.ts';
+
+const parseRule = (direction: 'egress' | 'ingress', words: readonly string[]) =>
+  readAclRule(direction, readKeyValues(words));
 
 describe('cli/commands/policy-words', () => {
   it('reads a rule in the keys of LXD', () => {

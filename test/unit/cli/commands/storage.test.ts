@@ -16,7 +16,7 @@ import {
   unsetVolumeKey,
 } from '../../../../src/cli/commands/storage/storage-volumes.ts';
 import { translateUnset } from '../../../../src/lxd/translate-device.ts';
-import { requireProfileKeys } from '../../../../src/cli/instances/instance-config.ts';
+import { configPatchFor, profileRules } from '../../../../src/lxd/instance-settings.ts';
 import { getVolumeFor } from '../../../../src/cli/volume-access.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
@@ -86,12 +86,11 @@ describe('cli: pools and their volumes', () => {
     assert.throws(() => translateUnset('disk', 'mtu', 'root'), /"mtu" is not supported/);
   });
 
-  it('refuses a schedule of snapshots in a profile', () => {
-    requireProfileKeys(['limits.cpu', 'user.a']);
-    assert.throws(
-      () => requireProfileKeys(['snapshots.schedule']),
-      /a profile cannot set snapshots\.schedule/,
-    );
+  it('refuses a key of instances in a profile', () => {
+    const patch = (key: string) => configPatchFor(new Map([[key, '1']]), profileRules);
+    patch('limits.cpu');
+    patch('user.a');
+    assert.throws(() => patch('oci.uid'), /a profile cannot set oci\.uid/);
   });
 
   it('refuses to delete a pool that is used in any namespace', async () => {

@@ -344,6 +344,7 @@ describe('cli/init/interview', () => {
 
   it('prints answers that are read back as the same', async () => {
     const { preseed } = await ask({});
-    assert.deepEqual(parsePreseed(formatPreseed(preseed)), preseed);
+    const { source: _source, ...read } = parsePreseed(formatPreseed(preseed));
+    assert.deepEqual(read, { ...preseed, clusterGroups: [], storageVolumes: [] });
   });
 });

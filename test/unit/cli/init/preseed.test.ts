@@ -4,7 +4,7 @@ import { createAuthority } from '../../../../src/membership/pki/certificates.ts'
 import { createPrivateKeyPem } from '../../../../src/membership/pki/keys.ts';
 import { parsePreseed } from '../../../../src/cli/init/parse-preseed.ts';
 import { planInit } from '../../../../src/cli/init/plan.ts';
-import { translateObjects } from '../../../../src/cli/init/translate.ts';
+import { translatePreseed } from '../../../../src/cli/init/translate.ts';
 import { UsageError } from '../../../../src/cli/usage-error.ts';
 
 const host = { name: 'here', address: '192.0.2.9' };
@@ -15,7 +15,7 @@ function plan(yaml: string) {
 
 describe('cli/init: preseed', () => {
   it('makes a network for each card that names an interface of the host', () => {
-    const objects = translateObjects(
+    const objects = translatePreseed(
       parsePreseed(`
 networks:
 - {name: lxdbr0}
@@ -29,7 +29,8 @@ profiles:
     d: {type: nic, nictype: routed, ipv4.address: 192.0.2.5}
 `),
       'here',
-    );
+      () => undefined,
+    ).map(({ object }) => object);
     const instances = ['default/*'];
     const specs = objects.slice(2).map((object) => [object.metadata.name, 'spec' in object && object.spec]);
     const nic = (network: string, more = {}) => ({ type: 'nic', nic: { network, ...more } });
@@ -184,7 +185,8 @@ cluster:
     ['{core.https_address: ":8443", cluster.https_address: 10.0.0.1}', '10.0.0.1:8443', '[::]:8443'],
     ['{core.https_address: 0.0.0.0, cluster.https_address: 10.0.0.1}', '10.0.0.1:8443', '0.0.0.0:8443'],
     ['{core.https_address: 192.0.2.1, cluster.https_address: 10.0.0.1}', '10.0.0.1:8443', '192.0.2.1:8443'],
-    ['{core.https_address: 0.0.0.0}', '', /core.https_address is a wildcard, so cluster.https_address/],
+    ['{core.https_address: 0.0.0.0}', '192.0.2.9:8443', '0.0.0.0:8443'],
+    ['{core.https_address: "[::]:9443"}', '192.0.2.9:9443', '[::]:9443'],
     ['{cluster.https_address: "[::]"}', '', /wildcard addresses are not allowed/],
     ['{core.https_address: "192.0.2.1:1", cluster.https_address: "10.0.0.1:2"}', '10.0.0.1:2', '192.0.2.1:1'],
     [
@@ -212,12 +214,12 @@ cluster:
   const refused: readonly [string, RegExp][] = [
     ['a: [', /invalid YAML/],
     ['- a', /the file must be a map/],
-    ['cluster: {server_nme: n1}', /unknown field cluster.server_nme; valid fields: .*server_name/],
-    ['nonsense: 1', /unknown field nonsense; valid fields: cluster, config, networks/],
+    ['cluster: {server_nme: n1}', /^preseed:1: unknown key "server_nme" in cluster; did you mean "server_name"/],
+    ['nonsense: 1', /unknown key "nonsense"; valid keys: .*cluster, .*config, networks/],
     ['config: {maas.api.url: "https://maas.example"}', /maas\.api\.key: a MAAS API key has three parts/],
-    ['storage_pools: [{name: p, driver: ceph, config: {ceph.osd.pg_num: x}}]', /storage_pools: p: config/],
+    ['storage_pools: [{name: p, driver: ceph, config: {ceph.osd.pg_num: x}}]', /storage_pools: p: ceph.osd.pg_num must be an integer/],
     ['networks: [{name: f, config: {fan.underlay_subnet: 10.1.0.0/16}}]', /no address in 10\.1\.0\.0/],
-    ['storage_volumes: [{name: v}]', /storage_volumes is not supported by this release/],
+    ['storage_volumes: [{name: v}]', /storage_volumes\[0\].pool is missing/],
     ['cluster: {enabled: true}', /cluster.server_name is missing/],
     ['cluster: {server_name: n1}', /server_name must be empty unless cluster.enabled is true/],
     ['cluster: {enabled: true, cluster_password: x}', /cluster.server_name is missing/],
@@ -237,23 +239,23 @@ cluster:
     ['cluster: {enabled: true, cluster_address: 192.0.2.1}', /cluster.cluster_token is missing/],
     ['cluster: {cluster_token: x}', /cluster.enabled must be true to join/],
     ['cluster: {enabled: yes please}', /cluster.enabled must be true or false/],
-    ['config: {core.trust_ca_certificates: true}', /the key "core.trust_ca_certificates" is not supported/],
+    ['config: {core.trust_ca_certificates: true}', /has no setting "core.trust_ca_certificates"/],
     [
       'config: {core.trust_password: sesame}',
-      /^preseed: config: core.trust_password: the trust password must have at least 8 characters/,
+      /^preseed:1: core.trust_password: the trust password must have at least 8 characters/,
     ],
     ['config: {cluster.max_voters: many}', /cluster.max_voters: "many" is not an integer/],
     ['storage_pools: [{driver: dir}]', /storage_pools\[0\].name is missing/],
     [
       'storage_pools: [{name: p, driver: dir, config: {volatile.x: 1}}]',
-      /storage_pools: p: config: the key "volatile.x"/,
+      /storage_pools: p: .* no setting "volatile.x"/,
     ],
     ['networks: [{name: n, project: web}]', /networks\[0\].project "web" is not supported/],
     [
       'profiles: [{name: p, devices: {gpu: {type: infiniband}}}]',
-      /devices.gpu: the device type "infiniband" is not supported/,
+      /p: device gpu: the device type "infiniband" is not supported/,
     ],
-    ['profiles: [{name: p, devices: {e: {type: nic, nictype: macvlan}}}]', /devices.e: parent is missing/],
+    ['profiles: [{name: p, devices: {e: {type: nic, nictype: macvlan}}}]', /device e: parent is missing/],
     [
       'profiles: [{name: p, devices: {e: {type: nic, nictype: sriov}}}]',
       /the nictype "sriov" is not supported/,
@@ -264,8 +266,8 @@ cluster:
       /limits.memory: "lots" is not a size such as 512MiB/,
     ],
     [
-      'projects: [{name: p, config: {features.images: true}}]',
-      /projects: p: config: the key "features.images"/,
+      'projects: [{name: p, config: {features.images: false}}]',
+      /projects: p: the key "features.images"/,
     ],
   ];
   for (const [yaml, message] of refused) {

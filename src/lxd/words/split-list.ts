@@ -1,4 +1,4 @@
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 
 /** `a,b`: at least one, none of them empty or twice. */
 export function splitList(text: string): readonly string[] {

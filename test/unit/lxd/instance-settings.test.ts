@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { configChangeFor } from '../../../../src/cli/instances/instance-config.ts';
+import { configChangeFor } from '../../../src/lxd/instance-settings.ts';
 
 describe('cli/instances/instance-config', () => {
   const served: readonly [string, string, object][] = [

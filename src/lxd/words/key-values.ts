@@ -1,4 +1,4 @@
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 
 /** LXD's two forms: any number of `key=value`, or one key and its value as two words. */
 export function readKeyValues(words: readonly string[]): ReadonlyMap<string, string> {

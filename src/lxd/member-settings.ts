@@ -1,8 +1,10 @@
-import { memberSettings } from '../../api/defaults.ts';
-import type { Member, MemberSpec } from '../../api/generated/member.ts';
-import { UsageError } from '../usage-error.ts';
-import { nameKnown } from '../../base/name-known.ts';
-import type { MemberChange } from './member-access.ts';
+import { memberSettings } from '../api/defaults.ts';
+import type { Member, MemberSpec } from '../api/generated/member.ts';
+import { UsageError } from '../base/usage-error.ts';
+import { nameKnown } from '../base/name-known.ts';
+
+/** What a patch may say: null gives a field its default again. */
+export type MemberChange = { readonly [K in keyof MemberSpec]?: MemberSpec[K] | null };
 
 const schedulings: readonly NonNullable<MemberSpec['scheduling']>[] = ['all', 'group', 'manual'];
 

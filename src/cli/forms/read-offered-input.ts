@@ -1,0 +1,114 @@
+import { once } from 'node:events';
+import {
+  closeSync,
+  constants,
+  createReadStream,
+  fstatSync,
+  openSync,
+  readFileSync,
+  statSync,
+  writeSync,
+  type Stats,
+} from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { decodeLeniently, decodeText } from '../../documents/decode-text.ts';
+import { DocumentError } from '../../documents/document-error.ts';
+import { isNull, type YamlNode } from '../../documents/node.ts';
+import { parseDocument } from '../../documents/parse-yaml.ts';
+import { readBytes, standardInput } from '../../documents/read-text.ts';
+
+/** For the first byte of a pipe that was set up for this command. */
+const ownPipeMs = 5_000;
+/** For the first byte of a socket or an inherited pipe, which usually stays open and silent. */
+const otherStreamMs = 500;
+const wholeInputMs = 30_000;
+const pipeBytes = 65_536;
+
+/**
+ * Returns the document on standard input of a command that also works without one. Unlike `lxc`, it does not wait forever on a
+ * silent pipe, and it leaves the input of a surrounding script or `while read` loop alone.
+ */
+export async function readOfferedInput(): Promise<YamlNode | undefined> {
+  const input = fstatSync(0);
+  if (input.isCharacterDevice() || (input.isFile() && isPartlyRead())) return undefined;
+  const isInherited = isOfParent(input);
+  const bytes = input.isFile()
+    ? await readFile()
+    : await readStream(input.isFIFO() && !isInherited ? ownPipeMs : otherStreamMs);
+  if (isInherited && !looksLikeMap(bytes) && (input.isFile() || putBack(input, bytes))) {
+    console.error('note: standard input is not a YAML map, and was left to the calling script');
+    return undefined;
+  }
+  const node = parseDocument(decodeText(bytes, standardInput), standardInput);
+  if (node.kind === 'mapping') return node;
+  if (isNull(node)) return undefined;
+  throw new DocumentError(
+    node,
+    'expected a map of settings; if the input is not for this command, add </dev/null',
+  );
+}
+
+function isPartlyRead(): boolean {
+  try {
+    return !/^pos:\s*0$/m.test(readFileSync('/proc/self/fdinfo/0', 'utf8'));
+  } catch {
+    return false;
+  }
+}
+
+function isOfParent({ dev, ino }: Stats): boolean {
+  try {
+    const theirs = statSync(`/proc/${process.ppid}/fd/0`);
+    return theirs.dev === dev && theirs.ino === ino;
+  } catch {
+    return false;
+  }
+}
+
+/** Reads by position, so the offset that is shared with the caller does not move. */
+function readFile(): Promise<Buffer> {
+  return readBytes(createReadStream('', { fd: 0, start: 0, autoClose: false }), standardInput);
+}
+
+async function readStream(firstByteMs: number): Promise<Buffer> {
+  const { stdin } = process;
+  const hasBegun = await once(stdin, 'readable', { signal: AbortSignal.timeout(firstByteMs) }).catch(
+    () => undefined,
+  );
+  if (hasBegun === undefined) {
+    stdin.destroy();
+    console.error(
+      `note: nothing arrived on standard input in ${firstByteMs / 1_000} s; continuing without it`,
+    );
+    return Buffer.alloc(0);
+  }
+  const bytes = await Promise.race([
+    readBytes(stdin, standardInput),
+    sleep(wholeInputMs, undefined, { ref: false }),
+  ]);
+  if (bytes !== undefined) return bytes;
+  stdin.destroy();
+  throw new DocumentError(
+    { file: standardInput },
+    `it did not end within ${wholeInputMs / 1_000} s; if the input is not for this command, add </dev/null`,
+  );
+}
+
+/** Judges by the first line that is not blank or a comment. No such line counts as an empty map. */
+function looksLikeMap(bytes: Buffer): boolean {
+  const [first] = /^[ \t]*[^\s#].*/m.exec(decodeLeniently(bytes).text) ?? [];
+  return first === undefined || /^\s*([{%]|---|["']?[\w.-]+["']?\s*:(\s|$))/.test(first);
+}
+
+/** A pipe cannot be peeked at. Its writers have ended and it is empty, so what fits can be written back in order. */
+function putBack(input: Stats, bytes: Buffer): boolean {
+  if (!input.isFIFO() || bytes.length > pipeBytes) return false;
+  try {
+    const end = openSync('/proc/self/fd/0', constants.O_WRONLY | constants.O_NONBLOCK);
+    const written = writeSync(end, bytes);
+    closeSync(end);
+    return written === bytes.length;
+  } catch {
+    return false;
+  }
+}

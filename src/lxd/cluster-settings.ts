@@ -1,0 +1,42 @@
+import { acmeSettings } from '../api/cluster/acme.ts';
+import { clusterSettings } from '../api/defaults.ts';
+import type { Cluster } from '../api/generated/cluster.ts';
+import { clientSecretKey, clusterKeys, refuseClientSecret } from './key-tables.ts';
+import { proxyKeys } from './proxy-keys.ts';
+import { patchConfig, readSetting, type ConfigRules } from './translate-config.ts';
+import { nameKnown } from '../base/name-known.ts';
+
+export const clusterRules: ConfigRules = {
+  keys: clusterKeys.keys,
+  musterOnly: /^acme\.(dns|http)\./,
+  explain(key) {
+    refuseClientSecret(key);
+    const known = [...Object.keys(clusterKeys.keys), ...proxyKeys.keys(), 'core.trust_password'];
+    return `the cluster has no setting "${key}"; ${nameKnown(key, known)}`;
+  },
+};
+
+/** Whether a word, where a member could be named, is a setting of the whole cluster instead. */
+export function isClusterSetting(word: string): boolean {
+  return (
+    /^(acme\.|cluster\.|core\.proxy_|images\.)/.test(word) || word === clientSecretKey || word.includes('=')
+  );
+}
+
+/** The value of one of LXD's cluster-wide keys; its default where nobody has set it. */
+export function readClusterSetting(cluster: Cluster | undefined, key: string): string {
+  const field = proxyKeys.get(key);
+  if (field !== undefined) return String(cluster?.spec?.proxy?.[field] ?? '');
+  const { path } = readSetting(clusterRules, [key, undefined]);
+  const settings: Readonly<Record<string, boolean | number | string | readonly string[] | undefined>> =
+    path[0] === 'acme' ? { ...acmeSettings(cluster) } : clusterSettings(cluster);
+  return String(settings[path.at(-1) ?? ''] ?? '');
+}
+
+/** What has to change in the spec for the keys to have the values; undefined gives a key its default. Skips the proxy keys. */
+export function clusterChangeFor(values: ReadonlyMap<string, string | undefined>): object {
+  return patchConfig(
+    clusterRules,
+    [...values].filter(([key]) => !proxyKeys.has(key)),
+  );
+}

@@ -1,0 +1,124 @@
+import type { ClusterGroupSpec } from '../../api/generated/cluster-group.ts';
+import type { ClusterLinkSpec } from '../../api/generated/cluster-link.ts';
+import type { ClusterProxy, ClusterSpec } from '../../api/generated/cluster.ts';
+import type { MemberSpec } from '../../api/generated/member.ts';
+import type { ReplicatorSpec } from '../../api/generated/replicator.ts';
+import { clusterRules } from '../cluster-settings.ts';
+import { atKey, KeyError } from '../key-error.ts';
+import { integer, text } from '../key-tables.ts';
+import type { Values } from '../lxd-objects.ts';
+import { proxyKeys, translateProxyKeys } from '../proxy-keys.ts';
+import { patchSpec, type ConfigRules } from '../translate-config.ts';
+import { commonReadOnly, translateCommon, type LxdForm, type Site } from './lxd-form.ts';
+import { fitName } from './site-naming.ts';
+
+const free = /^user\../;
+
+/** What `lxc config show` prints for the server. */
+export const clusterForm: LxdForm<ClusterSpec> = {
+  fields: ['config'],
+  readOnly: [],
+  rules: clusterRules,
+  translate({ config = {} }, stored, site) {
+    const shared = Object.entries(config).filter(
+      ([key, value]) => !proxyKeys.has(key) && !isUnchanged(key, value, site),
+    );
+    const spec = translateCommon(clusterRules, { config: Object.fromEntries(shared) }, stored, site);
+    return patchSpec(spec, { proxy: atKey(['config'], () => translateProxy(config, stored.proxy ?? {})) });
+  },
+};
+
+/** LXD prints these with the cluster's keys, but they are not part of the Cluster. Throws if one would change. */
+function isUnchanged(key: string, value: string, { addresses = [] }: Site): boolean {
+  if (key === 'core.trust_password') {
+    // LXD prints "true" in place of the password.
+    if (value === 'true') return true;
+    throw new KeyError(['config', key], `set the password with "muster cluster set ${key}"`);
+  }
+  if (!['cluster.https_address', 'core.https_address'].includes(key)) return false;
+  if (value === '' || addresses.includes(value.replace(/^:/, '[::]:'))) return true;
+  throw new KeyError(
+    ['config', key],
+    `${key} is member-specific: use "muster cluster set MEMBER ${key}=${value}"`,
+  );
+}
+
+/** Credentials are in a Secret, which an edit of the Cluster does not write. */
+function translateProxy(config: Values, stored: ClusterProxy): object {
+  const { proxy = {}, secret } =
+    translateProxyKeys(new Map([...proxyKeys.keys()].map((key) => [key, config[key]]))) ?? {};
+  const urls = [proxy.http, proxy.https].filter((url) => typeof url === 'string');
+  const isRedirected =
+    stored.credentialsSecretName !== undefined &&
+    urls.some((url) => ![stored.http, stored.https].includes(url));
+  if (secret !== undefined || isRedirected)
+    throw new KeyError(
+      ['core.proxy_https' in config ? 'core.proxy_https' : 'core.proxy_http'],
+      'set a proxy that has a password with "muster cluster set core.proxy_http=URL core.proxy_https=URL"',
+    );
+  return { ...proxy, ...(urls.length === 0 && { credentialsSecretName: null }) };
+}
+
+const memberRules: ConfigRules = {
+  owner: 'a member',
+  keys: { 'scheduler.instance': text('scheduling') },
+  free,
+};
+
+export const memberForm: LxdForm<MemberSpec> = {
+  fields: ['config', 'description', 'failure_domain', 'groups', 'roles'],
+  readOnly: ['architecture', 'database', 'message', 'server_name', 'status', 'url'],
+  rules: memberRules,
+  translate(body, stored, site) {
+    // The cluster assigns the database roles itself.
+    const roles = (body.roles ?? []).filter((role) => !/^database(-|$)/.test(role));
+    return patchSpec(translateCommon(memberRules, body, stored, site), {
+      roles: roles.length === 0 ? undefined : roles,
+      failureDomain: body.failure_domain,
+      groups: body.groups?.map((name) => fitName('group', name, site.note)) ?? stored.groups,
+    });
+  },
+};
+
+export const groupForm: LxdForm<ClusterGroupSpec> = {
+  fields: ['config', 'description', 'members'],
+  readOnly: commonReadOnly,
+  translate(body, stored, site) {
+    const { groupMembers = [] } = site;
+    if (String((body.members ?? groupMembers).toSorted()) !== String(groupMembers.toSorted()))
+      throw new KeyError(
+        ['members'],
+        'members are stored in each Member: change them with "muster cluster group add" and "remove"',
+      );
+    return translateCommon({ owner: 'a cluster group', keys: {} }, body, stored, site);
+  },
+};
+
+export const linkRules: ConfigRules = { owner: 'a link', keys: {}, free };
+
+export const linkForm: LxdForm<ClusterLinkSpec> = {
+  fields: ['config', 'description', 'type'],
+  readOnly: commonReadOnly,
+  translate: ({ type, ...body }, stored, site) =>
+    patchSpec(translateCommon(linkRules, body, stored, site), type === undefined ? {} : { type }),
+};
+
+export const replicatorRules: ConfigRules = {
+  owner: 'a replicator',
+  keys: {
+    cluster: text('cluster'),
+    schedule: text('schedule'),
+    pool: text('pool'),
+    maxLagSeconds: integer('maxLagSeconds'),
+  },
+  free,
+  // It cannot be without its link.
+  musterOnly: /^(cluster|pool|maxLagSeconds)$/,
+};
+
+export const replicatorForm: LxdForm<ReplicatorSpec> = {
+  fields: ['config', 'description'],
+  readOnly: [...commonReadOnly, 'last_run_at', 'last_run_status'],
+  rules: replicatorRules,
+  translate: (body, stored, site) => translateCommon(replicatorRules, body, stored, site),
+};

@@ -1,0 +1,114 @@
+import type { InstanceDevice, InstanceSpec } from '../../api/generated/instance.ts';
+import type { ProfileSpec } from '../../api/generated/profile.ts';
+import { describeParentNetwork } from '../describe-parent-network.ts';
+import { instanceRules, profileRules } from '../instance-settings.ts';
+import { atKey, KeyError, type KeyPath } from '../key-error.ts';
+import type { Values } from '../lxd-objects.ts';
+import { patchSpec, type ConfigRules } from '../translate-config.ts';
+import { isOwnDrive, readDevice } from '../translate-devices.ts';
+import { commonReadOnly, translateCommon, type LxdBody, type LxdForm, type Site } from './lxd-form.ts';
+import { createNaming, findManagedParent, fitName } from './site-naming.ts';
+
+export const profileForm: LxdForm<ProfileSpec> = {
+  fields: ['config', 'description', 'devices'],
+  readOnly: commonReadOnly,
+  rules: profileRules,
+  translate: (body, stored, site) => translateLayer(profileRules, body, stored, site),
+};
+
+export const instanceForm: LxdForm<InstanceSpec> = {
+  fields: ['architecture', 'config', 'description', 'devices', 'ephemeral', 'profiles', 'type'],
+  readOnly: [
+    ...commonReadOnly,
+    ...['created_at', 'expanded_config', 'expanded_devices', 'last_used_at', 'location'],
+    ...['stateful', 'status', 'status_code'],
+  ],
+  rules: instanceRules,
+  translate(body, stored, site) {
+    const { architecture, ephemeral, type } = body;
+    const profiles = body.profiles?.map((name) => fitName('profile', name, site.note));
+    for (const name of profiles ?? [])
+      if (site.profiles?.includes(name) === false && stored.profiles?.includes(name) !== true)
+        reportMissing(site, ['profiles'], `the profile "${name}" does not exist`);
+    return patchSpec(translateLayer(instanceRules, body, stored, site), {
+      ...(architecture !== undefined && { architecture }),
+      ...(ephemeral === true && { ephemeral }),
+      ...(profiles !== undefined && { profiles }),
+      ...(type !== undefined && type !== (stored.type ?? 'container') && { type }),
+    });
+  },
+};
+
+/** For a new instance, `lxc` takes an empty list of profiles as the default one. */
+export const launchForm: LxdForm<InstanceSpec> = {
+  ...instanceForm,
+  translate: ({ profiles, ...body }, stored, site) =>
+    instanceForm.translate(
+      { ...body, profiles: profiles?.length === 0 ? undefined : profiles },
+      stored,
+      site,
+    ),
+};
+
+function translateLayer<Spec extends ProfileSpec>(
+  rules: ConfigRules,
+  body: LxdBody,
+  stored: Spec,
+  site: Site,
+): Spec {
+  const { devices: before = {}, ...spec } = translateCommon(rules, body, stored, site);
+  const devices = Object.entries(body.devices ?? {}).flatMap(([name, given]) => {
+    if (!isOwnDrive(given))
+      return [
+        [name, atKey(['devices', name], () => translateSiteDevice(name, given, site, before[name]))] as const,
+      ];
+    site.note(`device ${name} is left out: every VM gets its agent and its cloud-init data without a device`);
+    return [];
+  });
+  return { ...spec, ...(devices.length > 0 && { devices: Object.fromEntries(devices) }) } as Spec; // `stored` with other devices
+}
+
+/** Translates a whole device, and reports a network or pool that it newly refers to and that does not exist. */
+export function translateSiteDevice(
+  name: string,
+  given: Values,
+  site: Site,
+  before?: InstanceDevice,
+): InstanceDevice {
+  const { nictype: _nictype, parent: _parent, ...rest } = given;
+  const network = given['network'] === undefined ? findManagedParent(given, site) : undefined;
+  const device = readDevice(
+    network === undefined ? given : { ...rest, network },
+    createNaming(site),
+    `device ${name}`,
+  );
+  const [lan, pool] = [device.nic?.network, device.disk?.pool];
+  if (lan !== undefined && lan !== before?.nic?.network && site.networks?.has(lan) === false)
+    reportMissing(
+      site,
+      ['network'],
+      `device ${name}: the network "${lan}" does not exist; ${suggestNetwork(lan, given, site)}`,
+    );
+  if (pool !== undefined && pool !== before?.disk?.pool && site.pools?.includes(pool) === false)
+    reportMissing(
+      site,
+      ['pool'],
+      `device ${name}: the pool "${pool}" does not exist; create it, or use one of ${site.pools.join(', ')}`,
+    );
+  return device;
+}
+
+function suggestNetwork(name: string, nic: Values, { networks }: Site): string {
+  const others = `use one of ${[...(networks?.keys() ?? [])].join(', ')}`;
+  if (nic['nictype'] === undefined) return `create it, or ${others}`;
+  const { type, parent, vlan } = describeParentNetwork(nic, '', 'the NIC');
+  const settings = Object.entries({ parent, vlan }).map(([key, value]) =>
+    value === undefined ? '' : ` ${key}=${value}`,
+  );
+  return `create it with "muster network create ${name} --type ${type}${settings.join('')}", or ${others}`;
+}
+
+function reportMissing({ isInUse, note }: Site, path: KeyPath, problem: string): void {
+  if (isInUse === true) throw new KeyError(path, problem);
+  note(problem);
+}

@@ -1,0 +1,109 @@
+import type { NetworkACLIngressRule, NetworkACLSpec } from '../../api/generated/network-acl.ts';
+import type { NetworkAddressSet } from '../../api/generated/network-address-set.ts';
+import type { Network } from '../../api/generated/network.ts';
+import type { Direction } from '../../api/policy/compiled-policy.ts';
+import { readAclRule } from '../acl-rule.ts';
+import { atKey, KeyError } from '../key-error.ts';
+import { findRule } from '../key-tables.ts';
+import type { Values } from '../lxd-objects.ts';
+import { networkRules, withSettings } from '../network-settings.ts';
+import { patchSpec } from '../translate-config.ts';
+import { commonReadOnly, translateCommon, type LxdForm, type Site } from './lxd-form.ts';
+import { fitName } from './site-naming.ts';
+
+type Spec = Network['spec'];
+
+export const networkForm: LxdForm<Spec> = {
+  fields: ['config', 'description', 'type'],
+  readOnly: [...commonReadOnly, 'locations', 'managed', 'status'],
+  rules: networkRules,
+  translate({ config = {}, description, type }, stored, site) {
+    const entries = Object.entries({
+      ...listLxdDefaults(config, stored, site),
+      ...withFittingNames(config, site),
+    });
+    const own = entries.filter(([key]) => findRule(networkRules.keys, key)?.path[0] === 'member');
+    const shared = Object.fromEntries(entries.filter((entry) => !own.includes(entry)));
+    const spec = translateCommon(networkRules, { config: shared, description }, stored, site);
+    // Without a member, this sets the default `parent`, and refuses the other member-specific keys.
+    const given = new Map(own.filter(([, value]) => value !== ''));
+    const whole = given.size === 0 ? spec : atKey(['config'], () => withSettings(spec, given, site.member));
+    return patchSpec(whole, { type: type ?? stored.type });
+  },
+};
+
+/** Lists what LXD does where a key is absent, and Muster would do otherwise. */
+function listLxdDefaults(config: Values, stored: Spec, { note }: Site): Values {
+  const { mode = 'standard' } = stored.bridge ?? {};
+  const withoutNat = ['ipv4', 'ipv6'].filter(
+    (family) =>
+      config[`${family}.address`]?.includes('/') === true &&
+      (config[`${family}.nat`] ?? '') === '' &&
+      config['bridge.mode'] !== 'fan',
+  );
+  for (const family of withoutNat)
+    note(`${config[`${family}.address`] ?? ''} gets no NAT, as in LXD, because ${family}.nat is not set`);
+  return {
+    // LXD has no other modes, so their absence says nothing.
+    ...(!['standard', 'fan'].includes(mode) && { 'bridge.mode': mode }),
+    ...Object.fromEntries(withoutNat.map((family) => [`${family}.nat`, 'false'])),
+  };
+}
+
+function withFittingNames(config: Values, { note }: Site): Values {
+  const { network = '', 'security.acls': acls = '' } = config;
+  return {
+    ...config,
+    ...(network !== '' && { network: fitName('network', network, note) }),
+    ...(acls !== '' && {
+      'security.acls': acls
+        .split(',')
+        .map((name) => fitName('acl', name.trim(), note))
+        .join(','),
+    }),
+  };
+}
+
+const noKeys = {
+  keys: {},
+  explain: (key: string): string => `config is not supported for this kind; store "${key}" in an annotation`,
+};
+
+export const aclForm: LxdForm<NetworkACLSpec> = {
+  fields: ['config', 'description', 'egress', 'ingress'],
+  readOnly: commonReadOnly,
+  translate: (body, stored, site) =>
+    patchSpec(translateCommon(noKeys, body, stored, site), {
+      egress: { rules: translateRules('egress', body.egress ?? [], site) },
+      ingress: { rules: translateRules('ingress', body.ingress ?? [], site) },
+    }),
+};
+
+/** LXD evaluates rules in this order wherever they stand. In Muster the first match wins. */
+const actionOrder = ['Drop', 'Reject', 'Allow'];
+
+function translateRules(
+  direction: Direction,
+  given: readonly Values[],
+  { note }: Site,
+): readonly NetworkACLIngressRule[] | undefined {
+  const rules = given.flatMap((rule, index) => {
+    if (rule['state'] === 'disabled') {
+      note(`${direction} rule ${index + 1} is left out, because it is disabled`);
+      return [];
+    }
+    const values = new Map(Object.entries(rule).filter(([, value]) => value !== ''));
+    if (!values.has('protocol') && values.has('destination_port'))
+      throw new KeyError([direction, String(index)], 'destination_port needs a protocol');
+    return [atKey([direction, String(index)], () => readAclRule(direction, values))];
+  });
+  if (rules.length === 0) return undefined;
+  return rules.toSorted((a, b) => actionOrder.indexOf(a.action) - actionOrder.indexOf(b.action));
+}
+
+export const addressSetForm: LxdForm<NetworkAddressSet['spec']> = {
+  fields: ['addresses', 'config', 'description'],
+  readOnly: commonReadOnly,
+  translate: (body, stored, site) =>
+    patchSpec(translateCommon(noKeys, body, stored, site), { addresses: body.addresses }),
+};

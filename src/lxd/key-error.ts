@@ -1,0 +1,44 @@
+import { UsageError } from '../base/usage-error.ts';
+import { DocumentError, type Place } from '../documents/document-error.ts';
+import type { YamlNode } from '../documents/node.ts';
+
+/** Map keys and list indexes, from the top of a document. */
+export type KeyPath = readonly string[];
+
+/** One key of an LXD object cannot be translated. */
+export class KeyError extends UsageError {
+  readonly path: KeyPath;
+
+  constructor(path: KeyPath, message: string) {
+    super(message);
+    this.path = path;
+  }
+}
+
+/** Runs `read`, and records in its usage error that it arose below `path`. `prefix` is put before the message. */
+export function atKey<T>(path: KeyPath, read: () => T, prefix = ''): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof UsageError) || error instanceof DocumentError) throw error;
+    throw new KeyError([...path, ...(error instanceof KeyError ? error.path : [])], prefix + error.message);
+  }
+}
+
+/** Runs `read`, and gives its `KeyError` the file and line that the key has in `node`. */
+export function inDocument<T>(node: YamlNode | undefined, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof KeyError) || node === undefined) throw error;
+    throw new DocumentError(findPlace(node, error.path), error.message);
+  }
+}
+
+/** Returns the place of the key, or of its nearest ancestor that the document has. */
+export function findPlace(node: YamlNode, [first, ...rest]: KeyPath, found: Place = node): Place {
+  if (first === undefined || node.kind === 'scalar') return found;
+  const entry = node.kind === 'mapping' ? node.entries.get(first) : undefined;
+  const child = node.kind === 'mapping' ? entry?.value : node.items[Number(first)];
+  return child === undefined ? found : findPlace(child, rest, entry?.key ?? child);
+}
