@@ -153,7 +153,7 @@ cluster: {enabled: true, server_name: first}
     const wrong = 'cluster: {enabled: true, server_name: n1, nonsense: 1}';
     const { code, stderr } = await run(lab.member(1), ['init', '--preseed', '-', '--data-dir', empty], wrong);
     assert.equal(code, 2);
-    assert.match(stderr, /^muster: preseed: unknown field cluster\.nonsense; valid fields: /);
+    assert.match(stderr, /^muster: standard input:\d+: unknown key "nonsense" in cluster; valid keys: /);
     await assert.rejects(rm(empty));
   });
 

@@ -214,10 +214,16 @@ cluster:
   const refused: readonly [string, RegExp][] = [
     ['a: [', /invalid YAML/],
     ['- a', /the file must be a map/],
-    ['cluster: {server_nme: n1}', /^preseed:1: unknown key "server_nme" in cluster; did you mean "server_name"/],
+    [
+      'cluster: {server_nme: n1}',
+      /^preseed:1: unknown key "server_nme" in cluster; did you mean "server_name"/,
+    ],
     ['nonsense: 1', /unknown key "nonsense"; valid keys: .*cluster, .*config, networks/],
     ['config: {maas.api.url: "https://maas.example"}', /maas\.api\.key: a MAAS API key has three parts/],
-    ['storage_pools: [{name: p, driver: ceph, config: {ceph.osd.pg_num: x}}]', /storage_pools: p: ceph.osd.pg_num must be an integer/],
+    [
+      'storage_pools: [{name: p, driver: ceph, config: {ceph.osd.pg_num: x}}]',
+      /storage_pools: p: ceph.osd.pg_num must be an integer/,
+    ],
     ['networks: [{name: f, config: {fan.underlay_subnet: 10.1.0.0/16}}]', /no address in 10\.1\.0\.0/],
     ['storage_volumes: [{name: v}]', /storage_volumes\[0\].pool is missing/],
     ['cluster: {enabled: true}', /cluster.server_name is missing/],
@@ -265,10 +271,7 @@ cluster:
       'profiles: [{name: p, config: {limits.memory: lots}}]',
       /limits.memory: "lots" is not a size such as 512MiB/,
     ],
-    [
-      'projects: [{name: p, config: {features.images: false}}]',
-      /projects: p: the key "features.images"/,
-    ],
+    ['projects: [{name: p, config: {features.images: false}}]', /projects: p: the key "features.images"/],
   ];
   for (const [yaml, message] of refused) {
     it(`refuses ${yaml}`, () => {

@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import { parsePreseed } from '../../../../src/cli/init/parse-preseed.ts';
+import { planInit, type PlanOptions } from '../../../../src/cli/init/plan.ts';
+import { validateOffline } from '../../../../src/cli/init/daemon.ts';
+
+function plan(text: string, options: PlanOptions = {}) {
+  const notes: string[] = [];
+  const note = (line: string): void => void notes.push(line);
+  const made = planInit(
+    parsePreseed(text, 'p.yaml'),
+    { name: 'here', address: '192.0.2.9' },
+    { ...options, note },
+  );
+  assert(made.kind === 'bootstrap');
+  const specs = made.objects.map((one) => [
+    `${one.kind} ${one.metadata.name}`,
+    'spec' in one ? one.spec : one.metadata,
+  ]);
+  return { ...made, specs: Object.fromEntries(specs) as Record<string, unknown>, notes: notes.join('\n') };
+}
+
+const dump = `
+config: {core.https_address: '[::]:8443', core.trust_password: true, volatile.uuid: x}
+networks:
+- {name: lxdbr0, type: "", managed: false, description: "", project: default, config: {ipv4.address: auto}}
+- {name: Dev_Br, config: {ipv4.address: 10.7.0.1/24}}
+storage_pools:
+- name: fast_pool
+  driver: lvm
+  config: {size: 5GB, source: /var/lib/lxd/disks/fast_pool.img, lvm.vg_name: fast_pool, volatile.initial_source: x}
+storage_volumes: [{name: data, pool: fast_pool, config: {size: 1GiB}}]
+profiles:
+- name: default
+  config: {environment.TZ: UTC, boot.autostart: yes, user.version: 1.10, user.user-data: '#cloud-config'}
+  devices:
+    eth0: {type: nic, nictype: bridged, parent: Dev_Br}
+    root: {type: disk, path: /, pool: fast_pool}
+- {name: small, project: shop, config: {limits.cpu: 1}}
+projects:
+- {name: default, config: {features.images: "true", features.networks: "true"}}
+- {name: shop}
+certificates: []
+cluster_groups: []
+cluster: null`;
+
+describe('cli/init: preseeds as LXD and Incus print them', function () {
+  this.timeout(60_000);
+
+  it('takes a dump, whose objects the API accepts', () => {
+    const { specs, notes, trustPassword } = plan(dump, { validate: validateOffline });
+    assert.equal(trustPassword, undefined);
+    assert.deepEqual(specs, {
+      'Cluster cluster': {},
+      'StoragePool fast-pool': { driver: 'lvm', size: '5GB' },
+      'Network lxdbr0': { type: 'bridge', ipv4: { address: 'auto' } },
+      'Network dev-br': { type: 'bridge', ipv4: { address: '10.7.0.1/24', nat: false } },
+      'Namespace shop': { name: 'shop', annotations: {} },
+      'StorageVolume data': { pool: 'fast-pool', size: '1GiB' },
+      'Profile default': {
+        config: { 'environment.TZ': 'UTC', 'user.version': '1.10' },
+        boot: { autostart: true },
+        cloudInit: { userData: '#cloud-config' },
+        devices: {
+          eth0: { type: 'nic', nic: { network: 'dev-br' } },
+          root: { type: 'disk', disk: { path: '/', pool: 'fast-pool' } },
+        },
+      },
+      'Profile small': { resources: { cpus: 1 } },
+    });
+    for (const want of [
+      /"Dev_Br" is named "dev-br"/,
+      /gets no NAT/,
+      /belongs to LXD/,
+      /in place of the password/,
+    ])
+      assert.match(notes, want);
+  });
+
+  it('keeps a password of digits as it is typed', () => {
+    assert.equal(plan('config: {core.trust_password: 0123456789}').trustPassword, '0123456789');
+  });
+
+  const refused: readonly (readonly [string, RegExp])[] = [
+    [
+      'projects:\n- name: default\n  config: {limits.instances: 5}',
+      /p.yaml:3: .*"limits.instances" is not supported/,
+    ],
+    ['networks: [{name: Br_A}, {name: br-a}]', /would both be named "br-a"/],
+    ['profiles: [{name: p, project: none}]', /"none" is not among the projects/],
+    ['certificates: [{name: c}]', /p.yaml:1: certificates is not supported/],
+  ];
+  for (const [text, want] of refused)
+    it(`refuses ${JSON.stringify(text)}`, () => assert.throws(() => plan(text), want));
+
+  const invalid: readonly (readonly [string, RegExp])[] = [
+    [
+      'profiles:\n- name: p\n  config:\n    limits.cpu.priority: 99',
+      /p.yaml:5: Profile "p" is invalid: spec.resources.cpuPriority/,
+    ],
+    ['networks: [{name: musterbr0, type: macvlan}]', /p.yaml:2: Network "musterbr0" is invalid/],
+    [
+      'storage_volumes: [{name: v, pool: local, config: {snapshots.schedule: never}}]',
+      /spec.snapshots.schedule/,
+    ],
+  ];
+  for (const [text, want] of invalid)
+    it(`applies the API's rules to ${JSON.stringify(text)}, before it checks the password`, () =>
+      assert.throws(
+        () => plan(`config: {core.trust_password: x}\n${text}`, { validate: validateOffline }),
+        want,
+      ));
+});
