@@ -1,5 +1,6 @@
-import { load } from 'js-yaml';
 import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
+import { parseDocument } from '../../documents/parse-yaml.ts';
+import { toJson } from '../../documents/to-json.ts';
 import { type AuditPolicy, type AuditResources, type AuditRule, auditLevels } from './audit-policy.ts';
 
 const ruleFields = [
@@ -9,7 +10,7 @@ const ruleFields = [
 
 /** Reads a policy in YAML or JSON. Throws with the place and what would be right; `origin` names the text. */
 export function parseAuditPolicy(text: string, origin: string): AuditPolicy {
-  const document = load(text);
+  const document = toJson(parseDocument(text, origin)).value;
   if (!isJsonObject(document) || document['kind'] !== 'Policy') {
     throw new Error(
       `${origin} is not an audit policy: it needs "apiVersion: audit.k8s.io/v1" and "kind: Policy"`,

@@ -1,8 +1,8 @@
-import { readFile } from 'node:fs/promises';
 import { shortenCommit, syncRequestAnnotation } from '../../api/cluster/git.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
+import { readTextFile } from '../../documents/read-text.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { createObject } from '../create-object.ts';
 import { formatObjects, type Column } from '../output.ts';
@@ -39,7 +39,7 @@ export async function addRepository(
   const { branch, tag, commit, prune, drift, interval } = flags;
   if (interval !== undefined && !/^\d+$/.test(interval))
     throw new UsageError(`--interval takes seconds, not "${interval}"`);
-  const keys = await Promise.all(flags.signedBy.map((file) => readFile(file, 'utf8')));
+  const keys = await Promise.all(flags.signedBy.map((file) => readTextFile(file)));
   const path = flags.path?.replaceAll(/^\.?\/|^\.$|\/$/g, '');
   const spec = {
     // As forges show it: git@host:team/name.git.

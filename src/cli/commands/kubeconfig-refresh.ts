@@ -1,5 +1,4 @@
 import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { clientAddressOf, memberAddressOf } from '../../api/cluster/client-address.ts';
 import { virtualAddressOf } from '../../api/cluster/virtual-address-of.ts';
 import type { AuthorityAnswer } from '../../api/cluster/authority.ts';
@@ -9,6 +8,7 @@ import { clusters, members } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { systemClock } from '../../base/clock.ts';
 import { fetchAuthorities } from '../../membership/client/fetch-authorities.ts';
+import { readKubeconfigText } from '../../membership/client/read-kubeconfig.ts';
 import { formatYaml, parseYaml } from '../yaml.ts';
 import { withMemberContexts, type KubeconfigFile } from '../../membership/client/member-contexts.ts';
 import { authorityPlace, readSuccessor } from '../../membership/client/authority-certificate.ts';
@@ -25,7 +25,7 @@ export async function refreshKubeconfig(flags: GlobalFlags): Promise<void> {
     const { clusterApi, signal } = connection;
     const { items } = await clusterApi.list(members, {}, signal);
     const virtualAddress = virtualAddressOf(await clusterApi.get(clusters, { name: clusterName }, signal));
-    const before = parseYaml(readFileSync(file, 'utf8')) as KubeconfigFile & TrustingKubeconfig; // what was connected with
+    const before = parseYaml(readKubeconfigText(file)) as KubeconfigFile & TrustingKubeconfig; // what was connected with
     const own = connection.endpoint;
     const authorities = await fetchAuthorities(connection.endpoint, systemClock, signal);
     const trusting =
@@ -56,7 +56,7 @@ export function findOwnFile(files: readonly string[]): string {
   const [first = '', ...others] = files;
   if (others.length === 0) return first;
   const hasCurrent = (file: string): boolean => {
-    const content = parseYaml(readFileSync(file, 'utf8')) as KubeconfigFile | null | undefined; // connecting checks it
+    const content = parseYaml(readKubeconfigText(file)) as KubeconfigFile | null | undefined; // connecting checks it
     return content?.['current-context'] !== undefined;
   };
   return files.find(hasCurrent) ?? first;

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { bufferFromFileOrString, KubeConfig, loadYaml } from '@kubernetes/client-node';
 import { defaultNamespace } from '../../api/names.ts';
 import { isJsonObject } from '../../base/json-object.ts';
+import { decodeLeniently } from '../../documents/decode-text.ts';
 import type { ApiEndpoint, Credentials, CredentialSource } from '../../runtime/api-connection.ts';
 import { parseUserSettings, type ExecPlugin, type UserSettings } from './kubeconfig-user.ts';
 
@@ -81,10 +82,15 @@ export function createExecAuthenticator(
   };
 }
 
+/** PowerShell's `>` writes UTF-16, which kubectl reads. */
+export function readKubeconfigText(file: string): string {
+  return decodeLeniently(readFileSync(file)).text;
+}
+
 /** As kubectl merges them: the first file that says something is right. */
 function loadFiles(files: readonly string[]): { readonly kubeConfig: KubeConfig; readonly findRaw: FindRaw } {
   const texts = files.map((file) => {
-    const text = readFileSync(file, 'utf8');
+    const text = readKubeconfigText(file);
     // An empty file says nothing, as does /dev/null.
     return { text: text.trim() === '' ? '{}' : text, directory: path.dirname(file) };
   });

@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ignoreReasons } from '../../../api/api-error.ts';
 import { secrets } from '../../../api/builtin.ts';
@@ -12,7 +11,8 @@ import {
   type CertificateFiles,
 } from '../../../membership/client/api-certificate-secret.ts';
 import { readCertificateChain, type CertificateChain } from '../../../membership/client/certificate-chain.ts';
-import { readGivenFile } from '../../read-given-file.ts';
+import { readTextFile } from '../../../documents/read-text.ts';
+import { readKubeconfigText } from '../../../membership/client/read-kubeconfig.ts';
 import { formatYaml, parseYaml } from '../../yaml.ts';
 import {
   withAuthorities,
@@ -35,7 +35,7 @@ export async function updateCertificate(
   keyFile: string,
   flags: GlobalFlags,
 ): Promise<void> {
-  const files = { certPem: await readGivenFile(certFile), keyPem: await readGivenFile(keyFile) };
+  const files = { certPem: await readTextFile(certFile), keyPem: await readTextFile(keyFile) };
   const chain = readCertificateChain(files.certPem, files.keyPem, systemClock.now());
   if ('problem' in chain) throw new UsageError(`${certFile}: ${chain.problem}`);
   const file = findOwnFile(findKubeconfigFiles(flags.kubeconfig, process.env));
@@ -73,7 +73,7 @@ async function store({ clusterApi, signal }: ClusterConnection, files: Certifica
 }
 
 async function trust(file: string, anchorPem: string | undefined): Promise<void> {
-  const config = parseYaml(await readFile(file, 'utf8')) as TrustingKubeconfig; // what was connected with
+  const config = parseYaml(readKubeconfigText(file)) as TrustingKubeconfig; // what was connected with
   const changed = withAuthorities(config, anchorPem === undefined ? {} : { anchorPem });
   if (changed === undefined) return;
   await replaceKubeconfig(file, formatYaml(changed));

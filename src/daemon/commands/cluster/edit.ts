@@ -1,17 +1,16 @@
-import { dump, load } from 'js-yaml';
+import { dump } from 'js-yaml';
 import path from 'node:path';
-import { text as readAll } from 'node:stream/consumers';
-import { describeError } from '../../../base/describe-error.ts';
 import { openEditor } from '../../../base/open-editor.ts';
 import { writePeersFile } from '../../../consensus/membership/peers-file.ts';
 import type { LogSummary } from '../../../consensus/recovery/read-log.ts';
+import { readStandardInput, standardInput } from '../../../documents/read-text.ts';
 import { writeConfig } from '../../../membership/files/config.ts';
 import { editFileName } from '../../../membership/files/data-dir.ts';
 import { OperatorError } from '../../../base/operator-error.ts';
 import { report } from '../../report.ts';
 import { writeFileAtomically } from '../../../membership/files/write-file.ts';
 import { confirmOrAbort, type ConfirmedFlags } from './confirm.ts';
-import { evaluateEdit, type EditableMember, type Edited, type EditResult } from './member-edit.ts';
+import { evaluateEdit, type EditableMember, type Edited } from './member-edit.ts';
 import { foundEpochHere } from './new-epoch.ts';
 import { refuseWhenAnswered } from './recover.ts';
 import { requireLog, withStoppedMember, type StoppedMember } from './stopped-member.ts';
@@ -19,7 +18,7 @@ import { requireLog, withStoppedMember, type StoppedMember } from './stopped-mem
 /** Changes addresses and roles while the daemon is stopped. */
 export async function editCluster({ dataDir, yes }: ConfirmedFlags): Promise<void> {
   // Read first: in "show | sed | edit" all start at once, and "show" needs the data directory as well.
-  const given = process.stdin.isTTY ? undefined : await readAll(process.stdin);
+  const given = process.stdin.isTTY ? undefined : await readStandardInput();
   await withStoppedMember(dataDir, async (member) => {
     const log = await readLog(member);
     const before = listMembers(member, log);
@@ -85,20 +84,12 @@ async function askForEdit(
   let draft = formatEdit(before, log);
   for (;;) {
     draft = given ?? (await openEditor(draft, process.env));
-    const result = evaluate(before, draft);
+    const result = evaluateEdit(before, draft, given === undefined ? 'the edited text' : standardInput);
     if (result.kind === 'unchanged') return undefined;
     if (result.kind === 'edited') return result;
     if (given !== undefined) throw new OperatorError(result.problem);
     report(result.problem);
     await confirmOrAbort('The editor opens again.', { operation: 'Cluster edit', yes: false });
-  }
-}
-
-function evaluate(before: readonly EditableMember[], draft: string): EditResult {
-  try {
-    return evaluateEdit(before, load(draft));
-  } catch (error) {
-    return { kind: 'refused', problem: `invalid YAML: ${describeError(error)}` };
   }
 }
 
@@ -126,10 +117,10 @@ async function changeAddresses(
 async function writeForOthers({ dataDir }: StoppedMember, members: readonly EditableMember[]): Promise<void> {
   const file = path.join(dataDir.root, editFileName);
   const command = `musterd cluster edit <${editFileName}`;
-  const text = dump({ members: members.map(({ id, name, address }) => ({ id, name, address })) });
+  const content = dump({ members: members.map(({ id, name, address }) => ({ id, name, address })) });
   await writeFileAtomically(
     file,
-    `# On every other member, with its daemon stopped: ${command}\n${text}`,
+    `# On every other member, with its daemon stopped: ${command}\n${content}`,
     0o600,
   );
   report(`copy ${file} to every other member, and run this there before you start it: ${command}`);

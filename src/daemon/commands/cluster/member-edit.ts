@@ -1,3 +1,6 @@
+import { DocumentError } from '../../../documents/document-error.ts';
+import { Fields } from '../../../documents/fields.ts';
+import { parseDocument } from '../../../documents/parse-yaml.ts';
 import { parseAddress } from '../../../membership/client/address.ts';
 
 export interface EditableMember {
@@ -8,7 +11,6 @@ export interface EditableMember {
 }
 
 const roles = ['voter', 'stand-by', 'spare'];
-const fields = ['id', 'name', 'address', 'role'] as const;
 
 export interface Edited {
   readonly kind: 'edited';
@@ -21,9 +23,14 @@ export type EditResult =
   { readonly kind: 'refused'; readonly problem: string } | Edited | { readonly kind: 'unchanged' };
 
 /** Judges an edited list of members by the rules of LXD, in its words. */
-export function evaluateEdit(before: readonly EditableMember[], edited: unknown): EditResult {
-  const members = readMembers(before, edited);
-  if (typeof members === 'string') return { kind: 'refused', problem: members };
+export function evaluateEdit(before: readonly EditableMember[], text: string, file: string): EditResult {
+  let members: readonly EditableMember[];
+  try {
+    members = readMembers(before, new Fields(parseDocument(text, file)));
+  } catch (error) {
+    if (!(error instanceof DocumentError)) throw error;
+    return { kind: 'refused', problem: error.message };
+  }
   const problem = findProblem(before, members);
   if (problem !== undefined) return { kind: 'refused', problem };
   const isChanged = (field: 'address' | 'role'): boolean =>
@@ -34,29 +41,21 @@ export function evaluateEdit(before: readonly EditableMember[], edited: unknown)
 }
 
 /** A role that is not named stays. */
-function readMembers(before: readonly EditableMember[], edited: unknown): readonly EditableMember[] | string {
-  const list =
-    typeof edited === 'object' && edited !== null && 'members' in edited ? edited.members : undefined;
-  if (!Array.isArray(list)) return 'expected a list "members"';
-  const members: EditableMember[] = [];
-  for (const [index, entry] of (list as readonly unknown[]).entries()) {
-    if (typeof entry !== 'object' || entry === null) return `members[${index}] is not a member entry`;
-    const given: Readonly<Record<string, unknown>> = { role: before[index]?.role ?? 'spare', ...entry };
-    const unknown = Object.keys(given).find((key) => !fields.some((field) => field === key));
-    if (unknown !== undefined) return `members[${index}] has the unknown field "${unknown}"`;
-    const missing = fields.find((field) => !isText(given[field]));
-    if (missing !== undefined) return `members[${index}].${missing} is missing, or not a string`;
-    const text = (field: (typeof fields)[number]): string => String(given[field]);
-    members.push({ id: text('id'), name: text('name'), address: text('address'), role: text('role') });
-  }
-  return members;
-}
-
-/** Ids are long numbers: quoted, they would lose nothing in YAML, and a person may take the quotes away. */
-function isText(value: unknown): boolean {
-  return (
-    (typeof value === 'string' && value !== '') || typeof value === 'bigint' || Number.isSafeInteger(value)
-  );
+function readMembers(before: readonly EditableMember[], root: Fields): readonly EditableMember[] {
+  const entries = root.list('members');
+  root.finish();
+  if (!root.has('members')) throw root.problem('members', 'is missing');
+  return entries.map((entry, index) => {
+    for (const key of ['id', 'name', 'address']) entry.text(key);
+    const role = entry.text('role') ?? before[index]?.role ?? 'spare';
+    entry.finish();
+    return {
+      id: entry.requireText('id'),
+      name: entry.requireText('name'),
+      address: entry.requireText('address'),
+      role,
+    };
+  });
 }
 
 function findProblem(

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 
 import { evaluateEdit, type EditableMember } from '../../../../../src/daemon/commands/cluster/member-edit.ts';
 
+const evaluate = (before: readonly EditableMember[], edited: object) =>
+  evaluateEdit(before, JSON.stringify(edited), 'f');
 const member = (index: number, role: string): EditableMember => ({
   id: String(index),
   name: `n${index}`,
@@ -15,7 +17,7 @@ describe('daemon/commands/cluster/member-edit', () => {
     before.map((one, at) => (at === index ? { ...one, ...to } : one));
 
   const refusals = [
-    { name: 'what is no list', members: 'n1', want: 'expected a list "members"' },
+    { name: 'what is no list', members: 'n1', want: 'f:1: members must be a list' },
     {
       name: 'a missing entry',
       members: before.slice(1),
@@ -64,30 +66,30 @@ describe('daemon/commands/cluster/member-edit', () => {
     {
       name: 'an unknown field',
       members: [{ ...before[0], x: 1 }],
-      want: 'members[0] has the unknown field "x"',
+      want: 'f:1: unknown key "x" in members[0]; valid keys: address, id, name, role',
     },
-    { name: 'a missing field', members: [{ id: '1' }], want: 'members[0].name is missing, or not a string' },
+    { name: 'a missing field', members: [{ id: '1' }], want: 'f:1: members[0].name is missing' },
   ];
   for (const { name, members, want } of refusals) {
     it(`refuses ${name}`, () => {
-      assert.deepEqual(evaluateEdit(before, { members }), { kind: 'refused', problem: want });
+      assert.deepEqual(evaluate(before, { members }), { kind: 'refused', problem: want });
     });
   }
 
   it('sees no change', () => {
-    assert.deepEqual(evaluateEdit(before, { members: before }), { kind: 'unchanged' });
+    assert.deepEqual(evaluate(before, { members: before }), { kind: 'unchanged' });
   });
 
   it('tells a change of addresses from one of roles', () => {
     const moved = change(3, { address: '198.51.100.4:8443' });
-    assert.deepEqual(evaluateEdit(before, { members: moved }), {
+    assert.deepEqual(evaluate(before, { members: moved }), {
       ...{ kind: 'edited', members: moved, areAddressesChanged: true, areRolesChanged: false },
     });
     // As one member writes it for the others.
-    const followed = evaluateEdit(before, { members: moved.map(({ role: _, ...rest }) => rest) });
-    assert.deepEqual(followed, evaluateEdit(before, { members: moved }));
+    const followed = evaluate(before, { members: moved.map(({ role: _, ...rest }) => rest) });
+    assert.deepEqual(followed, evaluate(before, { members: moved }));
     const promoted = change(2, { role: 'voter' });
-    assert.deepEqual(evaluateEdit(before, { members: promoted }), {
+    assert.deepEqual(evaluate(before, { members: promoted }), {
       ...{ kind: 'edited', members: promoted, areAddressesChanged: false, areRolesChanged: true },
     });
   });
@@ -95,6 +97,6 @@ describe('daemon/commands/cluster/member-edit', () => {
   it('lets addresses be set right whatever the roles are', () => {
     const lonely = [member(1, 'voter'), member(2, 'spare'), member(3, 'spare')];
     const members = lonely.map((one) => ({ ...one, address: one.address.replace('8443', '9443') }));
-    assert.equal(evaluateEdit(lonely, { members }).kind, 'edited');
+    assert.equal(evaluate(lonely, { members }).kind, 'edited');
   });
 });
