@@ -7,6 +7,7 @@ export interface HostDefaults {
   readonly address: string;
   /** The addresses of all interfaces. */
   readonly addresses?: readonly string[];
+  readonly hasIpv6?: boolean;
 }
 
 const defaultPort = 8443;

@@ -161,14 +161,14 @@ async function readLastWrite(directory: string): Promise<string> {
 }
 
 async function putObjects(
-  { name, objects, trustPassword, maasServer, maasMachine }: BootstrapPlan,
+  { name, objects, patches, trustPassword, maasServer, maasMachine }: BootstrapPlan,
   { dataDir, report }: CarryOutDeps,
 ): Promise<void> {
   await withCluster(
     kubeconfigOf(dataDir),
     async ({ clusterApi, signal }) => {
       for (const object of objects) {
-        const result = await putObject(clusterApi, object, signal);
+        const result = await putObject(clusterApi, object, signal, patches?.get(object));
         report(`${object.kind} ${keyOf(object)}: ${result === 'unchanged' ? 'unchanged' : result}`);
       }
       if (trustPassword !== undefined)

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import type { HostDefaults } from './addresses.ts';
 
@@ -8,7 +8,12 @@ export function detectHost(): HostDefaults {
   const addresses = Object.values(networkInterfaces()).flatMap((found = []) =>
     found.map(({ address }) => address),
   );
-  return { name, address: findPrimaryAddress(), addresses };
+  return { name, address: findPrimaryAddress(), addresses, hasIpv6: hasIpv6() };
+}
+
+function hasIpv6(): boolean {
+  const file = '/proc/sys/net/ipv6/conf/default/disable_ipv6';
+  return existsSync(file) && readFileSync(file, 'utf8').trim() === '0';
 }
 
 /** The address of the interface with the default route; without one, the first that is not loopback. */

@@ -8,6 +8,7 @@ import { UsageError } from '../usage-error.ts';
 import type { Preseed, PreseedCluster, PreseedMemberConfig } from './preseed.ts';
 import { readAddresses, readClientAddresses, withPort, type HostDefaults } from './addresses.ts';
 import { replaceFanKeys } from './fan-keys.ts';
+import { withDefaults, withoutDefaults } from './network-defaults.ts';
 import { atKey, inDocument, KeyError } from '../../lxd/key-error.ts';
 import { describeCause } from '../format-error.ts';
 import { translatePreseed, trustPasswordKey, type Translated } from './translate.ts';
@@ -30,6 +31,8 @@ export interface BootstrapPlan {
   readonly maasMachine?: string;
   /** The objects to create or update, in order, once the cluster responds. */
   readonly objects: readonly KubernetesObject[];
+  /** What is merged in place of such an object, if it exists already. */
+  readonly patches?: ReadonlyMap<KubernetesObject, KubernetesObject>;
 }
 
 export interface JoinPlan {
@@ -67,15 +70,35 @@ export function planInit(
   return inDocument(preseed.source, () => {
     const addresses = readAddresses(preseed.config, host);
     const networks = preseed.networks.map((network, index) =>
-      atKey(['networks', String(index)], () => replaceFanKeys(network, host)),
+      atKey(['networks', String(index)], () => withDefaults(replaceFanKeys(network, host), host)),
     );
     const translated = translatePreseed({ ...preseed, networks }, name, note);
     if (validate !== undefined) requireValid(translated, validate);
     const objects = translated.map(({ object }) => object);
-    const plan = { kind: 'bootstrap' as const, name, ...addresses, objects, ...readMaas(preseed.config) };
+    const plan = {
+      kind: 'bootstrap' as const,
+      name,
+      ...addresses,
+      objects,
+      patches: listPatches(preseed, translated),
+      ...readMaas(preseed.config),
+    };
     const trustPassword = readTrustPassword(preseed.config, note);
     return trustPassword === undefined ? plan : { ...plan, trustPassword };
   });
+}
+
+function listPatches(
+  { networks }: Preseed,
+  translated: readonly Translated[],
+): ReadonlyMap<KubernetesObject, KubernetesObject> {
+  return new Map(
+    translated.flatMap(({ object, locate }) => {
+      const [section, index] = locate('');
+      const network = section === 'networks' ? networks[Number(index)] : undefined;
+      return network === undefined ? [] : [[object, withoutDefaults(object, network)] as const];
+    }),
+  );
 }
 
 function listUnusedByJoin({

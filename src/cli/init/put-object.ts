@@ -29,6 +29,7 @@ export async function putObject(
   clusterApi: Pick<ClusterApi, 'create' | 'get' | 'mergePatch'>,
   object: KubernetesObject,
   signal: AbortSignal,
+  patch = object,
 ): Promise<'changed' | 'created' | 'unchanged'> {
   const resource = resourceOf(object.kind);
   const { name, namespace } = object.metadata;
@@ -41,11 +42,11 @@ export async function putObject(
     } catch (error) {
       // A new cluster makes its own default network and profile meanwhile.
       if (!isApiError(error, 'AlreadyExists')) throw error;
-      return putObject(clusterApi, object, signal);
+      return putObject(clusterApi, object, signal, patch);
     }
   }
   const options = { fieldManager: 'muster-init' };
-  const after = await clusterApi.mergePatch(resource, objectName, object, options, signal);
+  const after = await clusterApi.mergePatch(resource, objectName, patch, options, signal);
   return isSameRequest(stored, after) ? 'unchanged' : 'changed';
 }
 

@@ -109,7 +109,7 @@ export function translatePreseed(
 ): readonly Translated[] {
   const base = { member, note };
   const pools = translateSection(poolSection, preseed.storagePools, base);
-  const declared = translateSection(networkSection, preseed.networks.map(withStockNat), base);
+  const declared = translateSection(networkSection, preseed.networks, base);
   const projects = translateSection(projectSection, preseed.projects, base).flatMap(toNamespace);
   const managed = new Map([['musterbr0', networkSection.empty], ...listSpecs(declared)]);
   const parents = extractNetworks(preseed, managed, note);
@@ -184,12 +184,6 @@ function translateCluster(config: Values, site: Site): readonly Translated[] {
     object,
     locate,
   }));
-}
-
-/** As in LXD, a network that exists keeps what the preseed does not name, and `musterbr0` has NAT. */
-function withStockNat(network: Entry): Entry {
-  const isFixed = network.name === 'musterbr0' && network.config?.['ipv4.address']?.includes('/') === true;
-  return isFixed ? { ...network, config: { 'ipv4.nat': 'true', ...network.config } } : network;
 }
 
 function toNamespace({ object: { spec = {}, ...namespace }, locate }: Translated): readonly Translated[] {

@@ -42,7 +42,7 @@ function listLxdDefaults(config: Values, stored: Spec, { note }: Site): Values {
       config['bridge.mode'] !== 'fan',
   );
   for (const family of withoutNat)
-    note(`${config[`${family}.address`] ?? ''} gets no NAT, as in LXD, because ${family}.nat is not set`);
+    note(`${family}.nat is not set, and for a fixed subnet LXD's default is false`);
   return {
     // LXD has no other modes, so their absence says nothing.
     ...(!['standard', 'fan'].includes(mode) && { 'bridge.mode': mode }),

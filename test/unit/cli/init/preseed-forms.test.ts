@@ -69,11 +69,23 @@ describe('cli/init: preseeds as LXD and Incus print them', function () {
     });
     for (const want of [
       /"Dev_Br" is named "dev-br"/,
-      /gets no NAT/,
+      /ipv4.nat is not set/,
       /belongs to LXD/,
       /in place of the password/,
     ])
       assert.match(notes, want);
+  });
+
+  it("gives a new bridge LXD's defaults, and one that exists only what the preseed names", () => {
+    const preseed = parsePreseed('networks: [{name: br, config: {ipv4.address: 10.7.0.1/24}}]');
+    const made = planInit(preseed, { name: 'here', address: '192.0.2.9', hasIpv6: true });
+    assert(made.kind === 'bootstrap');
+    const [[created, patch] = []] = made.patches ?? [];
+    const ipv4 = { address: '10.7.0.1/24' };
+    assert.partialDeepStrictEqual(created, {
+      spec: { ipv4: { ...ipv4, nat: false }, ipv6: { address: 'auto' } },
+    });
+    assert.deepEqual(patch, { ...created, spec: { type: 'bridge', ipv4 } });
   });
 
   it('keeps a password of digits as it is typed', () => {

@@ -34,7 +34,7 @@ profiles:
     const instances = ['default/*'];
     const specs = objects.slice(2).map((object) => [object.metadata.name, 'spec' in object && object.spec]);
     const nic = (network: string, more = {}) => ({ type: 'nic', nic: { network, ...more } });
-    const long = String(specs[2]?.[0]);
+    const long = objects[4]?.metadata.name ?? '';
     assert.match(long, /^macvlan-[0-9a-f]{6}$/);
     assert.deepEqual(Object.fromEntries(specs), {
       up: { type: 'physical', vlan: 7, mtu: 9000, members: [{ name: 'here', parent: 'eth2' }] },
