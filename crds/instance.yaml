@@ -167,8 +167,8 @@ spec:
                   type: boolean
                 ephemeral:
                   description: >-
-                    Deletes the instance, with its root disk and snapshots, when it stops after it has run. A restart, a move or an
-                    evacuation does not delete it. Default false. LXD: ephemeral.
+                    Deletes the instance, with its root disk and snapshots, when it is stopped, shuts itself down, or its host
+                    reboots. A restart, a move or an evacuation does not delete it. Default false. LXD: ephemeral.
                   type: boolean
                 hold:
                   description: >-
@@ -1916,6 +1916,35 @@ spec:
                       description: The memory limit.
                       type: integer
                       format: int64
+                hostBoot:
+                  description: Internal. The boot of its host that was last seen, if it has boot.autostart or is ephemeral.
+                  type: object
+                  required: [id, epoch]
+                  properties:
+                    id:
+                      description: Identifies the boot.
+                      type: string
+                    epoch:
+                      description: The epoch in which it was seen. In another epoch, the instance has another host.
+                      type: integer
+                      format: int64
+                autostart:
+                  description: >-
+                    Present while boot.autostart overrides spec.running: from a boot of its host until the instance is started or
+                    stopped, or spec.running changes.
+                  type: object
+                  required: [running, bootID]
+                  properties:
+                    running:
+                      description: Whether the instance should run.
+                      type: boolean
+                    bootID:
+                      description: Identifies that boot. The annotation muster.dev/ignore-autostart with this value ends the override.
+                      type: string
+                ephemeral:
+                  description: 'Of an ephemeral instance. Started: its next stop deletes it. Ended: it has stopped, and is deleted next.'
+                  type: string
+                  enum: [Started, Ended]
                 startedAt:
                   description: When the instance last started. Absent while it is not running.
                   type: string

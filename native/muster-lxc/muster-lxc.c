@@ -6,6 +6,7 @@
  *   muster-lxc halt  DIRECTORY NAME        asks it to shut down, and does not wait
  *   muster-lxc kill  DIRECTORY NAME
  *   muster-lxc allow DIRECTORY NAME RULE   lets it use a device until its next boot
+ *   muster-lxc check DIRECTORY NAME        reads lines of KEY = VALUE, and prints the key of the first that liblxc refuses
  *
  * A process for each call: liblxc forks, and waits without a deadline for a container whose disk hangs. What `start` forks stays
  * as the container's monitor, and is as small as this program.
@@ -44,12 +45,44 @@ static bool start(struct lxc_container *container, const char *file)
 	return (container->is_running(container) || container->start(container, 0, NULL)) && print_state(container);
 }
 
+static char *trim(char *text)
+{
+	text += strspn(text, " \t");
+	size_t length = strlen(text);
+	while (length > 0 && strchr(" \t\n", text[length - 1]) != NULL)
+		text[--length] = '\0';
+	/* As liblxc does when it reads a file. */
+	if (length < 2 || strchr("'\"", text[0]) == NULL || text[length - 1] != text[0])
+		return text;
+	text[length - 1] = '\0';
+	return text + 1;
+}
+
+/* Changes only the configuration in this process. */
+static bool check(struct lxc_container *container)
+{
+	char *line = NULL;
+	size_t size = 0;
+	container->clear_config(container);
+	while (getline(&line, &size, stdin) > 0) {
+		char *value = line, *key = trim(strsep(&value, "="));
+		if (value == NULL || !container->set_config_item(container, key, trim(value))) {
+			puts(key);
+			break;
+		}
+	}
+	free(line);
+	return true;
+}
+
 static bool run(struct lxc_container *container, const char *verb, const char *argument)
 {
 	if (strcmp(verb, "state") == 0)
 		return print_state(container);
 	if (strcmp(verb, "start") == 0 && argument != NULL)
 		return start(container, argument);
+	if (strcmp(verb, "check") == 0)
+		return check(container);
 	if (strcmp(verb, "halt") == 0)
 		return container->shutdown(container, 0) || !container->is_running(container);
 	if (strcmp(verb, "kill") == 0)
@@ -62,7 +95,7 @@ static bool run(struct lxc_container *container, const char *verb, const char *a
 int main(int argc, char **argv)
 {
 	if (argc != 4 && argc != 5) {
-		fputs("usage: muster-lxc state|start|halt|kill|allow DIRECTORY NAME [ARGUMENT]\n", stderr);
+		fputs("usage: muster-lxc state|start|halt|kill|allow|check DIRECTORY NAME [ARGUMENT]\n", stderr);
 		return 2;
 	}
 	struct lxc_container *container = lxc_container_new(argv[3], argv[2]);

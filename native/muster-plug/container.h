@@ -10,6 +10,8 @@ struct container {
 	int mounts;
 	/* Whom root inside is on the host. */
 	uid_t root;
+	/* Of its first process. */
+	const char *pid;
 };
 
 void fail(const char *doing, const char *what);
@@ -25,6 +27,9 @@ void enter(struct container container);
  * that has started it, nor is it in the way of liblxc, which makes that of its monitor anew at each boot.
  */
 void move_beside(const char *pid);
+
+/* intercept.c */
+void intercept(struct container container, char **args);
 
 /* nic.c */
 void plug_nic(const char *pid, char **args);

@@ -6,6 +6,10 @@
  *   muster-plug tmpfs     PID BYTES TARGET
  *   muster-plug node      PID c|b MAJOR MINOR MODE UID GID TARGET
  *   muster-plug unplug    PID TARGET
+ *   muster-plug sysctl    PID NAME VALUE               a parameter of its network, IPC or UTS namespace
+ *   muster-plug intercept PID SOCKET                   see intercept.c
+ *   muster-plug remap     TARGET SOURCE UID_MAP GID_MAP   on the host: SOURCE with its owners mapped
+ *   muster-plug unremap   TARGET
  *   muster-plug nic                                    see nic.c
  *   muster-plug proxy, unproxy                         see proxy.c
  *   muster-plug tpm, untpm                             see tpm.c
@@ -27,15 +31,18 @@
 #include <linux/magic.h>
 #include <linux/openat2.h>
 #include <sched.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "../shared/serve-fuse.h"
@@ -43,6 +50,7 @@
 
 /* <sys/mount.h> and <linux/mount.h> do not get along in every release of glibc. */
 #define MNT_DETACH 2
+#define UMOUNT_NOFOLLOW 8
 int mount(const char *source, const char *target, const char *type, unsigned long flags, const void *data);
 int umount2(const char *target, int flags);
 
@@ -78,21 +86,26 @@ static bool is_own(int namespace, const char *name)
 	return theirs.st_ino == ours.st_ino && theirs.st_dev == ours.st_dev;
 }
 
-static uid_t read_root(const char *pid)
+/* Returns the host's ID for one of the container. `name` is uid_map or gid_map. */
+static unsigned map_id(const char *pid, const char *name, unsigned id)
 {
 	char path[64];
-	unsigned inside, root = 0;
-	snprintf(path, sizeof path, "/proc/%s/uid_map", pid);
+	unsigned inside, outside, count;
+	snprintf(path, sizeof path, "/proc/%s/%s", pid, name);
 	FILE *map = fopen(path, "re");
-	if (map == NULL || fscanf(map, "%u %u", &inside, &root) != 2 || inside != 0)
-		fail("reading", path);
-	fclose(map);
-	return root;
+	while (map != NULL && fscanf(map, "%u %u %u", &inside, &outside, &count) == 3) {
+		if (id < inside || id - inside >= count)
+			continue;
+		fclose(map);
+		return outside + id - inside;
+	}
+	fail("reading", path);
+	return 0;
 }
 
 struct container find_container(const char *pid)
 {
-	struct container found = { open_namespace(pid, "user"), open_namespace(pid, "mnt"), read_root(pid) };
+	struct container found = { open_namespace(pid, "user"), open_namespace(pid, "mnt"), map_id(pid, "uid_map", 0), pid };
 	/* Its process has ended, and another of the host has the number. */
 	if (is_own(found.mounts, "mnt")) {
 		errno = ESRCH;
@@ -168,12 +181,13 @@ static int lock_attributes(int tree, bool is_directory, struct container contain
 	return must(open(place, O_PATH | O_CLOEXEC), "locking", what);
 }
 
-static int make_tmpfs(const char *size, uid_t owner, const char *mode)
+static int make_tmpfs(const char *size, uid_t owner, gid_t group, const char *mode)
 {
-	char id[16];
+	char id[16], group_id[16];
 	snprintf(id, sizeof id, "%u", owner);
+	snprintf(group_id, sizeof group_id, "%u", group);
 	int made = must(syscall(SYS_fsopen, "tmpfs", FSOPEN_CLOEXEC), "making", "a tmpfs");
-	const char *settings[][2] = { { "size", size }, { "uid", id }, { "gid", id }, { "mode", mode } };
+	const char *settings[][2] = { { "size", size }, { "uid", id }, { "gid", group_id }, { "mode", mode } };
 	for (unsigned index = 0; index < 4; index++)
 		must(syscall(SYS_fsconfig, made, FSCONFIG_SET_STRING, settings[index][0], settings[index][1], 0),
 		     "setting up a tmpfs:", settings[index][0]);
@@ -283,7 +297,7 @@ static void plug_served(struct container container, const char *pid, char **args
 
 static void plug_tmpfs(struct container container, char **args)
 {
-	int tree = make_tmpfs(args[0], container.root, "755");
+	int tree = make_tmpfs(args[0], container.root, map_id(container.pid, "gid_map", 0), "755");
 	become_its_root(container);
 	enter(container);
 	give(tree, args[1]);
@@ -295,11 +309,11 @@ void plug_node(struct container container, char **args)
 	mode_t type = args[0][0] == 'b' ? S_IFBLK : S_IFCHR;
 	mode_t mode = strtoul(args[3], NULL, 8) & 0777;
 	dev_t number = makedev(strtoul(args[1], NULL, 10), strtoul(args[2], NULL, 10));
-	int folder = make_tmpfs("4096", 0, "700");
+	int folder = make_tmpfs("4096", 0, 0, "700");
 	must(mknodat(folder, "node", type | mode, number), "making", "a device node");
 	must(fchmodat(folder, "node", mode, 0), "making", "a device node");
-	uid_t user = container.root + strtoul(args[4], NULL, 10);
-	gid_t group = container.root + strtoul(args[5], NULL, 10);
+	uid_t user = map_id(container.pid, "uid_map", strtoul(args[4], NULL, 10));
+	gid_t group = map_id(container.pid, "gid_map", strtoul(args[5], NULL, 10));
 	must(fchownat(folder, "node", user, group, 0), "making", "a device node");
 	/* Before Linux 6.15 nothing can be taken from a mount that is attached nowhere. */
 	must(unshare(CLONE_NEWNS), "making", "a device node");
@@ -324,6 +338,65 @@ void unplug(struct container container, char **args)
 		unlink(args[0]);
 }
 
+/*
+ * Through the host's /proc, since most of the container's is read-only. As the container's root, so that the kernel refuses
+ * what would reach beyond its namespaces; only the host's root may write the two names of a UTS namespace.
+ */
+static void set_sysctl(struct container container, char **args)
+{
+	const char *name = args[0], *value = args[1];
+	char path[600];
+	snprintf(path, sizeof path, "/proc/sys/%s", name);
+	for (char *dot = path; (dot = strchr(dot, '.')) != NULL;)
+		*dot = '/';
+	const char *namespaces[] = { "net", "ipc", "uts" };
+	for (unsigned index = 0; index < 3; index++)
+		must(setns(open_namespace(container.pid, namespaces[index]), 0), "entering", "the container");
+	if (strcmp(name, "kernel.domainname") != 0 && strcmp(name, "kernel.hostname") != 0)
+		become_its_root(container);
+	int file = open(path, O_WRONLY | O_CLOEXEC);
+	if (file < 0) {
+		fprintf(stderr, "setting the sysctl %s: the kernel has no such parameter that a container can set\n", name);
+		exit(EXIT_FAILURE);
+	}
+	must(write(file, value, strlen(value)), "setting the sysctl", name);
+}
+
+static void write_map(pid_t pid, const char *name, const char *map)
+{
+	char path[64];
+	snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
+	int file = must(open(path, O_WRONLY | O_CLOEXEC), "opening", path);
+	must(write(file, map, strlen(map)), "applying", "raw.idmap, whose host IDs must not be the container's own");
+	close(file);
+}
+
+static int wait_for_parent(void *unused)
+{
+	(void)unused;
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	/* In case the parent has ended already. */
+	return sleep(60);
+}
+
+/* A mount takes its map from a user namespace, and only a process can have created one. */
+static void remap(char **args)
+{
+	static char stack[64 * 1024] __attribute__((aligned(16)));
+	const char *target = args[0], *source = args[1];
+	char pid[16];
+	pid_t holder = must(clone(wait_for_parent, stack + sizeof stack, CLONE_NEWUSER | SIGCHLD, NULL), "applying", "raw.idmap");
+	write_map(holder, "uid_map", args[2]);
+	write_map(holder, "gid_map", args[3]);
+	snprintf(pid, sizeof pid, "%d", holder);
+	int users = open_namespace(pid, "user");
+	kill(holder, SIGKILL);
+	waitpid(holder, NULL, 0);
+	int tree = clone_tree(AT_FDCWD, source, 0, source);
+	set_attributes(tree, MOUNT_ATTR_IDMAP, MS_PRIVATE, users, "the idmapped mount that raw.idmap needs");
+	must(syscall(SYS_move_mount, tree, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH), "mounting at", target);
+}
+
 static const struct {
 	const char *name;
 	int argument_count;
@@ -332,6 +405,8 @@ static const struct {
 	{ "directory", 4, plug_directory },
 	{ "tmpfs", 2, plug_tmpfs },
 	{ "node", 7, plug_node },
+	{ "sysctl", 2, set_sysctl },
+	{ "intercept", 1, intercept },
 	{ "unplug", 1, unplug },
 	{ "untpm", 3, unplug_tpm },
 };
@@ -339,6 +414,12 @@ static const struct {
 int main(int argc, char **argv)
 {
 	act_as_fusermount(argv[0]);
+	if ((argc == 6 && strcmp(argv[1], "remap") == 0) || (argc == 3 && strcmp(argv[1], "unremap") == 0)) {
+		umount2(argv[2], MNT_DETACH | UMOUNT_NOFOLLOW);
+		if (argc == 6)
+			remap(argv + 2);
+		return EXIT_SUCCESS;
+	}
 	if (argc == 8 && strcmp(argv[1], "tpm") == 0) {
 		plug_tpm(find_container(argv[2]), argv[2], argv + 3);
 		return EXIT_SUCCESS;

@@ -9,6 +9,9 @@ import { onHostOf } from './member-process.ts';
 import { endProcess, findProcessesIn, findProcessesOf } from './processes.ts';
 import { tryCommand } from './run-command.ts';
 import { describeNamespacePrefix, type LabMember, type LabSpec } from './spec.ts';
+import { noteShutdown } from '../../src/hostagent/shutdown/host-boot.ts';
+import { describePlaces } from '../../src/hostagent/host-places.ts';
+import { isThere } from '../../src/base/is-there.ts';
 
 // Where the host agent keeps its containers, inside the data directory.
 const instancesDirectory = 'instances';
@@ -22,6 +25,8 @@ export async function stopInstances(member: LabMember): Promise<void> {
       .filter((entry) => entry.isDirectory())
       .map((entry) => stopContainer(member, lxcPath, entry.name)),
   );
+  const { records } = describePlaces(member.dataDirectory);
+  if (await isThere(records)) await noteShutdown(records);
 }
 
 async function stopContainer(member: LabMember, lxcPath: string, name: string): Promise<void> {

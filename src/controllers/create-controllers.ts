@@ -39,7 +39,7 @@ import { createProfileController } from './profile.ts';
 import { createRenameController } from './rename.ts';
 import { createRestrictionController } from './restriction.ts';
 import { createSnapshotController } from './snapshot.ts';
-import { createSnapshotScheduleController } from './snapshot-schedule.ts';
+import { createSnapshotScheduleController, withProfileSchedules } from './snapshot-schedule.ts';
 import { createStoragePoolController } from './storage-pool.ts';
 import { createStorageVolumeController } from './storage-volume.ts';
 import { createReplicatorController } from './transfer/replicator.ts';
@@ -51,6 +51,7 @@ import { createDatabaseView, type DatabaseControl } from './views/database-view.
 import { createWorld } from './views/world.ts';
 import { createOperationController, type OperationTools } from './operation.ts';
 import { createSpecRequestController } from './spec-requests.ts';
+import { createEphemeralInstancesController } from './ephemeral-instances.ts';
 
 export interface ControllersDeps {
   /** Its writes must fail once another member leads: see `leaderHeaders`. */
@@ -118,6 +119,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createRestrictionController(world, tools),
     createInstanceController(world, tools),
     createInstanceSetController(world, clusterApi, tools),
+    createEphemeralInstancesController(informers.instances, clusterApi, tools),
     createRenameController(world, clusterApi, tools),
     createOperationController(informers, { ...deps, events }),
     createSpecRequestController(informers, { ...deps, events }),
@@ -135,7 +137,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createSnapshotController(world, tools),
     createSnapshotScheduleController(
       'snapshot-schedule',
-      world.informers.instances,
+      withProfileSchedules(world),
       world,
       clusterApi,
       tools,

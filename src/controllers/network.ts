@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
 import { networks as resource } from '../api/generated/resources.ts';
-import { systemNamespace } from '../api/names.ts';
+import { clusterName, systemNamespace } from '../api/names.ts';
 import { isJoinedBridge } from '../api/network/network.ts';
 import { lacksParent } from '../api/network/parent-network.ts';
 import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
@@ -24,9 +24,11 @@ import { isOtherLayout } from './views/network-changes.ts';
 import { partHolders } from './views/part-holders.ts';
 import { onAvailability, onChange, onUserCount, onRelief } from './views/wakers.ts';
 import type { World } from './views/world.ts';
+import { withGrants, type GrantedDeps } from '../reconcilers/network/granted.ts';
 
 type NetworkDeps = AllocationDeps &
   DepartedPartsDeps &
+  GrantedDeps &
   GuardedDeps &
   InUseDeps &
   JoinedDeps &
@@ -39,6 +41,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
   const { clock } = tools;
   const depsFor = (network: Network): NetworkDeps => ({
     claims,
+    getCluster: () => informers.clusters.get(clusterName),
     listOnlineMembers: () => listTakingPart(network, listOnlineMembers()),
     listMembers: () => members.list(),
     getNetwork: (name) => networks.get(name),
@@ -62,7 +65,16 @@ export function createNetworkController(world: World, tools: ControllerTools): C
       resource,
       informer: networks,
       metadataSteps: [protection],
-      statusSteps: [departedParts, inUse, peering, allocation, joined, programmed, guarded, readiness],
+      statusSteps: [
+        departedParts,
+        inUse,
+        peering,
+        allocation,
+        joined,
+        programmed,
+        guarded,
+        withGrants(readiness),
+      ],
       deletionSteps: [departedParts, inUse],
       depsFor,
       summarize: (_stored, _draft, unsettled) => unsettled,
@@ -74,6 +86,10 @@ export function createNetworkController(world: World, tools: ControllerTools): C
         onRelief(informers.acls, networks, clock, {
           when: isOtherSpec,
           waits: ({ spec }) => spec.acls !== undefined,
+        }),
+        onChange(informers.clusters, networks, clock, {
+          when: isOtherSpec,
+          concerns: ({ spec }) => spec.raw !== undefined,
         }),
         onUserCount(world, resource, clock),
         onChange(profiles, networks, clock, { when: isOtherSpec }),

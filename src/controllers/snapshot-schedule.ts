@@ -1,5 +1,6 @@
 import { isApiError } from '../api/api-error.ts';
 import { ScheduleError } from '../api/formats/schedule.ts';
+import type { Instance } from '../api/generated/instance.ts';
 import { snapshots as resource } from '../api/generated/resources.ts';
 import { isUnheard } from '../api/healing/is-unheard.ts';
 import { keyOf } from '../api/resource.ts';
@@ -15,6 +16,24 @@ import type { World } from './views/world.ts';
 const deadlineMs = 60_000;
 // More often than a minute, since none may be left out.
 const lookEveryMs = 30_000;
+
+/** The instances, each with the `spec.snapshots` that results from its profiles. */
+export function withProfileSchedules({
+  informers: { instances },
+  references,
+}: World): Pick<Informer<Scheduled>, 'get' | 'list'> {
+  const expand = (instance: Instance): Instance => {
+    const { snapshots } = references.expand(instance);
+    return snapshots === undefined ? instance : { ...instance, spec: { ...instance.spec, snapshots } };
+  };
+  return {
+    get(key) {
+      const instance = instances.get(key);
+      return instance && expand(instance);
+    },
+    list: () => instances.list().map(expand),
+  };
+}
 
 /** Makes the Snapshots that instances, or volumes, want by the clock. */
 export function createSnapshotScheduleController(

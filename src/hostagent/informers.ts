@@ -151,6 +151,14 @@ export function followRelations(
     ),
     networkKeys: mergeKeys(
       ownKeys(networks, concernsThis),
+      relatedKeys(clusters, (change) =>
+        isOtherSpec(change)
+          ? networks
+              .list()
+              .filter(({ spec }) => spec.raw !== undefined)
+              .map(keyOf)
+          : [],
+      ),
       onChangeOf(instances, networks, concernsNetworks),
       relatedKeys(ports, (change) => listConcernedNetworks(change, memberName), { quietMs, clock }),
     ),

@@ -6,6 +6,7 @@ import type { LxdDevices, LxdInstance, LxdProfile, LxdVolume, Translation, Value
 import { describe, translateConfig, type ConfigRules } from './translate-config.ts';
 import { plainNaming, translateDevices, type Naming } from './translate-devices.ts';
 import { volumeRules } from './volume-settings.ts';
+import { withoutContainerSettings } from '../api/instance/container-settings.ts';
 
 // What LXD gives a machine whose root disk names no size.
 const usualMachineDisk = '10GiB';
@@ -27,7 +28,7 @@ export function translateInstance(instance: LxdInstance, naming = plainNaming): 
       running: false,
       ...(ephemeral === true && { ephemeral }),
       profiles: (instance.profiles ?? []).map((name) => naming.nameOf('profile', name)),
-      ...spec,
+      ...(isMachine ? withoutContainerSettings(spec) : spec),
     },
     left: [...(isApplication(instance) ? ['everything, because it runs an OCI image'] : []), ...left],
   };

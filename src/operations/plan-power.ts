@@ -1,15 +1,15 @@
-import { wantsRunning } from '../api/defaults.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { isStopForced, nameRun } from '../api/instance/force-stop.ts';
 import { classifyProgress, evaluateRunning, findUnresolved } from '../api/instance/instance-progress.ts';
 import { buildRunPatch } from '../api/instance/run-patch.ts';
 import { fail, findHandedOver, follow, handOver, waitForMember, type Facts, type Step } from './step.ts';
+import { shouldRun } from '../api/instance/should-run.ts';
 
 /** The member ends the named run, and then starts the instance as usual: its spec says that it runs throughout. */
 export function planRestart(facts: Facts<Instance>): Step {
   const { operation, target } = facts;
   const { force = false } = operation.spec;
-  if (!wantsRunning(target.spec)) return fail('NotRunning', 'its spec.running is false');
+  if (!shouldRun(target)) return fail('NotRunning', 'its spec.running is false');
   if (operation.status?.applied === true) return follow(evaluateRunning(target, true));
   const run = nameRun(target.status);
   const request = findHandedOver(facts);
@@ -30,11 +30,10 @@ export function planRestart(facts: Facts<Instance>): Step {
 
 export function planForceStop({ operation, target }: Facts<Instance>): Step {
   if (operation.status?.applied === true)
-    return wantsRunning(target.spec)
+    return shouldRun(target)
       ? fail('Started', 'it was started again')
       : follow(evaluateRunning(target, false));
-  const isRequested =
-    !wantsRunning(target.spec) && (target.status?.pid === undefined || isStopForced(target));
+  const isRequested = !shouldRun(target) && (target.status?.pid === undefined || isStopForced(target));
   return isRequested
     ? { kind: 'applied' }
     : { kind: 'patch', object: target, patch: buildRunPatch(target, false, { force: true }) };

@@ -8,6 +8,7 @@ import type { Profile } from '../generated/profile.ts';
 import type { RestrictionSpec } from '../generated/restriction.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
 import type { KubernetesObject } from '../meta.ts';
+import { listHostSysctls } from '../instance/sysctl.ts';
 
 /** A setting of an object that the Restriction of its namespace does not allow. */
 export interface Violation {
@@ -25,7 +26,10 @@ export interface RestrictionContext {
   readonly getMember: (name: string) => Member | undefined;
 }
 
-type Settings = Pick<InstanceSpec, 'boot' | 'devices' | 'resources' | 'security'>;
+type Settings = Pick<
+  InstanceSpec,
+  'boot' | 'devices' | 'linux' | 'raw' | 'resources' | 'security' | 'snapshots'
+>;
 type Flag = Exclude<keyof RestrictionSpec, List>;
 type List = 'clusterGroups' | 'devices' | 'networks' | 'pools';
 
@@ -43,7 +47,7 @@ const finders: Readonly<
   Snapshot: (_snapshot, { allowed }) => flag(allowed, 'snapshots', true, 'a snapshot'),
   StorageVolume: ({ spec }: StorageVolume, evaluate) => [
     ...listed(evaluate.allowed, 'pools', spec.pool, `pool ${spec.pool}`),
-    ...evaluateSchedule(spec.snapshots?.schedule, evaluate),
+    ...evaluateSchedule(spec.snapshots?.schedule, evaluate.allowed),
     ...evaluateTarget(spec.member, 'spec.member', evaluate),
   ],
 };
@@ -82,7 +86,6 @@ function evaluateInstance(spec: InstanceSpec, evaluate: RestrictionContext): rea
         asked: `${found.asked} from profile ${name}`,
       })),
     ),
-    ...evaluateSchedule(spec.snapshots?.schedule, evaluate),
     ...evaluateTarget(member, 'spec.placement.member', evaluate),
     ...evaluateTarget(spec.standby?.member, 'spec.standby.member', evaluate),
     ...flag(allowed, 'targets', memberAffinity, 'spec.placement.memberAffinity'),
@@ -92,14 +95,32 @@ function evaluateInstance(spec: InstanceSpec, evaluate: RestrictionContext): rea
 }
 
 function evaluateSettings(settings: Settings, allowed: RestrictionSpec): readonly Violation[] {
-  const { boot, devices = {}, resources, security } = settings;
+  const { boot, devices = {}, resources, security, snapshots } = settings;
   return [
     ...flag(allowed, 'privileged', security?.privileged, 'spec.security.privileged'),
     ...flag(allowed, 'nesting', security?.nesting, 'spec.security.nesting'),
     ...flag(allowed, 'lowLevel', security?.idmapSize, 'spec.security.idmapSize'),
     ...flag(allowed, 'lowLevel', resources?.hugePages, 'spec.resources.hugePages'),
     ...flag(allowed, 'lowLevel', boot?.stopSeconds, 'spec.boot.stopSeconds'),
+    ...evaluateKernel(settings, allowed),
     ...Object.entries(devices).flatMap(([name, device]) => evaluateDevice(name, device, allowed)),
+    ...evaluateSchedule(snapshots?.schedule, allowed),
+  ];
+}
+
+function evaluateKernel(
+  { linux = {}, raw = {}, security = {} }: Settings,
+  allowed: RestrictionSpec,
+): readonly Violation[] {
+  return [
+    ...flag(allowed, 'lowLevel', linux.kernelModules, 'spec.linux.kernelModules'),
+    ...listHostSysctls(linux).flatMap((name) =>
+      flag(allowed, 'lowLevel', linux.sysctl?.[name], `the host's sysctl ${name}`),
+    ),
+    ...flag(allowed, 'lowLevel', raw.idmap, 'spec.raw.idmap'),
+    ...flag(allowed, 'lowLevel', raw.lxc, 'spec.raw.lxc'),
+    ...flag(allowed, 'interception', security.interceptMknod, 'spec.security.interceptMknod'),
+    ...flag(allowed, 'interception', security.interceptSetxattr, 'spec.security.interceptSetxattr'),
   ];
 }
 
@@ -134,10 +155,7 @@ function evaluateDisk(
   ];
 }
 
-function evaluateSchedule(
-  schedule: string | undefined,
-  { allowed }: RestrictionContext,
-): readonly Violation[] {
+function evaluateSchedule(schedule: string | undefined, allowed: RestrictionSpec): readonly Violation[] {
   return schedule === '' ? [] : flag(allowed, 'snapshots', schedule, 'spec.snapshots.schedule');
 }
 
@@ -175,6 +193,7 @@ function withDefaults({
   privileged = false,
   nesting = false,
   lowLevel = false,
+  interception = false,
   hostPaths = false,
   targets = false,
   snapshots = false,
@@ -184,6 +203,6 @@ function withDefaults({
   pools,
   clusterGroups,
 }: RestrictionSpec) {
-  const flags = { privileged, nesting, lowLevel, hostPaths, targets, snapshots, backups };
+  const flags = { privileged, nesting, lowLevel, interception, hostPaths, targets, snapshots, backups };
   return { ...flags, devices, networks, pools, clusterGroups };
 }

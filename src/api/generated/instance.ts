@@ -34,7 +34,7 @@ export interface InstanceSpec {
    */
   running?: boolean | undefined;
   /**
-   * Deletes the instance, with its root disk and snapshots, when it stops after it has run. A restart, a move or an evacuation does not delete it. Default false. LXD: ephemeral.
+   * Deletes the instance, with its root disk and snapshots, when it is stopped, shuts itself down, or its host reboots. A restart, a move or an evacuation does not delete it. Default false. LXD: ephemeral.
    */
   ephemeral?: boolean | undefined;
   /**
@@ -960,6 +960,12 @@ export interface InstanceStatus {
    */
   pid?: number | undefined;
   runsWith?: InstanceStatusRunsWith | undefined;
+  hostBoot?: InstanceStatusHostBoot | undefined;
+  autostart?: InstanceStatusAutostart | undefined;
+  /**
+   * Of an ephemeral instance. Started: its next stop deletes it. Ended: it has stopped, and is deleted next.
+   */
+  ephemeral?: ('Started' | 'Ended') | undefined;
   /**
    * When the instance last started. Absent while it is not running.
    */
@@ -1306,6 +1312,32 @@ export interface InstanceStatusRunsWith {
    * The memory limit.
    */
   memoryBytes?: number | undefined;
+}
+/**
+ * Internal. The boot of its host that was last seen, if it has boot.autostart or is ephemeral.
+ */
+export interface InstanceStatusHostBoot {
+  /**
+   * Identifies the boot.
+   */
+  id: string;
+  /**
+   * The epoch in which it was seen. In another epoch, the instance has another host.
+   */
+  epoch: number;
+}
+/**
+ * Present while boot.autostart overrides spec.running: from a boot of its host until the instance is started or stopped, or spec.running changes.
+ */
+export interface InstanceStatusAutostart {
+  /**
+   * Whether the instance should run.
+   */
+  running: boolean;
+  /**
+   * Identifies that boot. The annotation muster.dev/ignore-autostart with this value ends the override.
+   */
+  bootID: string;
 }
 /**
  * One address.

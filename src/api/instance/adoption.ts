@@ -27,3 +27,6 @@ export type FillNews =
 export function beginsEmpty({ from }: Pick<(Instance | StorageVolume)['spec'], 'from'>): boolean {
   return from?.kind === 'Adoption' || from?.kind === 'Transfer';
 }
+
+/** On an instance that is stopped only while its network is handed over. */
+export const pausedAnnotation = 'muster.dev/paused-for-network';

@@ -1,5 +1,6 @@
-import { type bootSettings, wantsRunning } from '../defaults.ts';
+import { type bootSettings } from '../defaults.ts';
 import type { Instance } from '../generated/instance.ts';
+import { shouldRun } from './should-run.ts';
 
 export type BootOf = (instance: Instance) => ReturnType<typeof bootSettings>;
 
@@ -20,8 +21,8 @@ export function sortByPriority(
 export function bootsBefore(first: Instance, second: Instance, bootOf: BootOf): boolean {
   return (
     first.metadata.namespace === second.metadata.namespace &&
-    wantsRunning(first.spec) &&
-    wantsRunning(second.spec) &&
+    shouldRun(first) &&
+    shouldRun(second) &&
     bootOf(first).priority > bootOf(second).priority
   );
 }

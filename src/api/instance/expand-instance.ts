@@ -4,13 +4,17 @@ import type {
   InstanceBoot,
   InstanceCloudInit,
   InstanceDevice,
+  InstanceLinux,
   InstanceMigration,
+  InstanceRaw,
   InstanceReadiness,
   InstanceResources,
   InstanceSecurity,
+  InstanceSnapshots,
 } from '../generated/instance.ts';
 import type { Profile } from '../generated/profile.ts';
 import { machineDefaults } from './machines.ts';
+import { withoutContainerSettings } from './container-settings.ts';
 
 /** An instance's settings with its profiles applied. */
 export interface ExpandedInstance {
@@ -22,6 +26,10 @@ export interface ExpandedInstance {
   readonly cloudInit: InstanceCloudInit;
   readonly readiness: InstanceReadiness;
   readonly security: InstanceSecurity;
+  /** This and the next two are absent if no layer sets them. */
+  readonly linux?: InstanceLinux;
+  readonly raw?: InstanceRaw;
+  readonly snapshots?: InstanceSnapshots;
   readonly config: Readonly<Record<string, string>>;
   /** Excludes devices of type `none`. */
   readonly devices: ReadonlyMap<string, InstanceDevice>;
@@ -51,9 +59,10 @@ export function expandPresent(
   { spec }: Pick<Instance, 'spec'>,
   getProfile: (name: string) => Profile | undefined,
 ): ExpandedInstance {
-  const layers = [...instanceProfiles(spec).flatMap((name) => getProfile(name)?.spec ?? []), spec];
-  const devices = new Map(layers.flatMap((layer) => Object.entries(layer.devices ?? {})));
   const isMachine = spec.type === 'virtual-machine';
+  const inherited = instanceProfiles(spec).flatMap((name) => getProfile(name)?.spec ?? []);
+  const layers = [...(isMachine ? inherited.map(withoutContainerSettings) : inherited), spec];
+  const devices = new Map(layers.flatMap((layer) => Object.entries(layer.devices ?? {})));
   const usual = isMachine
     ? { cpus: machineDefaults.cpus, memory: `${machineDefaults.memoryBytes}` }
     : undefined;
@@ -64,10 +73,27 @@ export function expandPresent(
     cloudInit: mix(layers.map((layer) => layer.cloudInit)),
     readiness: mix(layers.map((layer) => layer.readiness)),
     security: mix(layers.map((layer) => layer.security)),
+    ...mixOptional(layers),
     config: mix(layers.map((layer) => layer.config)),
     devices: new Map([...devices].filter(([, device]) => device.type !== 'none')),
     ...(isMachine ? { isMachine } : {}),
     ...(isMachine && Object.keys(migration).length > 0 ? { migration } : {}),
+  };
+}
+
+function mixOptional(
+  layers: readonly Pick<Profile['spec'], 'linux' | 'raw' | 'snapshots'>[],
+): Pick<ExpandedInstance, 'linux' | 'raw' | 'snapshots'> {
+  const [linux, raw, snapshots] = [
+    layers.flatMap((layer) => layer.linux ?? []),
+    layers.flatMap((layer) => layer.raw ?? []),
+    layers.flatMap((layer) => layer.snapshots ?? []),
+  ];
+  const sysctl = linux.map((layer) => layer.sysctl).filter((names) => names !== undefined);
+  return {
+    ...(linux.length > 0 && { linux: { ...mix(linux), ...(sysctl.length > 0 && { sysctl: mix(sysctl) }) } }),
+    ...(raw.length > 0 && { raw: mix(raw) }),
+    ...(snapshots.length > 0 && { snapshots: mix(snapshots) }),
   };
 }
 

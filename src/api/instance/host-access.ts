@@ -1,8 +1,15 @@
-import type { Cluster } from '../generated/cluster.ts';
+import type { Cluster, ClusterSpec } from '../generated/cluster.ts';
 import type { InstanceDevice, InstanceDeviceProxy, InstanceDeviceUsb } from '../generated/instance.ts';
+import type { Network } from '../generated/network.ts';
 import type { ExpandedInstance } from './expand-instance.ts';
 import { coversAddress } from './proxy-address.ts';
 import type { ObjectName } from '../resource.ts';
+import { parseIdSpan, parseRawIdmap, type IdRange } from './raw-idmap.ts';
+import { listRawLines } from './raw-lines.ts';
+import { listHostSysctls } from './sysctl.ts';
+import { quoteForShell } from '../../base/quote-for-shell.ts';
+
+export type HostGrant = NonNullable<ClusterSpec['hostAccess']>[number];
 
 /** The host resources granted to one instance, merged from all matching entries. */
 export interface HostAccess {
@@ -17,6 +24,11 @@ export interface HostAccess {
   readonly hugePages: boolean;
   readonly nesting: boolean;
   readonly privileged: boolean;
+  readonly kernelModules: readonly string[];
+  readonly sysctls: readonly string[];
+  readonly uids: readonly string[];
+  readonly gids: readonly string[];
+  readonly rawLxc: boolean;
 }
 
 /** Only who may change the Cluster can say so: a tenant may write its own instances and profiles, and not this list. */
@@ -36,6 +48,11 @@ export function findHostAccess(cluster: Cluster | undefined, instance: ObjectNam
     hugePages: own.some(({ hugePages }) => hugePages === true),
     nesting: own.some(({ nesting }) => nesting === true),
     privileged: own.some(({ privileged }) => privileged === true),
+    kernelModules: own.flatMap(({ kernelModules = [] }) => kernelModules),
+    sysctls: own.flatMap(({ sysctls = [] }) => sysctls),
+    uids: own.flatMap(({ uids = [] }) => uids),
+    gids: own.flatMap(({ gids = [] }) => gids),
+    rawLxc: own.some(({ rawLxc }) => rawLxc === true),
   };
 }
 
@@ -79,75 +96,151 @@ function fits(granted: string, asked: string | undefined): boolean {
   return granted === '*' || asked === undefined || granted === asked;
 }
 
-function findDeniedHardware(
-  { type, gpu = {}, usb = {} }: InstanceDevice,
-  access: HostAccess,
-): readonly string[] {
-  if (type === 'gpu' && !grantsGpu(access, gpu.pci))
-    return [gpu.pci === undefined ? 'a GPU' : `the GPU ${gpu.pci}`];
-  if (type === 'usb' && !grantsUsb(access, usb))
-    return [`the USB device ${usb.vendorId ?? '*'}:${usb.productId ?? '*'}`];
-  return type === 'tpm' && !access.tpm ? ['a TPM'] : [];
+/** A host resource that is asked for and not granted. */
+export interface Denial {
+  /** In words, such as "the path /srv". */
+  readonly what: string;
+  /** The field of a grant that allows it. */
+  readonly field: keyof HostAccess;
+  /** The entry to add, if the field is a list. */
+  readonly entry?: string;
 }
 
-function findDeniedNode(
+type Asked = Pick<ExpandedInstance, 'devices' | 'isMachine' | 'linux' | 'raw' | 'resources' | 'security'>;
+
+function deny(isDenied: boolean, what: string, field: Denial['field'], entry?: string): readonly Denial[] {
+  return isDenied ? [{ what, field, ...(entry !== undefined && { entry }) }] : [];
+}
+
+function listDeniedHardware(
+  { type, gpu = {}, usb = {} }: InstanceDevice,
+  access: HostAccess,
+): readonly Denial[] {
+  if (type === 'gpu')
+    return deny(
+      !grantsGpu(access, gpu.pci),
+      gpu.pci === undefined ? 'a GPU' : `the GPU ${gpu.pci}`,
+      'gpus',
+      gpu.pci ?? '*',
+    );
+  if (type !== 'usb') return deny(type === 'tpm' && !access.tpm, 'a TPM', 'tpm');
+  const ids = `${usb.vendorId ?? '*'}:${usb.productId ?? '*'}`;
+  return deny(
+    !grantsUsb(access, usb),
+    `the USB device ${ids}`,
+    'usb',
+    usb.vendorId === undefined ? '*' : ids,
+  );
+}
+
+function listDeniedNode(
   { source, dataset }: NonNullable<InstanceDevice['unixDevice']>,
   { nodes, datasets }: HostAccess,
-): readonly string[] {
+): readonly Denial[] {
+  const isOutside = (name: string): boolean =>
+    !datasets.some((granted) => `${name}/`.startsWith(`${granted}/`));
   return [
-    ...(nodes.includes(source) ? [] : [`the device node ${source}`]),
-    ...(dataset === undefined || datasets.some((granted) => `${dataset}/`.startsWith(`${granted}/`))
-      ? []
-      : [`the dataset ${dataset}`]),
+    ...deny(!nodes.includes(source), `the device node ${source}`, 'nodes', source),
+    ...(dataset === undefined ? [] : deny(isOutside(dataset), `the dataset ${dataset}`, 'datasets', dataset)),
   ];
 }
 
-function hostAddressOf({ bind, connect, listen }: InstanceDeviceProxy): string {
-  return bind === 'instance' ? connect : listen;
+function listDeniedDevice(
+  { disk, pci, proxy, unixDevice }: InstanceDevice,
+  access: HostAccess,
+): readonly Denial[] {
+  const source = disk?.source ?? '';
+  const isDeniedPath = source.startsWith('/') && findGrantedPath(access, source) === undefined;
+  return [
+    ...deny(isDeniedPath, `the path ${source}`, 'paths', source.replace(/(?<=.)\/+$/, '')),
+    ...(unixDevice === undefined ? [] : listDeniedNode(unixDevice, access)),
+    ...(pci === undefined
+      ? []
+      : deny(!access.pci.includes(pci.address), `the PCI device ${pci.address}`, 'pci', pci.address)),
+    ...(proxy === undefined ? [] : listDeniedAddress(proxy, access)),
+  ];
 }
 
-/** What an instance asks for and may not have, in words that say what would have to be allowed. */
-export function findDenied(
-  {
-    devices,
-    isMachine,
-    resources,
-    security,
-  }: Pick<ExpandedInstance, 'devices' | 'isMachine' | 'resources' | 'security'>,
-  access: HostAccess,
-): readonly string[] {
-  const ofDevices = [...devices.values()].flatMap(({ disk, pci, proxy, unixDevice }) => {
-    const source = disk?.source;
-    const address = proxy && hostAddressOf(proxy);
-    return [
-      ...(source?.startsWith('/') === true && findGrantedPath(access, source) === undefined
-        ? [`the path ${source}`]
-        : []),
-      ...(unixDevice === undefined ? [] : findDeniedNode(unixDevice, access)),
-      ...(pci === undefined || access.pci.includes(pci.address) ? [] : [`the PCI device ${pci.address}`]),
-      ...(address === undefined || access.addresses.some((granted) => coversAddress(granted, address))
-        ? []
-        : [`the address ${address}`]),
-    ];
-  });
-  // The TPM of a VM is nothing of the member's.
-  const granted = { ...access, tpm: access.tpm || isMachine === true };
-  const ofHardware = [...devices.values()].flatMap((device) => findDeniedHardware(device, granted));
-  const ofSecurity = (['nesting', 'privileged'] as const).filter(
-    (right) => security[right] === true && !access[right],
-  );
+function listDeniedAddress(
+  { bind, connect, listen }: InstanceDeviceProxy,
+  { addresses }: HostAccess,
+): readonly Denial[] {
+  const address = bind === 'instance' ? connect : listen;
+  const isGranted = addresses.some((granted) => coversAddress(granted, address));
+  return deny(!isGranted, `the address ${address}`, 'addresses', address);
+}
+
+function listDeniedKernel({ linux, raw = {} }: Asked, access: HostAccess): readonly Denial[] {
+  // modprobe takes a dash and an underscore for the same.
+  const modules = access.kernelModules.map((name) => name.replaceAll('-', '_'));
+  const grantsModule = (name: string): boolean => modules.some((one) => fits(one, name.replaceAll('-', '_')));
   return [
-    ...ofDevices,
-    ...ofHardware,
-    ...(isMachine && resources.hugePages === true && !access.hugePages ? ['huge pages'] : []),
-    ...ofSecurity.map((right) => (right === 'nesting' ? right : 'to be privileged')),
+    ...(linux?.kernelModules ?? []).flatMap((name) =>
+      deny(!grantsModule(name), `the kernel module ${name}`, 'kernelModules', name),
+    ),
+    ...listHostSysctls(linux).flatMap((name) =>
+      deny(!access.sysctls.includes(name), `the host's sysctl ${name}`, 'sysctls', name),
+    ),
+    ...parseRawIdmap(raw.idmap).ranges.flatMap((range) => listDeniedIds(range, access)),
+    ...deny(listRawLines(raw.lxc).length > 0 && !access.rawLxc, 'raw.lxc', 'rawLxc'),
+  ];
+}
+
+function listDeniedIds({ type, host, count }: IdRange, access: HostAccess): readonly Denial[] {
+  const field = `${type}s` as const;
+  const isGranted = access[field]
+    .map(parseIdSpan)
+    .some((span) => span !== undefined && span.first <= host && host + count <= span.first + span.count);
+  const ids = count === 1 ? `${host}` : `${host}-${host + count - 1}`;
+  return deny(!isGranted, `the host's ${type} ${ids}`, field, ids);
+}
+
+/** What an instance asks for and may not have. */
+export function listDenied(asked: Asked, access: HostAccess): readonly Denial[] {
+  const { devices, isMachine = false, resources, security } = asked;
+  // The TPM of a VM is nothing of the member's.
+  const granted = { ...access, tpm: access.tpm || isMachine };
+  return [
+    ...[...devices.values()].flatMap((device) => listDeniedDevice(device, access)),
+    ...[...devices.values()].flatMap((device) => listDeniedHardware(device, granted)),
+    ...deny(isMachine && resources.hugePages === true && !access.hugePages, 'huge pages', 'hugePages'),
+    ...deny(security.nesting === true && !access.nesting, 'nesting', 'nesting'),
+    ...deny(security.privileged === true && !access.privileged, 'to be privileged', 'privileged'),
+    ...listDeniedKernel(asked, access),
   ];
 }
 
 export function describeDenied(
-  denied: readonly string[],
+  denied: readonly Denial[],
   { namespace = 'default', name }: ObjectName,
 ): string {
   const who = `${namespace}/${name}`;
-  return `the cluster does not allow ${who} ${denied.join(', ')}; an administrator can grant it in spec.hostAccess of the Cluster`;
+  const words = new Set(denied.map(({ field, entry = 'true' }) => `${field}=${entry}`));
+  return describeRefusal(who, [...new Set(denied.map(({ what }) => what))], [who, ...words]);
+}
+
+/** Returns undefined unless the network has `raw.dnsmasq` without a grant. */
+export function describeDeniedDnsmasq(
+  cluster: Cluster | undefined,
+  { metadata: { name }, spec }: Network,
+): string | undefined {
+  const isGranted = (cluster?.spec?.hostAccess ?? []).some(
+    ({ networks = [], rawDnsmasq }) => rawDnsmasq === true && networks.some((one) => fits(one, name)),
+  );
+  return isGranted || listRawLines(spec.raw?.dnsmasq).length === 0
+    ? undefined
+    : describeRefusal(`network ${name}`, ['raw.dnsmasq'], ['--network', name, 'rawDnsmasq=true']);
+}
+
+/** The grants that a network needs. */
+export function listNetworkGrants({ metadata, spec }: Network): readonly HostGrant[] {
+  return listRawLines(spec.raw?.dnsmasq).length === 0
+    ? []
+    : [{ networks: [metadata.name], rawDnsmasq: true }];
+}
+
+/** The command is in quotes, because callers append to the message. */
+function describeRefusal(who: string, denied: readonly string[], words: readonly string[]): string {
+  const quoted = words.map((word) => (/^[\w=/:.,@+-]+$/.test(word) ? word : quoteForShell(word)));
+  return `the cluster does not allow ${who} ${denied.join(', ')}; an administrator can grant it in spec.hostAccess of the Cluster with "muster cluster grant ${quoted.join(' ')}"`;
 }

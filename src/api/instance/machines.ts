@@ -1,28 +1,33 @@
-import type { InstanceDevice, InstanceResources, InstanceSecurity } from '../generated/instance.ts';
+import type {
+  InstanceDevice,
+  InstanceResources,
+  InstanceSecurity,
+  InstanceSpec,
+} from '../generated/instance.ts';
+import { listContainerSettings } from './container-settings.ts';
 
 /** A container without limits has what its member has; a VM needs numbers. */
 export const machineDefaults = { cpus: 1, memoryBytes: 1024 ** 3, diskBytes: 10 * 1024 ** 3 };
 export const mostMachineNics = 8;
 const mostCpus = 255;
 
-interface Asked {
+interface Asked extends Pick<InstanceSpec, 'linux' | 'migration' | 'raw'> {
   readonly devices: ReadonlyMap<string, InstanceDevice>;
   readonly resources: InstanceResources;
   readonly security: InstanceSecurity;
 }
 
-/** What a VM asks for, itself or by a profile, and cannot have. */
-export function findUnservedForMachine({ devices, resources, security }: Asked): readonly string[] {
+/** What a VM asks for and cannot have. */
+export function findUnservedForMachine(asked: Asked): readonly string[] {
+  const { devices, migration, resources } = asked;
   const countOf = (type: InstanceDevice['type']): number =>
     [...devices.values()].filter((device) => device.type === type).length;
   return [
-    ...(['processes', 'softMemory', 'swap'] as const)
-      .filter((key) => resources[key] !== undefined)
-      .map((key) => `resources.${key}`),
-    ...(['nesting', 'privileged'] as const)
-      .filter((key) => security[key] === true)
-      .map((key) => `security.${key}`),
-    ...(security.idmapSize === undefined ? [] : ['security.idmapSize']),
+    ...listContainerSettings(asked),
+    // The target of a live move would compute another size.
+    ...(resources.memory?.endsWith('%') === true && migration?.stateful === true
+      ? ['memory in percent together with migration.stateful']
+      : []),
     ...[...devices].flatMap(([name, device]) => {
       const fault = findFault(device);
       return fault === undefined ? [] : [`the ${device.type} device "${name}" (${fault})`];

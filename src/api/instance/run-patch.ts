@@ -1,5 +1,6 @@
 import type { Instance } from '../generated/instance.ts';
 import { forceStopAnnotations } from './force-stop.ts';
+import { autostartAnnotation } from './should-run.ts';
 
 /** The merge patch that starts or stops an instance. As LXD's start, it also lets go on what is paused. */
 export function buildRunPatch(
@@ -12,5 +13,9 @@ export function buildRunPatch(
     ...(running && frozen === true ? { frozen: null } : {}),
     ...((running && !force) || stateful === statefulStop ? {} : { statefulStop: stateful || null }),
   };
-  return force && !running ? { metadata: { annotations: forceStopAnnotations(status) }, spec } : { spec };
+  const annotations = {
+    ...(force && !running && forceStopAnnotations(status)),
+    ...(status?.autostart && { [autostartAnnotation]: status.autostart.bootID }),
+  };
+  return Object.keys(annotations).length === 0 ? { spec } : { metadata: { annotations }, spec };
 }

@@ -31,3 +31,19 @@ export function bookingSettings({
 }: ClusterPlacement = {}): Readonly<Record<'cpuPercent' | 'diskPercent' | 'memoryPercent', number>> {
   return { cpuPercent, memoryPercent, diskPercent };
 }
+
+/** The number of a memory limit such as "50%"; undefined for a size. */
+export function readMemoryPercent(memory: string | undefined): number | undefined {
+  return memory?.endsWith('%') === true ? Number.parseInt(memory) : undefined;
+}
+
+/** A percentage of a host's memory in whole MiB, but no more than the host has for instances. */
+export function percentOfMemory(percent: number, hostBytes: number): number {
+  const bytes = Math.floor((hostBytes * percent) / 100 / mebibyte) * mebibyte;
+  return Math.min(bytes, allocatableMemoryBytes(hostBytes));
+}
+
+/** All memory of a member; 0 until it has reported it. */
+export function totalMemoryBytes(member: Member | undefined): number {
+  return member?.status?.capacity?.memoryBytes ?? 0;
+}

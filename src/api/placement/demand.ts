@@ -1,10 +1,13 @@
 import { parseBytes, QuantityError } from '../formats/quantity.ts';
 import type { ExpandedInstance } from '../instance/expand-instance.ts';
+import { percentOfMemory, readMemoryPercent } from './allocatable.ts';
 
 /** What an instance reserves on its member, running or not. This equals its limits; no limit reserves nothing. */
 export interface Demand {
   readonly cpus: number;
   readonly memoryBytes: number;
+  /** Set for a limit in percent. `memoryBytes` is then that of one host, or 0 if none is known. */
+  readonly memoryPercent?: number;
   readonly pool: string;
   readonly diskBytes: number;
 }
@@ -12,11 +15,17 @@ export interface Demand {
 // Sums of these have to stay exact, whatever somebody writes into a spec.
 const mostBytes = 2 ** 48;
 
-export function demandOf({ resources, devices }: Pick<ExpandedInstance, 'devices' | 'resources'>): Demand {
+export function demandOf(
+  { resources, devices }: Pick<ExpandedInstance, 'devices' | 'resources'>,
+  hostBytes = 0,
+): Demand {
+  const memoryPercent = readMemoryPercent(resources.memory);
   const { pool = '', size } = [...devices.values()].find(({ disk }) => disk?.path === '/')?.disk ?? {};
   return {
     cpus: resources.cpus ?? 0,
-    memoryBytes: readBytes(resources.memory),
+    ...(memoryPercent === undefined
+      ? { memoryBytes: readBytes(resources.memory) }
+      : { memoryBytes: percentOfMemory(memoryPercent, hostBytes), memoryPercent }),
     pool,
     diskBytes: readBytes(size),
   };

@@ -1,8 +1,8 @@
-import { wantsRunning } from '../defaults.ts';
 import type { DisruptionBudget } from '../generated/disruption-budget.ts';
 import type { Instance } from '../generated/instance.ts';
 import { isReady } from '../instance/is-ready.ts';
 import { selects } from '../label-selector.ts';
+import { shouldRun } from '../instance/should-run.ts';
 
 /** How a budget stands, given the instances of its namespace. */
 export function countBudget(budget: DisruptionBudget, instances: readonly Instance[]) {
@@ -22,5 +22,5 @@ export function isChargedTo(budget: DisruptionBudget, instance: Instance): boole
 }
 
 function isCounted({ spec }: DisruptionBudget, instance: Instance): boolean {
-  return wantsRunning(instance.spec) && selects(spec.selector, instance.metadata.labels ?? {});
+  return shouldRun(instance) && selects(spec.selector, instance.metadata.labels ?? {});
 }

@@ -23,8 +23,9 @@ export interface Reserved {
 export function claimOfInstance(
   { status }: Instance,
   expanded: Pick<ExpandedInstance, 'devices' | 'resources'>,
+  hostBytes = 0,
 ): Claim {
-  const asked = demandOf(expanded);
+  const asked = demandOf(expanded, hostBytes);
   const { cpus = 0, memoryBytes = 0 } = status?.runsWith ?? {};
   const demand = {
     ...asked,

@@ -33,6 +33,7 @@ import { admitRestriction } from './restriction.ts';
 import { admitCapacity } from './capacity.ts';
 import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
+import { admitEphemeral, admitSettingTexts } from './settings.ts';
 
 /** The settings of the cluster are one object, and without it nobody knows how many voters there should be. */
 const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
@@ -42,7 +43,7 @@ const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
   throw forbiddenWrite(kind, place.name, problem);
 };
 
-export const objectRules: readonly ObjectRule[] = [admitVolumeSchedule, admitVolumeSize];
+export const objectRules: readonly ObjectRule[] = [admitSettingTexts, admitVolumeSchedule, admitVolumeSize];
 
 const rules: readonly AdmissionRule[] = [
   admitMemberScope,
@@ -78,6 +79,7 @@ const rules: readonly AdmissionRule[] = [
   admitEvacuation,
   admitInstanceSet,
   ...objectRules,
+  admitEphemeral,
   admitRestriction,
   admitLimitRange,
   admitQuota,

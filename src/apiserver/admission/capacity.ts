@@ -1,5 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
-import { allocatableOf, bookingSettings, excessOf } from '../../api/placement/allocatable.ts';
+import {
+  readMemoryPercent,
+  totalMemoryBytes,
+  allocatableOf,
+  bookingSettings,
+  excessOf,
+} from '../../api/placement/allocatable.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
@@ -125,5 +131,7 @@ function measurePool({ member, pool }: Raise, reservations: Reservations, { get 
 
 function readClaim(instance: Instance, { get }: StoreView): Claim {
   const expanded = expandPresent(instance, (name) => get(profiles, { ...instance.metadata, name }));
-  return claimOfInstance(instance, expanded);
+  const name = instance.status?.member;
+  const hasPercent = name !== undefined && readMemoryPercent(expanded.resources.memory) !== undefined;
+  return claimOfInstance(instance, expanded, hasPercent ? totalMemoryBytes(get(members, { name })) : 0);
 }

@@ -9,7 +9,9 @@ import {
   clusters,
   fenceDevices,
   instances,
+  instanceSets,
   members,
+  networks,
   operations,
   profiles,
   replicators,
@@ -29,8 +31,25 @@ import { forbiddenWrite } from '../registry/refusals.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
 
+/** A field's name; `*` for each entry of a map or list; or, as the last step, a pattern of the value or of a map's keys. */
+type PathStep = RegExp | string;
 /** Without a path: the kind as a whole. */
-type Novelty = readonly [level: number, Resource<KubernetesObject>, ...path: string[]];
+type Novelty = readonly [level: number, Resource<KubernetesObject>, ...path: PathStep[]];
+
+/** Of level 4, below the spec of an instance or a profile. */
+const settings: readonly (readonly PathStep[])[] = [
+  ['boot', 'autostart'],
+  ['config', /^environment\..*[.-]/],
+  ['devices', '*', 'config'],
+  ['linux'],
+  ['raw'],
+  ['resources', 'memory', /%$/],
+  ['resources', 'swap', /^unlimited$/],
+  ['security', 'interceptMknod'],
+  ['security', 'interceptSetxattr'],
+];
+const instanceSettings = [...settings, ['ephemeral'], ['application', 'capabilities']];
+const grants = ['gids', 'kernelModules', 'networks', 'rawLxc', 'sysctls', 'uids'];
 
 /** What a member of an earlier release would store and then ignore, at the cost of data or of a limit. */
 const novelties: readonly Novelty[] = [
@@ -67,6 +86,12 @@ const novelties: readonly Novelty[] = [
   [4, snapshots, 'spec', 'from', 'namespace'],
   [4, transfers, 'spec', 'targetNamespace'],
   [4, operations],
+  ...instanceSettings.map((path): Novelty => [4, instances, 'spec', ...path]),
+  ...instanceSettings.map((path): Novelty => [4, instanceSets, 'spec', 'template', 'spec', ...path]),
+  ...[...settings, ['snapshots']].map((path): Novelty => [4, profiles, 'spec', ...path]),
+  ...grants.map((field): Novelty => [4, clusters, 'spec', 'hostAccess', '*', field]),
+  [4, networks, 'spec', 'raw'],
+  [4, restrictions, 'spec', 'interception'],
 ];
 
 /** Refuses what not all members understand yet. What is there already may stay, and be taken away. */
@@ -79,7 +104,7 @@ export const admitFeatureLevel: AdmissionRule = ({ kind, place, object, stored }
     // It never falls, so a stale one errs on the safe side. A cluster that has just been founded has none yet.
     const present = viewStore(store).get(clusters, { name: clusterName })?.status?.featureLevel ?? level;
     if (present >= level) continue;
-    const what = path.length === 0 ? `a ${resource.kind}` : path.join('.');
+    const what = path.length === 0 ? `a ${resource.kind}` : describePath(path);
     throw forbiddenWrite(
       kind,
       place.name,
@@ -89,7 +114,22 @@ export const admitFeatureLevel: AdmissionRule = ({ kind, place, object, stored }
   return undefined;
 };
 
-function isNew(stored: unknown, object: unknown, path: readonly string[]): boolean {
-  const [before, after] = [stored, object].map((one) => valueAt(one, path));
-  return path.length === 0 ? before === undefined : after !== undefined && !isDeepStrictEqual(before, after);
+function describePath(path: readonly PathStep[]): string {
+  const fields = path.filter((step) => typeof step === 'string');
+  return `${fields.length < path.length ? 'this value of ' : ''}${fields.join('.')}`;
+}
+
+function isNew(stored: unknown, object: unknown, path: readonly PathStep[]): boolean {
+  if (path.length === 0) return stored === undefined;
+  const before = listValues(stored, path);
+  return listValues(object, path).some((value) => !before.some((old) => isDeepStrictEqual(old, value)));
+}
+
+function listValues(value: unknown, [step, ...rest]: readonly PathStep[]): readonly unknown[] {
+  if (value === undefined || value === null) return [];
+  if (step === undefined) return [value];
+  if (step instanceof RegExp)
+    return (typeof value === 'string' ? [value] : Object.keys(value)).filter((text) => step.test(text));
+  const children: readonly unknown[] = step === '*' ? Object.values(value) : [valueAt(value, [step])];
+  return children.flatMap((child) => listValues(child, rest));
 }

@@ -11,6 +11,7 @@ import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 import { nanosPerUnit, parseQuantity } from '../../api/formats/parse-quantity.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
+import { readMemoryPercent } from '../../api/placement/allocatable.ts';
 
 type ResourceName = 'cpu' | 'memory';
 type Resources = NonNullable<InstanceSpec['resources']>;
@@ -84,11 +85,15 @@ function defaultsOf(ranges: readonly Range[], given: Resources): Resources {
 }
 
 function checkBounds(request: AdmissionRequest, ranges: readonly Range[], resources: Resources): void {
-  const memory = resources.memory === undefined ? undefined : parseBytes(resources.memory);
+  const isPercent = readMemoryPercent(resources.memory) !== undefined;
+  const memory = resources.memory === undefined || isPercent ? undefined : parseBytes(resources.memory);
   for (const { name, limits, whomToAsk } of ranges) {
     const problems = [
       ...findProblems(limits, 'cpu', resources.cpus),
       ...findProblems(limits, 'memory', memory),
+      ...(isPercent && (limits['min']?.memory ?? limits['max']?.memory) !== undefined
+        ? ['memory must be a size, not a percentage']
+        : []),
     ];
     if (problems.length === 0) continue;
     const problem = `limit range ${name}: ${problems.join(', ')}; ${whomToAsk()}`;

@@ -172,11 +172,13 @@ function findProblem(
 }
 
 function describeUnlimited(quota: Quota, name: string, findings: readonly Finding[]): string {
-  const hints = findings.map(({ limit }) =>
+  const hints = findings.map(({ limit }): string =>
     limit.measure.kind === 'storage'
       ? 'set the size of the volume or root disk'
       : 'set spec.resources in the instance or a profile, or add a LimitRange with defaults',
   );
+  if (findings.some(({ limit }) => limit.measure.kind === 'memory'))
+    hints.push('memory must be a size, not a percentage');
   const names = findings.map(({ limit }) => limit.name).join(',');
   return `failed quota: ${quota.name}: must specify ${names} for: ${name}: ${[...new Set(hints)].join('; ')}`;
 }

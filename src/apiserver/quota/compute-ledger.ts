@@ -89,7 +89,7 @@ function put<T>(map: Map<string, T>, name: string, value: T | undefined): Map<st
 /** A profile that is not there yet says nothing; once it is made, that is a change to be judged. */
 function measure(claim: InstanceClaim, profiles: ReadonlyMap<string, ProfileClaim>): ComputeUse {
   const expanded = expandClaim(claim, (name) => profiles.get(name));
-  const { cpus, memoryBytes, diskBytes } = demandOf(expanded);
+  const { cpus, memoryBytes, memoryPercent, diskBytes } = demandOf(expanded);
   return {
     addresses: [...expanded.devices.values()].filter(({ type }) => type === 'nic').length,
     cpu: Math.max(cpus, claim.runsWith?.cpus ?? 0),
@@ -98,7 +98,8 @@ function measure(claim: InstanceClaim, profiles: ReadonlyMap<string, ProfileClai
     unlimited: {
       addresses: 0,
       cpu: Number(expanded.resources.cpus === undefined),
-      memory: Number(expanded.resources.memory === undefined),
+      // A percentage has no size until the instance is placed, and another one after a move.
+      memory: Number(expanded.resources.memory === undefined || memoryPercent !== undefined),
       storage: Number(diskBytes === 0),
     },
   };

@@ -2,7 +2,7 @@ import { plainLine } from '../../base/plain-line.ts';
 import { formatYaml } from '../yaml.ts';
 import { formatOldName } from './names.ts';
 import { withNeeds } from './plan-adoption.ts';
-import { planHostAccess } from './plan-host-access.ts';
+import { planHostAccess, planNetworkAccess } from './plan-host-access.ts';
 import type { Plan, Planned } from './plan.ts';
 
 /** What needs a decision comes first, as comments. */
@@ -13,7 +13,10 @@ export function formatPlan(plan: Plan): string {
   const renamed = [...all, ...later].filter(
     (one) => one.object.metadata.name !== one.old.name && !borrowed.has(one),
   );
-  const grants = plan.instances.flatMap((one) => planHostAccess(one) ?? []);
+  const grants = [
+    ...plan.instances.flatMap((one) => planHostAccess(one) ?? []),
+    ...planNetworkAccess([...all, ...later]),
+  ];
   const head = [
     ...section(
       'Renamed (override with --map KIND/OLD=NEW):',

@@ -16,11 +16,9 @@ import { withNeeds } from './plan-adoption.ts';
 import type { PlannedBridge } from './plan.ts';
 import { putShared } from './put-shared.ts';
 import { waitAtMost } from '../wait-at-most.ts';
+import { pausedAnnotation } from '../../api/instance/adoption.ts';
 
 type Devices = Readonly<Record<string, InstanceDevice>>;
-
-/** On an instance that is stopped only for as long as its bridge changes sides. */
-const pausedAnnotation = 'muster.dev/paused-for-network';
 
 /** Gives the subnet of an old bridge to a Network of ours, with the NICs on it. They keep their addresses, and restart. */
 export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge): Promise<void> {

@@ -1,19 +1,35 @@
-import type { ClusterSpec } from '../../api/generated/cluster.ts';
+import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
-import { profiles } from '../../api/generated/resources.ts';
+import { networks, profiles } from '../../api/generated/resources.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import type { PlannedInstance } from './plan.ts';
-
-export type HostGrant = NonNullable<ClusterSpec['hostAccess']>[number];
+import type { Planned, PlannedInstance } from './plan.ts';
+import {
+  findHostAccess,
+  listDenied,
+  listNetworkGrants,
+  type Denial,
+  type HostGrant,
+} from '../../api/instance/host-access.ts';
 
 /** What the Cluster has to allow this one instance, so that it has of its host what it had. Undefined: nothing. */
 export function planHostAccess({ object, needs, allowedPaths }: PlannedInstance): HostGrant | undefined {
   const own = needs
     .filter(({ resource }) => resource.kind === profiles.kind)
     .map((one) => one.object as Profile); // by its kind
-  const { devices, isMachine, resources, security } = expandPresent(object, (name) =>
-    own.find(({ metadata }) => metadata.name === name),
+  const {
+    devices,
+    isMachine,
+    linux = {},
+    raw = {},
+    resources,
+    security,
+  } = expandPresent(object, (name) => own.find(({ metadata }) => metadata.name === name));
+  const lowLevel = listDenied(
+    { devices: new Map(), linux, raw, resources: {}, security: {} },
+    findHostAccess(undefined, object.metadata),
   );
+  const entriesOf = (name: Denial['field']): string[] =>
+    lowLevel.flatMap(({ field, entry }) => (field === name ? (entry ?? []) : []));
   const all = [...devices.values()];
   const lists = {
     paths: all.flatMap(({ disk }) =>
@@ -29,12 +45,17 @@ export function planHostAccess({ object, needs, allowedPaths }: PlannedInstance)
       if (type !== 'usb') return [];
       return usb?.vendorId === undefined ? '*' : `${usb.vendorId}:${usb.productId ?? '*'}`;
     }),
+    kernelModules: entriesOf('kernelModules'),
+    sysctls: entriesOf('sysctls'),
+    uids: entriesOf('uids'),
+    gids: entriesOf('gids'),
   };
   const rights = isMachine
     ? { hugePages: resources.hugePages }
     : {
         nesting: security.nesting,
         privileged: security.privileged,
+        rawLxc: lowLevel.some(({ field }) => field === 'rawLxc'),
         tpm: all.some(({ type }) => type === 'tpm'),
       };
   const granted = [
@@ -47,6 +68,13 @@ export function planHostAccess({ object, needs, allowedPaths }: PlannedInstance)
   return granted.length === 0
     ? undefined
     : { instances: [`${namespace}/${name}`], ...Object.fromEntries<unknown>(granted) };
+}
+
+/** The grants of the networks among these objects. */
+export function planNetworkAccess(planned: Iterable<Planned>): readonly HostGrant[] {
+  return [...planned]
+    .filter(({ resource }) => resource.kind === networks.kind)
+    .flatMap(({ object }) => listNetworkGrants(object as Network)); // by its kind
 }
 
 /** A granted path is trusted, links and all. One that a tenant has chosen is not, so the directory is granted that it had to be in. */

@@ -8,7 +8,6 @@ import { UsageError } from '../usage-error.ts';
 import { sourceLabel } from './marks.ts';
 import { formatOldName } from './names.ts';
 import type { Adoption } from './open-adoption.ts';
-import { planHostAccess } from './plan-host-access.ts';
 import type { Planned, PlannedInstance } from './plan.ts';
 
 /** Nothing that an instance has depends on what these say. */
@@ -43,23 +42,6 @@ export function nameTaken({ old, object, resource }: Planned): UsageError {
 
 function specOf(object: KubernetesObject): unknown {
   return JSON.parse(JSON.stringify('spec' in object ? object.spec : {}));
-}
-
-export async function grantHostAccess(
-  { clusterApi, signal }: Adoption,
-  instance: PlannedInstance,
-): Promise<void> {
-  const grant = planHostAccess(instance);
-  if (grant === undefined) return;
-  const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
-  const granted = cluster?.spec?.hostAccess ?? [];
-  if (granted.some((one) => isDeepStrictEqual(one, grant))) return;
-  const patch = {
-    metadata: { resourceVersion: cluster?.metadata.resourceVersion },
-    spec: { hostAccess: [...granted, grant] },
-  };
-  await clusterApi.mergePatch(clusters, { name: clusterName }, patch, {}, signal);
-  console.error(`added to spec.hostAccess of the Cluster: ${JSON.stringify(grant)}`);
 }
 
 /** Proxy settings that the Cluster already has are kept. */

@@ -16,13 +16,15 @@ import { findAdopted, requireNameFree, setStage, requireNoTwin } from '../adopt/
 import { keepServerId } from '../adopt/old-side.ts';
 import { withAdoption, type AdoptFlags, type Adoption } from '../adopt/open-adoption.ts';
 import { planAdoption, withNeeds } from '../adopt/plan-adoption.ts';
-import { planHostAccess } from '../adopt/plan-host-access.ts';
+import { planHostAccess, planNetworkAccess } from '../adopt/plan-host-access.ts';
 import type { Disk, Planned } from '../adopt/plan.ts';
-import { admitToBridges, adoptProxy, grantHostAccess, joinGroups, putShared } from '../adopt/put-shared.ts';
+import { admitToBridges, adoptProxy, joinGroups, putShared } from '../adopt/put-shared.ts';
 import { readInventory } from '../adopt/read-inventory.ts';
 import { findUntaken, takeGroup, type TakeFlags } from '../adopt/take-group.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';
+import type { HostGrant } from '../../api/instance/host-access.ts';
+import { addHostGrants } from '../members/add-host-grants.ts';
 
 interface ChoiceFlags extends AdoptFlags {
   readonly all?: boolean;
@@ -59,10 +61,11 @@ export function take(
       ...disks.flatMap(({ needs }) => needs),
     ]);
     requireAccepted([...needed, ...disks], flags);
-    requireGranted(groups, flags);
+    requireGranted([...groups.flatMap(planGrants), ...planNetworkAccess(needed)], flags);
     // Of all, one that cannot be taken keeps no other from it.
     if (flags.all !== true) for (const group of groups) await requireTakeable(adoption, group);
     await keepServerId(adoption);
+    await addHostGrants(adoption, planNetworkAccess(needed));
     await putShared(adoption, needed);
     if (flags.all === true) {
       await joinGroups(adoption);
@@ -71,7 +74,7 @@ export function take(
     await doEach(adoption, [
       ...groups.map((group) => async () => {
         await requireTakeable(adoption, group);
-        for (const instance of group.instances) await grantHostAccess(adoption, instance);
+        await addHostGrants(adoption, planGrants(group));
         for (const instance of group.instances) await admitToBridges(adoption, instance);
         await takeGroup(adoption, group, { ...flags, member });
       }),
@@ -145,7 +148,12 @@ export function takeNetwork(
       throw new UsageError(
         `"${name}" is not a managed bridge of the source on this host; available: ${bridges.map((one) => one.name).join(', ') || 'none'}`,
       );
-    if (flags.undo !== true) requireAccepted(withNeeds([bridge.own]), flags);
+    if (flags.undo !== true) {
+      const grants = planNetworkAccess([bridge.own]);
+      requireAccepted(withNeeds([bridge.own]), flags);
+      requireGranted(grants, flags);
+      await addHostGrants(adoption, grants);
+    }
     await keepServerId(adoption);
     await (flags.undo === true ? giveBackBridge : handOverBridge)(adoption, bridge);
     console.error(
@@ -213,14 +221,16 @@ async function requireTakeable(adoption: Adoption, group: Group): Promise<void> 
   for (const disk of listDisks(group)) await requireNameFree(adoption, disk);
 }
 
-function requireGranted(groups: readonly Group[], { grantHostAccess: isGranted }: LossFlags): void {
-  const grants = groups.flatMap(({ instances }) => instances.flatMap((one) => planHostAccess(one) ?? []));
+function planGrants({ instances }: Group): readonly HostGrant[] {
+  return instances.flatMap((one) => planHostAccess(one) ?? []);
+}
+
+function requireGranted(grants: readonly HostGrant[], { grantHostAccess: isGranted }: LossFlags): void {
   if (grants.length === 0 || isGranted === true) return;
   console.error(
-    [
-      'These instances use host resources:',
-      ...grants.map((grant) => `  ${plainLine(JSON.stringify(grant))}`),
-    ].join('\n'),
+    ['These use host resources:', ...grants.map((grant) => `  ${plainLine(JSON.stringify(grant))}`)].join(
+      '\n',
+    ),
   );
   throw new UsageError(
     'nothing was changed; pass --grant-host-access to add these to spec.hostAccess of the Cluster',

@@ -100,9 +100,7 @@ function withOptions(instance: LxdInstance, flags: FitFlags): LxdInstance {
 }
 
 function describeInherited({ config, devices, expanded_config, expanded_devices }: LxdInstance): string[] {
-  const keys = Object.keys(expanded_config ?? {}).filter(
-    (key) => !Object.hasOwn(config ?? {}, key) && !key.startsWith('snapshots.'),
-  );
+  const keys = Object.keys(expanded_config ?? {}).filter((key) => !Object.hasOwn(config ?? {}, key));
   const others = Object.entries(expanded_devices ?? {}).filter(([name, { type, path, size, pool }]) => {
     const isSettled = type === 'nic' || (path === '/' ? size === undefined : pool !== undefined);
     return !isSettled && !Object.hasOwn(devices ?? {}, name);

@@ -19,6 +19,7 @@ export interface LaunchOptions {
   readonly target?: string;
   readonly empty?: boolean;
   readonly vm?: boolean;
+  readonly ephemeral?: boolean;
   /** `--no-start` makes it false. */
   readonly start?: boolean;
   /** This and the following options are those of `docker run`. */
@@ -57,6 +58,7 @@ export function buildLaunchSpec(
     ...patchSpec(patchSpec(input, readSettings(requests)), readPlacement(requests)),
     image,
     ...(requests.vm === true ? { type: 'virtual-machine' } : {}),
+    ...(requests.ephemeral === true && { ephemeral: true }),
     ...(requests.start === false ? { running: false } : {}),
     ...(profiles === undefined ? {} : { profiles: [...profiles] }),
     ...(devices.length === 0 ? {} : { devices: Object.fromEntries(devices) }),

@@ -50,6 +50,10 @@ export async function restart(connection: Connection, instance: Instance, flags:
 
 /** For where no Operation can be created. A member finishes a shutdown that it has begun, and then starts the instance. */
 async function stopAndStart(connection: Connection, instance: Instance, flags: StateFlags): Promise<void> {
+  if (instance.spec.ephemeral === true)
+    throw new UsageError(
+      `${instance.metadata.name} is ephemeral, so a stop would delete it; restarting it requires permission to create Operations`,
+    );
   // An interruption ends only the waiting, so that the instance does not stay stopped.
   const lasting = { ...connection, signal: new AbortController().signal };
   try {
@@ -89,6 +93,6 @@ async function waitUntilRunning(connection: Connection, instance: Instance, runn
     evaluate: (current) => evaluateRunning(current, running),
     done: running ? 'runs' : 'is stopped',
   });
-  if (left === undefined)
+  if (left === undefined && (running || instance.spec.ephemeral !== true))
     throw new Error(`${instance.metadata.name} was deleted while this command waited for it`);
 }

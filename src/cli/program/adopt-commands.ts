@@ -30,7 +30,7 @@ export function addAdoptCommands(program: Command): void {
     .option('--accept-losses', lossesText)
     .option(
       '--grant-host-access',
-      'grant the host directories, ports, devices and privileges that the instances use',
+      'grant the host directories, ports, devices, kernel settings and privileges that the instances use',
     )
     .option('--no-snapshots', 'do not adopt snapshots')
     .option('--force', 'kill the originals instead of shutting them down')
@@ -46,5 +46,6 @@ export function addAdoptCommands(program: Command): void {
   add('network <bridge>', "take over a bridge's subnet once no original runs on it; its instances restart")
     .option('--undo', 'return the subnet to the original bridge')
     .option('--accept-losses', lossesText)
+    .option('--grant-host-access', 'grant the bridge its raw.dnsmasq')
     .action(doesInCluster(async () => (await load()).takeNetwork, longestMs));
 }

@@ -13,6 +13,7 @@ import {
 } from './flags.ts';
 import { instanceCommandMs } from '../instances/wait-for-instance.ts';
 import { takesInput } from './input-hooks.ts';
+import { spellOutEphemeral } from './lxc-words.ts';
 
 const filtersHelp = `
 KEY=VALUE is a filter, and all filters must match: name, status, type, location, image, profile, ipv4 and ipv6 (an address
@@ -76,7 +77,7 @@ function addListCommand(program: Command): void {
 }
 
 function addLaunchCommand(program: Command, name: string, description: string): Command {
-  return takesInput(program.command(`${name} <image> [name] [command...]`))
+  const launch = takesInput(program.command(`${name} <image> [name] [command...]`))
     .description(description)
     .addOption(listOption('-c, --config <key=value>', 'a setting, such as limits.memory=512MiB'))
     .addOption(
@@ -100,6 +101,7 @@ function addLaunchCommand(program: Command, name: string, description: string): 
       '--placement-group <name>',
       'the PlacementGroup that spreads it apart from others, or keeps it with them',
     )
+    .option('--ephemeral', 'delete it when it stops; also -e, unless NAME=VALUE follows')
     .option('--vm', 'create a virtual machine')
     .option(
       '--empty',
@@ -119,6 +121,9 @@ function addLaunchCommand(program: Command, name: string, description: string): 
         longestMs, // the image may have to come first
       ),
     );
+  const parseOptions = launch.parseOptions.bind(launch);
+  launch.parseOptions = (words) => parseOptions(spellOutEphemeral(words));
+  return launch;
 }
 
 function addStateCommands(program: Command): void {

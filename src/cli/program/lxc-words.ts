@@ -58,3 +58,11 @@ export function findUsageHint(words: string): string | undefined {
 export function findNearestWay(words: string): string | undefined {
   return nearestWays.get(words.replace(/^volume /, 'storage volume '));
 }
+
+/** `-e` is `--ephemeral` to lxc and `--env` to Docker. Only the latter is followed by NAME=VALUE. */
+export function spellOutEphemeral(words: readonly string[]): string[] {
+  const end = words.includes('--') ? words.indexOf('--') : words.length;
+  return words.map((word, index) =>
+    word === '-e' && index < end && !/^(?!-).*=/s.test(words[index + 1] ?? '') ? '--ephemeral' : word,
+  );
+}

@@ -9,6 +9,11 @@ Cluster keys (omit the member): cluster.max_voters, cluster.max_standby, cluster
   core.proxy_http, core.proxy_https, core.proxy_ignore_hosts
 "core.trust_password" sets the cluster's trust password, which is read from standard input.`;
 
+const grantHelp = `
+The target is NAMESPACE/NAME, NAMESPACE/* or *. This adds an entry to spec.hostAccess of the Cluster; "muster cluster edit" removes it.
+Lists, repeated for each entry: paths, nodes, datasets, addresses, gpus, pci, usb, kernelModules, sysctls, uids, gids
+Set to true: tpm, hugePages, nesting, privileged, rawLxc; for a network, rawDnsmasq`;
+
 // A person may take a while in the editor; each request has a deadline of its own.
 const editingMs = 24 * 3_600_000;
 
@@ -39,8 +44,22 @@ export function addMemberSettingCommands(cluster: Command): void {
     .description('reset a setting to its default')
     .addHelpText('after', settingsHelp)
     .action(does(async () => (await load()).unsetSetting));
+  addGrantCommand(cluster);
   addRoleCommands(cluster);
   addFailureDomainCommands(cluster);
+}
+
+function addGrantCommand(cluster: Command): void {
+  cluster
+    .command('grant <target> <grants...>')
+    .description(
+      'grant host resources to instances: muster cluster grant default/web paths=/srv nesting=true',
+    )
+    .option('--network', 'the target is a network, or * for all')
+    .addHelpText('after', grantHelp)
+    .action(
+      doesInCluster(async () => (await import('../commands/cluster/grant-host-access.ts')).grantHostAccess),
+    );
 }
 
 function addRoleCommands(cluster: Command): void {

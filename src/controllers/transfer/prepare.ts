@@ -1,4 +1,4 @@
-import { instanceProfiles, wantsRunning } from '../../api/defaults.ts';
+import { instanceProfiles } from '../../api/defaults.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { profiles, snapshots } from '../../api/generated/resources.ts';
@@ -29,6 +29,7 @@ import {
 import { requireModes, requireSameVolumes } from './plan.ts';
 import { resourceOf } from './side.ts';
 import { fitAddresses, requireCreatable, requireResolved } from './within-cluster.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
 
 /** On a Profile that a transfer has brought: replicators keep it like its original. */
 const carriedAnnotation = 'muster.dev/carried';
@@ -44,7 +45,7 @@ export const prepare: Phase = async (passage) => {
     const original = await requireOriginal(passage, pair);
     if (isInstance(original)) {
       await carryAlong(passage, original);
-      isRunning = wantsRunning(original.spec);
+      isRunning = shouldRun(original);
     }
     const copy = await ensureCopy(passage, pair, original, member);
     requireResolved(passage, copy);

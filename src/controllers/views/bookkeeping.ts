@@ -11,6 +11,7 @@ import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { References } from './references.ts';
+import { totalMemoryBytes } from '../../api/placement/allocatable.ts';
 
 /** Placements and moves that the cache does not show yet. Without them, a burst of instances would all choose the same member. */
 export interface AssumedPlacements {
@@ -45,7 +46,11 @@ export function createBookkeeping(
     if (instance === undefined || (member ?? target) === undefined) ledger.book(key, undefined);
     else
       ledger.book(key, {
-        ...claimOfInstance(instance, references.expand(instance)),
+        ...claimOfInstance(
+          instance,
+          references.expand(instance),
+          totalMemoryBytes(members.get(target ?? member ?? '')),
+        ),
         traits: traitsOf(instance),
         target,
       });
@@ -54,6 +59,9 @@ export function createBookkeeping(
   const stops = [
     follow(members, (change) => {
       if (isOtherHost(change)) ledger.putMember(change.key, change.after);
+      // A limit in percent depends on it.
+      if (totalMemoryBytes(change.before) !== totalMemoryBytes(change.after))
+        for (const key of [...ledger.keysOn(change.key)]) book(key);
     }),
     follow(instances, (change) => {
       if (isElsewhere(change)) assumed.delete(change.key);

@@ -9,6 +9,7 @@ import type { RebalanceDeps } from '../../reconcilers/maintenance/rebalance.ts';
 import type { InformerChange } from '../../runtime/informer.ts';
 import { listCarriedVolumes } from './carried-volumes.ts';
 import type { World } from './world.ts';
+import { totalMemoryBytes } from '../../api/placement/allocatable.ts';
 
 /** What evacuation, restore and rebalancing are planned from. */
 export function viewMaintenance(
@@ -29,7 +30,11 @@ export function viewMaintenance(
     modeOf: (instance) =>
       evacuationMode(instance, (name) => profiles.get(formatKey({ ...instance.metadata, name }))),
     rebalancing: () => rebalancingSettings(clusters.get(clusterName)?.spec?.rebalancing),
-    reservedBy: (instance) => demandOf(references.expand(instance)),
+    reservedBy: (instance) =>
+      demandOf(
+        references.expand(instance),
+        totalMemoryBytes(informers.members.get(instance.status?.member ?? '')),
+      ),
     copiedBytesOf: (instance) =>
       listCarriedVolumes(instance, { informers, references }).reduce(
         (sum, { spec }) => sum + readBytes(spec.size),

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Cluster } from '../../api/generated/cluster.ts';
 import { buildNetworkSpec } from '../network/build-network-spec.ts';
 import type { NetworkSpec } from '../network/driver.ts';
 import type { NetworkDrivers } from '../network/network-agent.ts';
@@ -22,6 +23,7 @@ export function createNicDriver(
   drivers: NetworkDrivers,
   memberName: string,
   reconcilePolicies: ReconcilePolicies,
+  getCluster?: () => Cluster | undefined,
 ): NicDriver {
   /** Each network as this process has seen it up. From then on its agent keeps it so, and a start need not look. */
   const seenUp = new Map<string, NetworkSpec>();
@@ -31,7 +33,7 @@ export function createNicDriver(
       return { reason: 'NotAllowed', message: `network ${name} ${host.nic.refusal}` };
     const driver = drivers[network.spec.type];
     if (driver === undefined) return notReady(`network ${name} has a type that this member does not support`);
-    const wanted = buildNetworkSpec(network, memberName);
+    const wanted = buildNetworkSpec(network, memberName, getCluster?.());
     const outside = findOutside(network, host.ipv4Address);
     if (outside !== undefined) return outside;
     const wait = driver.findWait?.(wanted);

@@ -8,7 +8,7 @@ import { lookAfterStrays, type StrayDeps } from './strays/look-after-strays.ts';
 import { hostNameOf, volumeName } from './names.ts';
 import { ownsContainer } from './strays/owns-container.ts';
 import type { Pass } from './pass.ts';
-import { planWithRestarts, type PlanDeps } from './plan-with-restarts.ts';
+import { hasEndedByItself, withLifecycle, planWithRestarts, type PlanDeps } from './plan-with-restarts.ts';
 import { assignCloudInitId, type SeedDeps } from './cloud-init/prepare-seed.ts';
 import { prepareDisk, type PrepareDiskDeps } from './disk/prepare-disk.ts';
 import { resolveInstance } from './spec/resolve-instance.ts';
@@ -19,12 +19,24 @@ import { detachRemovedNics, type DetachNicsDeps } from './spec/removed-nics.ts';
 import { worldOf } from './spec/world-of.ts';
 import { isHeld } from '../../api/placement/evacuation.ts';
 import { findBootEntry } from './start/boot-order.ts';
+import { decideLifecycle } from './start/decide-lifecycle.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
 
-export type ConvergeDeps = DetachNicsDeps & PrepareDiskDeps & ReportStatusDeps & StrayDeps & TakeStepsDeps;
+export type ConvergeDeps = DetachNicsDeps &
+  PrepareDiskDeps &
+  ReportStatusDeps &
+  StrayDeps &
+  TakeStepsDeps &
+  LifecycleDeps;
+
+interface LifecycleDeps {
+  readonly readHostBoot: () => Promise<string>;
+}
 
 /** Each step adds what it learns to the pass. An error skips the remaining steps, and is reported in the status. */
 const steps: readonly ((deps: ConvergeDeps, pass: Pass, signal: AbortSignal) => Promise<void>)[] = [
   observeInstance,
+  updateLifecycle,
   endStaleNat,
   prepareRootDisk,
   applyPlan,
@@ -92,6 +104,18 @@ async function observeInstance(deps: StrayDeps, pass: Pass, signal: AbortSignal)
   pass.resolution = { kind: 'blocked', reason: 'NameTaken', message };
 }
 
+/** Sets `pass.lifecycle` from the latest observation. */
+async function updateLifecycle({ readHostBoot }: LifecycleDeps, pass: Pass): Promise<void> {
+  const { hold, observed, stored, world } = pass;
+  const state = observed?.state ?? 'Stopped';
+  pass.lifecycle = decideLifecycle(withLifecycle(pass), {
+    settings: expandPresent(stored, world.getProfile),
+    bootId: await readHostBoot(),
+    state: hasEndedByItself(observed) ? 'Exited' : state,
+    isOnHold: hold !== undefined,
+  });
+}
+
 /** Sets `pass.rootfs` if the disk is ready, and otherwise its progress or the reason why it is blocked. */
 async function prepareRootDisk(deps: PrepareDiskDeps, pass: Pass, signal: AbortSignal): Promise<void> {
   if (pass.resolution.kind !== 'resolved') return;
@@ -106,7 +130,11 @@ async function prepareRootDisk(deps: PrepareDiskDeps, pass: Pass, signal: AbortS
   }
 }
 
-async function applyPlan(deps: PlanDeps & TakeStepsDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+async function applyPlan(
+  deps: LifecycleDeps & PlanDeps & TakeStepsDeps,
+  pass: Pass,
+  signal: AbortSignal,
+): Promise<void> {
   if (pass.progress !== undefined) return;
   // Observing after each round detects, within the same pass, an instance that exits right after its start.
   for (let round = 0; round < roundsMax; round += 1) {
@@ -114,6 +142,7 @@ async function applyPlan(deps: PlanDeps & TakeStepsDeps, pass: Pass, signal: Abo
     if (pass.plan.steps.length === 0) return;
     if (!(await takeSteps(deps, pass, signal))) return;
     pass.observed = await deps.driver.observe(pass.hostName, signal);
+    await updateLifecycle(deps, pass);
     if (pass.plan.wait !== undefined) return;
   }
 }

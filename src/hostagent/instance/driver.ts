@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { InstanceApplication } from '../../api/generated/instance.ts';
+import type { IdRange } from '../../api/instance/raw-idmap.ts';
 import type { LiveLimits } from '../../api/placement/live-move.ts';
 import type { Attachment, Attachments, DeviceSpec } from '../device/driver.ts';
 import type { Session, TerminalSize } from '../exec/session.ts';
@@ -187,7 +188,7 @@ export interface InstanceProgram {
  * An instance's definition on this host. `spec-changes.ts` says when a change of each field takes effect. New fields
  * must be optional and absent by default, so that an upgrade changes no instance.
  */
-export interface InstanceSpec {
+export interface InstanceSpec extends KernelSpec {
   /** Unique on this host: see `instanceHostName`. */
   readonly name: string;
   readonly uid: string;
@@ -215,6 +216,16 @@ export interface InstanceSpec {
   readonly application?: InstanceApplication;
   /** The cloud-init seed, by file name. */
   readonly cloudInit?: Readonly<Record<string, string>>;
+}
+
+/** The low-level settings of a container. Each is absent unless it has an effect. */
+export interface KernelSpec {
+  readonly kernelModules?: readonly string[];
+  readonly sysctl?: Readonly<Record<string, string>>;
+  /** The host IDs that replace some of the container's own. */
+  readonly hostIds?: readonly IdRange[];
+  readonly rawLxc?: readonly string[];
+  readonly intercepted?: readonly ('mknod' | 'setxattr')[];
 }
 
 export interface MachineSpec {

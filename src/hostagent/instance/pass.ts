@@ -3,6 +3,7 @@ import type { InstanceObservation } from './driver.ts';
 import type { DiskRecord } from './instance-records.ts';
 import type { InstancePlan } from './plan.ts';
 import type { Resolution, InstanceWorld } from './spec/resolve-instance.ts';
+import type { Lifecycle } from './start/decide-lifecycle.ts';
 
 /** One reconcile of an instance: the object as last written, and the facts gathered so far. */
 export interface Pass {
@@ -14,6 +15,8 @@ export interface Pass {
   plan: InstancePlan;
   /** See `findHold`. */
   readonly hold?: string | undefined;
+  /** Takes the place of these fields of the status, and is written with the next report. */
+  lifecycle?: Lifecycle;
   disk?: DiskRecord;
   rootfs?: string;
   /** The progress of its disk's creation. */

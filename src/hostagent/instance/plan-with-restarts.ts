@@ -1,4 +1,4 @@
-import { wantsFrozen, wantsRunning } from '../../api/defaults.ts';
+import { wantsFrozen } from '../../api/defaults.ts';
 import { isHeld, isStopStateful } from '../../api/placement/evacuation.ts';
 import { isStopForced, nameRun } from '../../api/instance/force-stop.ts';
 import type { Instance, InstanceStatusOperation } from '../../api/generated/instance.ts';
@@ -8,7 +8,9 @@ import type { InstanceObservation, InstanceSpec } from './driver.ts';
 import { planInstance, type InstancePlan, type DesiredInstance } from './plan.ts';
 import type { InstanceParts, Resolution } from './spec/resolve-instance.ts';
 import type { Restart, RestartPolicy } from './start/restart-policy.ts';
+import type { Lifecycle } from './start/decide-lifecycle.ts';
 import { withoutTiedMemory } from './backend/memory-ties.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
 
 export interface PlanDeps {
   readonly clock: Clock;
@@ -22,6 +24,7 @@ interface Looked {
   readonly observed: InstanceObservation | undefined;
   readonly plan: InstancePlan;
   readonly hold?: string | undefined;
+  readonly lifecycle?: Lifecycle | undefined;
 }
 
 // Of one of which we do not know what its spec says.
@@ -30,7 +33,7 @@ const usualStopGraceMs = 30_000;
 /** The plan for what is known now. Without a resolution, what was written down last still can be stopped. */
 export function planWithRestarts(
   { clock, restarts }: PlanDeps,
-  { stored, hostName, resolution, observed, hold }: Looked,
+  { stored, hostName, resolution, observed, hold, lifecycle }: Looked,
   rootfs: string | undefined,
 ): InstancePlan {
   const isUp = observed?.state === 'Running';
@@ -44,7 +47,9 @@ export function planWithRestarts(
     spec: isUp && !mayRefuseStop(stored) ? withoutTiedMemory(spec, observed.runsWith) : spec,
     // Nothing is started whose parts are not there; what runs goes on.
     isRunning:
-      restart === undefined && isWantedUp({ stored, hold }) && (isUp || resolution.kind === 'resolved'),
+      restart === undefined &&
+      isWantedUp({ stored, hold, lifecycle }) &&
+      (isUp || resolution.kind === 'resolved'),
     isFrozen: wantsFrozen(stored.spec),
     stopGraceMs: isStopForced(stored) || restart?.force === true ? 0 : stopGraceOf(resolution),
     startNotBeforeMs: noteExit({ clock, restarts }, observed)?.notBeforeMs ?? 0,
@@ -64,13 +69,21 @@ function findRestart(
   return status?.operation?.run === run ? status.operation : undefined;
 }
 
-export function isWantedUp({ stored, hold }: Pick<Looked, 'hold' | 'stored'>): boolean {
-  return wantsRunning(stored.spec) && !isHeld(stored) && hold === undefined;
+export function withLifecycle({ stored, lifecycle }: Pick<Looked, 'lifecycle' | 'stored'>): Instance {
+  return { ...stored, status: { ...stored.status, ...lifecycle } };
+}
+
+export function isWantedUp({
+  stored,
+  hold,
+  lifecycle,
+}: Pick<Looked, 'hold' | 'lifecycle' | 'stored'>): boolean {
+  return shouldRun(withLifecycle({ stored, lifecycle })) && !isHeld(stored) && hold === undefined;
 }
 
 /** Only that of its owner: an evacuation would wait for ever. */
 function mayRefuseStop(stored: Instance): boolean {
-  return !wantsRunning(stored.spec) && !isHeld(stored) && !isStopForced(stored);
+  return !shouldRun(stored) && !isHeld(stored) && !isStopForced(stored);
 }
 
 /** For people, and without numbers that change with every look. */
@@ -152,6 +165,7 @@ export function buildSpec({ stored, hostName, rootfs, parts }: Described): Insta
     ...(parts.isNesting ? { isNesting: true } : {}),
     ...(parts.isPrivileged ? { isPrivileged: true } : {}),
     ...(parts.idCount === undefined ? {} : { idCount: parts.idCount }),
+    ...parts.kernel,
     ...(stored.spec.application && { application: stored.spec.application }),
     ...(parts.cloudInit === undefined ? {} : { cloudInit: parts.cloudInit }),
   };

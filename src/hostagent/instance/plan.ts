@@ -66,7 +66,11 @@ function planRunState(
 }
 
 /** Also one that gets no time is asked first: otherwise its end would be taken for a crash. */
-function planShutdown(observed: InstanceObservation, graceMs: number, nowMs: number): InstancePlan {
+function planShutdown(
+  observed: InstanceObservation,
+  graceMs: number,
+  nowMs: number,
+): InstancePlan<EndingStep> {
   const plan = planStop(observed, graceMs, nowMs);
   if (graceMs > 0 || observed.stopRequestedAtMs !== undefined) return plan;
   return { ...plan, steps: [{ action: 'requestStop', name: observed.name }, ...plan.steps] };
@@ -105,6 +109,17 @@ export function planEnd(
 ): InstancePlan<EndingStep> {
   if (observed?.state === 'Changing') return changing([]);
   return observed?.state === 'Running' ? planStop(observed, stopGraceMs, nowMs) : { steps: [] };
+}
+
+/** Like `planEnd`, for an instance that may start here again: its end is not taken for a crash. */
+export function planInterruption(
+  observed: InstanceObservation | undefined,
+  stopGraceMs: number,
+  nowMs: number,
+): InstancePlan<EndingStep> {
+  return observed?.state === 'Running'
+    ? planShutdown(observed, stopGraceMs, nowMs)
+    : planEnd(observed, stopGraceMs, nowMs);
 }
 
 function planStop(observed: InstanceObservation, graceMs: number, nowMs: number): InstancePlan<EndingStep> {

@@ -1,5 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { defaultNamespace } from '../../api/names.ts';
+import { clusterName, defaultNamespace } from '../../api/names.ts';
 import { formatKey, parseKey } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
@@ -25,6 +25,8 @@ import { createStrayList } from '../instance/strays/stray-list.ts';
 import { createPolicyReconciler } from '../network/policy-reconciler.ts';
 import type { VolumeCopies } from '../volume/volume-copies.ts';
 import { queueOf, type LoopDeps } from './loop.ts';
+import { readOnce } from '../../base/read-once.ts';
+import { readHostBoot } from '../shutdown/host-boot.ts';
 
 export function createInstanceLoop(
   deps: LoopDeps,
@@ -43,6 +45,7 @@ export function createInstanceLoop(
     host.networks,
     memberName,
     createPolicyReconciler(deps, informers, host.networks),
+    () => informers.clusters.get(clusterName),
   );
   const ownReports = new OwnReports();
   const reconcile = createInstanceAgent({
@@ -50,6 +53,7 @@ export function createInstanceLoop(
     driver: host.instances,
     cgroupVersion: host.cgroupVersion,
     guard: host.guard,
+    readHostBoot: readOnce(() => readHostBoot(host.places.records)),
     findHeirObstacle: createHeirCheck(deps.askLinked, memberName, clock),
     restarts: createRestartPolicy(),
     devices: {

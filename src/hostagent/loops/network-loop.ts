@@ -8,6 +8,7 @@ import { createRecordStore } from '../record-store.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { BgpAgent } from '../bgp/bgp-agent.ts';
 import { queueOf } from './loop.ts';
+import { clusterName } from '../../api/names.ts';
 
 export function createNetworkLoop(
   deps: HostAgentDeps,
@@ -22,6 +23,7 @@ export function createNetworkLoop(
     drivers: host.networks,
     networks: informers.networks,
     listHosts: (network) => listNetworkHosts(network, informers, strays),
+    getCluster: () => informers.clusters.get(clusterName),
     portsSynced: informers.ports.synced,
     reconcilePolicies: createPolicyReconciler(deps, informers, host.networks),
     async remarkOn(stored, spec, signal) {

@@ -1,4 +1,3 @@
-import { wantsRunning } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
 import { isSetBackSince } from '../../api/healing/run-lease.ts';
@@ -29,6 +28,7 @@ import type { VolumeCopies } from '../volume/volume-copies.ts';
 import type { CopyPass, Arrivals } from './arrivals.ts';
 import { dropEarlierMachine, receiveLive, type ReceiveLiveDeps } from './receive-live.ts';
 import { claimSpare, removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
 
 export type ArriveDeps = ReceiveLiveDeps &
   RemoveCopyDeps &
@@ -171,7 +171,7 @@ function requireParts(deps: ArriveDeps, stored: Instance): InstanceParts {
   const comingVolumes = listComingVolumes(stored.status?.move);
   const resolution = resolveInstance(stored, { ...worldOf(deps, stored.metadata), comingVolumes });
   if (resolution.kind === 'blocked') throw new HostError('Unavailable', resolution.message);
-  if (resolution.parts.isProtectedFromStart && wantsRunning(stored.spec)) {
+  if (resolution.parts.isProtectedFromStart && shouldRun(stored)) {
     throw new HostError('NotSupported', 'security.protectedFromStart would prevent it from starting again');
   }
   return resolution.parts;

@@ -30,6 +30,7 @@ import type { OpenLinkedSource } from '../transfer/remote-source.ts';
 import type { Arrivals } from './arrivals.ts';
 import { evaluateOffer, type Offer } from './evaluate-offer.ts';
 import { dropEarlierMachine, receiveLive, type ReceiveLiveDeps } from './receive-live.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
 
 export type LinkedLiveDeps = CommitReportDeps &
   DetachNicsDeps &
@@ -97,7 +98,11 @@ async function reconcileOffer(
 }
 
 function isToStop(stored: Instance, { isStandby }: InstanceWorld): boolean {
-  return stored.spec.running === false || isHeld(stored) || isStandby === true;
+  return (
+    !shouldRun({ ...stored, spec: { ...stored.spec, hold: undefined } }) ||
+    isHeld(stored) ||
+    isStandby === true
+  );
 }
 
 function describeOffer(stored: Instance, { getProfile }: InstanceWorld): Said {

@@ -13,7 +13,7 @@ import { commitReport, type CommitReportDeps } from '../instance/status/commit-r
 import { rememberObject, type DiskRecord, type InstanceRecord } from '../instance/instance-records.ts';
 import { hostNameOf, instanceHostName, volumeName } from '../instance/names.ts';
 import { ownsContainer } from '../instance/strays/owns-container.ts';
-import { planEnd } from '../instance/plan.ts';
+import { planInterruption } from '../instance/plan.ts';
 import { stopGraceOf } from '../instance/plan-with-restarts.ts';
 import { resolveInstance } from '../instance/spec/resolve-instance.ts';
 import { describeCarriedOut } from '../instance/status/describe-carried-out.ts';
@@ -103,7 +103,7 @@ async function stop(
   const graceMs = isStopForced(stored)
     ? 0
     : stopGraceOf(resolveInstance(stored, worldOf(deps, stored.metadata)));
-  const { steps, wait } = planEnd(own, graceMs, clock.now());
+  const { steps, wait } = planInterruption(own, graceMs, clock.now());
   // It may take an hour.
   if (steps.length === 0) await detachRemovedNics(deps, stored, own, signal);
   for (const step of steps) {

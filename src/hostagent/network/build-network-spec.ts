@@ -1,12 +1,15 @@
 import { networkSettings } from '../../api/defaults.ts';
+import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Network, NetworkStatusNode } from '../../api/generated/network.ts';
 import { hasTunnels, isJoinedBridge } from '../../api/network/network.ts';
 import { parentOn } from '../../api/network/parent-network.ts';
 import type { Ipv4Spec, Ipv6Spec, NetworkSpec, TunnelSpec } from './driver.ts';
 import { networkHwaddr, networkInterfaceName, networkLabel } from './names.ts';
+import { describeDeniedDnsmasq } from '../../api/instance/host-access.ts';
+import { listRawLines } from '../../api/instance/raw-lines.ts';
 
-/** A network as this member's driver needs it: settings, the addresses that were chosen, the member's own part. */
-export function buildNetworkSpec(network: Network, memberName: string): NetworkSpec {
+/** A network as this member's driver needs it: settings, the addresses that were chosen, the member's own part. Without the Cluster, nothing is granted. */
+export function buildNetworkSpec(network: Network, memberName: string, cluster?: Cluster): NetworkSpec {
   const { name, uid = '' } = network.metadata;
   const { bridge, dns } = networkSettings(network);
   const part = network.spec.members?.find((member) => member.name === memberName);
@@ -27,12 +30,18 @@ export function buildNetworkSpec(network: Network, memberName: string): NetworkS
     mtu: bridge.mtu,
     dns: { domain: dns.domain, hasNames: dns.mode !== 'none', search: dns.search },
     ...(parent === undefined ? {} : { parent }),
+    ...buildRaw(network, cluster),
     externalInterfaces,
     takenInterfaces: externalInterfaces,
     isJoined: node !== undefined,
     isPrivate: network.spec.namespaces !== undefined,
     ...{ ...(ipv4 && { ipv4 }), ...(ipv6 && { ipv6 }), ...(tunnel && { tunnel }), ...(peers && { peers }) },
   };
+}
+
+function buildRaw(network: Network, cluster: Cluster | undefined): Pick<NetworkSpec, 'rawDnsmasq'> {
+  const rawDnsmasq = listRawLines(network.spec.raw?.dnsmasq);
+  return rawDnsmasq.length > 0 && describeDeniedDnsmasq(cluster, network) === undefined ? { rawDnsmasq } : {};
 }
 
 export function findNode(network: Network, memberName: string): NetworkStatusNode | undefined {

@@ -59,6 +59,8 @@ export interface NetworkSpec extends NetworkRef {
   readonly ipv4?: Ipv4Spec;
   readonly ipv6?: Ipv6Spec;
   readonly dns: DnsSpec;
+  /** The lines of `raw.dnsmasq`, if they are granted. */
+  readonly rawDnsmasq?: readonly string[];
   /** The host interface that NICs attach to. */
   readonly parent?: string;
   /** Interfaces of the host that become ports. */

@@ -1,5 +1,6 @@
 import { findCondition } from '../../api/conditions.ts';
 import { networkSettings } from '../../api/defaults.ts';
+import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Network, NetworkStatusMember } from '../../api/generated/network.ts';
 import { networks as resource } from '../../api/generated/resources.ts';
 import { spansMembers } from '../../api/network/network.ts';
@@ -42,6 +43,7 @@ export interface NetworkAgentDeps extends AgentTools {
   readonly networks: Informer<Network>;
   /** Interfaces of the instances on this host that are attached to the network. */
   readonly listHosts: (network: Network) => readonly NetworkHost[];
+  readonly getCluster?: () => Cluster | undefined;
   readonly portsSynced: Promise<void>;
   readonly reconcilePolicies: ReconcilePolicies;
   /** Returns an additional message for a created network. */
@@ -94,6 +96,7 @@ export async function tearDownNetwork(
 async function createNetwork(
   {
     drivers,
+    getCluster,
     reconcilePolicies,
     listHosts,
     logger,
@@ -109,7 +112,7 @@ async function createNetwork(
   const { name } = stored.metadata;
   const { type } = stored.spec;
   const driver = requireDriver(drivers, type, `creating network ${name}`);
-  const spec = buildNetworkSpec(stored, memberName);
+  const spec = buildNetworkSpec(stored, memberName, getCluster?.());
   const wait = findWait(stored, record, memberName) ?? driver.findWait?.(spec);
   if (wait !== undefined) return { name: memberName, state: 'Pending', message: wait };
   const { externalInterfaces } = spec;

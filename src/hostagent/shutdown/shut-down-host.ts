@@ -13,6 +13,7 @@ import { listStopOrders, stopInstances, type StopInstancesDeps } from '../instan
 import { createRecordStore } from '../record-store.ts';
 import { tearDownPool, type PoolRecord } from '../storage/pool-agent.ts';
 import { readStopOrders, type StopOrders } from './stop-order-file.ts';
+import { noteShutdown } from './host-boot.ts';
 
 export interface ShutdownDeps {
   readonly host: Pick<Host, 'places' | 'storage'> & {
@@ -41,6 +42,10 @@ export async function shutDownHost(deps: ShutdownDeps): Promise<boolean> {
       const records = createInstanceRecords(host.places.records, logger);
       const orders = (await readStopOrders(host.places.records)) ?? (await deriveStopOrders(records));
       return stopInstances({ driver: host.instances, records, clock, logger }, orders, neverAborted);
+    }),
+    await attempt(logger, 'record the shutdown', async () => {
+      await noteShutdown(host.places.records);
+      return true;
     }),
     await attempt(logger, 'close the shared pools', () => closeSharedPools(deps)),
     await attempt(logger, 'stop the Ceph daemons', async () => {

@@ -1,3 +1,4 @@
+import { totalmem } from 'node:os';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import { snapshots as resource } from '../../api/generated/resources.ts';
 import type { Image } from '../../api/generated/image.ts';
@@ -175,7 +176,7 @@ function findSize(
   const instance = placed.get(keyBeside(snapshot, name));
   if (instance === undefined) return undefined;
   const expanded = expandPresent(instance, (profile) => profiles.get(keyBeside(snapshot, profile)));
-  const { diskBytes, memoryBytes } = demandOf(expanded);
+  const { diskBytes, memoryBytes } = demandOf(expanded, totalmem());
   return diskBytes === 0
     ? undefined
     : { diskBytes, spareBytes: expanded.isMachine === true ? memoryBytes : 0 };

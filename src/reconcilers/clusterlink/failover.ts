@@ -1,5 +1,4 @@
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
-import { wantsRunning } from '../../api/defaults.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -8,6 +7,7 @@ import { failoverCondition, fencingReason, isStandbyOf, noEstate } from '../../a
 import { isMereReplica, readReplicaState, replicatedAtAnnotation } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { findUnusable, groupFenceDevices } from '../healing/fence-groups.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
 
 export interface FailoverFacts {
   readonly getNamespace: (name: string) => KubernetesObject | undefined;
@@ -102,7 +102,7 @@ function findStale(
       nowMs - Date.parse(one.metadata.annotations?.[replicatedAtAnnotation] ?? '') <= maxAgeSeconds * 1_000;
     // A volume that several instances name has a Transfer of its own, which may fail alone.
     const old = all
-      .filter(({ spec }) => wantsRunning(spec))
+      .filter(shouldRun)
       .flatMap((one) => [one, ...volumesOf(one).filter(({ spec }) => spec.hold === undefined)])
       .find((one) => !isFresh(one));
     if (old === undefined) continue;

@@ -4,7 +4,7 @@ import { isTrue } from '../../api/conditions.ts';
 import { imageType, instanceProfiles, instanceType } from '../../api/defaults.ts';
 import { expandInstance, expandPresent, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { findDenied, describeDenied, type HostAccess } from '../../api/instance/host-access.ts';
+import { listDenied, describeDenied, type HostAccess } from '../../api/instance/host-access.ts';
 import { findUnmetRequirement } from '../../api/image/requirements.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -143,7 +143,7 @@ function checkExpanded(
   if (problems.length > 0) return blocked('ConfigNotServed', problems.join('; '));
   const unserved = describeUnserved(expanded);
   if (unserved !== undefined) return blocked('NotServed', unserved);
-  const denied = findDenied(expanded, hostAccess);
+  const denied = listDenied(expanded, hostAccess);
   if (denied.length > 0) return blocked('NotAllowed', describeDenied(denied, instance.metadata));
   const twice = describePathTwice(devices);
   if (twice !== undefined) return blocked('PathTaken', twice);

@@ -1,7 +1,12 @@
 import { formatBytes } from '../../api/formats/quantity.ts';
 import type { ClusterPlacement } from '../../api/generated/cluster.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { bookingSettings, excessOf } from '../../api/placement/allocatable.ts';
+import {
+  percentOfMemory,
+  totalMemoryBytes,
+  bookingSettings,
+  excessOf,
+} from '../../api/placement/allocatable.ts';
 import { readBytes, toMebibytes, type Demand } from '../../api/placement/demand.ts';
 import { isOnOrBoundFor } from '../../api/placement/move.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
@@ -10,19 +15,23 @@ import type { Filter } from './sieve.ts';
 
 /** Reservations against what a member has, never what is in use at the moment: the answer holds tomorrow as well. */
 export function buildCapacityFilter(
-  { cpus, memoryBytes, pool, diskBytes }: Demand,
+  { cpus, memoryBytes, memoryPercent: share, pool, diskBytes }: Demand,
   settings: ClusterPlacement,
   partsOf: PartsOf,
   reservedByAllBytes?: number,
 ): Filter {
   const { cpuPercent, memoryPercent, diskPercent } = bookingSettings(settings);
   const lacksCpus = `lacks capacity for ${cpus} more ${cpus === 1 ? 'CPU' : 'CPUs'}`;
-  const lacksMemory = `does not have enough memory (needs ${formatBytes(memoryBytes)})`;
+  const lacksMemory = `does not have enough memory (needs ${share === undefined ? formatBytes(memoryBytes) : `${share}% of it`})`;
   const lacksDisk = `does not have enough space (needs ${formatBytes(diskBytes)}) in storage pool ${pool}`;
-  const mebibytes = toMebibytes(memoryBytes);
+  const fixedMebibytes = toMebibytes(memoryBytes);
   const parts = partsOf('pool', pool);
   return (host) => {
     if (cpus > 0 && exceeds(cpus, host.reserved.cpus, host.cpus, cpuPercent)) return lacksCpus;
+    const mebibytes =
+      share === undefined
+        ? fixedMebibytes
+        : toMebibytes(percentOfMemory(share, totalMemoryBytes(host.member)));
     if (mebibytes > 0 && exceeds(mebibytes, host.reservedMebibytes, host.mebibytes, memoryPercent))
       return lacksMemory;
     if (diskBytes === 0) return undefined;

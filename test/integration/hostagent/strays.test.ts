@@ -86,6 +86,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       ...{ memberName: 'm1', clusterApi, clock, disks, records, strays, logger: silentLogger },
       ...{ random: () => 0, events: { record: () => undefined }, restarts: createRestartPolicy() },
       driver: createSimInstanceDriver(openSimStore(join(directory, 'sim.json')), clock),
+      readHostBoot: () => Promise.resolve('first'),
       ownReports: new OwnReports(),
       guard: { list: () => new Map(), nowMs: () => 0 },
       readyProbes: { read: () => 0, forget: () => undefined },

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import type { ExpandedInstance } from '../../../src/api/instance/expand-instance.ts';
-import { findDenied, findHostAccess } from '../../../src/api/instance/host-access.ts';
+import { findHostAccess, listDenied } from '../../../src/api/instance/host-access.ts';
+
+const findDenied = (...given: Parameters<typeof listDenied>) => listDenied(...given).map(({ what }) => what);
 
 describe('api/host-access', () => {
   const access = {

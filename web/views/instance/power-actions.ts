@@ -1,6 +1,5 @@
 import { CircleStop, OctagonX, Pause, Play, RotateCw } from 'lucide';
 
-import { wantsRunning } from '../../../src/api/defaults.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances, operations } from '../../../src/api/generated/resources.ts';
 import { findUnresolved } from '../../../src/api/instance/instance-progress.ts';
@@ -12,6 +11,7 @@ import type { Action } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
 import { report } from '../../widgets/toasts.tsx';
 import { buildOperation } from '../../../src/api/operation.ts';
+import { shouldRun } from '../../../src/api/instance/should-run.ts';
 
 const usual = { right: { verb: 'patch' }, isForMany: true };
 
@@ -25,8 +25,8 @@ function whyNoRestart(instance: Instance): string | undefined {
   return whyNotRunning(instance) ?? (problem && `The instance might not start again: ${problem}`);
 }
 
-function isWantedAwake({ spec }: Instance): boolean {
-  return wantsRunning(spec) && spec.frozen !== true;
+function isWantedAwake(instance: Instance): boolean {
+  return shouldRun(instance) && instance.spec.frozen !== true;
 }
 
 export const powerActions: readonly Action<Instance>[] = [

@@ -1,7 +1,6 @@
 import { Camera, Copy, History, Layers } from 'lucide';
 
 import { isTrue } from '../../../src/api/conditions.ts';
-import { wantsRunning } from '../../../src/api/defaults.ts';
 import { images, instances, operations, profiles, snapshots } from '../../../src/api/generated/resources.ts';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
@@ -31,6 +30,7 @@ import { takeSnapshot } from './take-snapshot.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
 import { buildOperation } from '../../../src/api/operation.ts';
+import { shouldRun } from '../../../src/api/instance/should-run.ts';
 
 /** Oldest first, and without the one that is there just for a standby copy. */
 function listSnapshotsOf({ kind, metadata: { name, namespace } }: KubernetesObject): readonly Snapshot[] {
@@ -81,7 +81,7 @@ function whyInUse({ metadata: { namespace }, spec: { of } }: Snapshot): string |
     return 'Still checking whether the volume is in use.';
   const user = items.find(
     (one) =>
-      wantsRunning(one.spec) &&
+      shouldRun(one) &&
       [...expandPresent(one, profilesBeside(one)).devices.values()].some(
         ({ disk }) => disk?.volume === of.name,
       ),

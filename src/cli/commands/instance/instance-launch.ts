@@ -34,6 +34,7 @@ import type { WaitFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
 import { readInput, type InputFlags } from '../../forms/read-input.ts';
 import { launchForm } from '../../../lxd/forms/instance-forms.ts';
+import { hasEnded } from '../../../api/instance/should-run.ts';
 
 /** Without a name, the first word of the command has taken its place. */
 export async function launchWithWords(
@@ -94,6 +95,10 @@ async function awaitLaunch(connection: ClusterConnection, created: Instance): Pr
   const { name } = created.metadata;
   const done = wantsRunning(created.spec) ? 'runs' : 'is created';
   const launched = await waitForInstance(connection, created, { evaluate: classifyProgress, done });
+  if (created.spec.ephemeral === true && (launched === undefined || hasEnded(launched))) {
+    console.error(`${name} has already stopped, and is deleted because it is ephemeral`);
+    return;
+  }
   if (launched === undefined) throw new Error(`${name} was deleted while this command waited for it`);
   const { status } = launched;
   const address = status?.addresses?.[0]?.address;

@@ -1,5 +1,4 @@
 import { isTrue } from '../../../api/conditions.ts';
-import { wantsRunning } from '../../../api/defaults.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { images, snapshots } from '../../../api/generated/resources.ts';
 import type { Snapshot } from '../../../api/generated/snapshot.ts';
@@ -17,6 +16,7 @@ import { takeSnapshotOf } from '../../instances/take-snapshot.ts';
 import { findUsageHint } from '../../program/lxc-words.ts';
 import { UsageError } from '../../usage-error.ts';
 import { runOperation } from '../../run-operation.ts';
+import { shouldRun } from '../../../api/instance/should-run.ts';
 
 interface SnapshotFlags {
   readonly expiry?: string;
@@ -52,10 +52,14 @@ export async function takeSnapshot(
 }
 
 /** The object would stay, and be taken whenever the machine runs again. */
-function requireMemory({ metadata: { name }, spec }: Instance): void {
+function requireMemory(instance: Instance): void {
+  const {
+    metadata: { name },
+    spec,
+  } = instance;
   if (spec.type !== 'virtual-machine')
     throw new UsageError(`${name} is a container, whose memory state cannot be saved; omit --stateful`);
-  if (!wantsRunning(spec)) throw new UsageError(`${name} is not running; start it, or omit --stateful`);
+  if (!shouldRun(instance)) throw new UsageError(`${name} is not running; start it, or omit --stateful`);
 }
 
 export async function restoreSnapshot(

@@ -1,4 +1,3 @@
-import { wantsRunning } from '../../../api/defaults.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances } from '../../../api/generated/resources.ts';
 import { parseSnapshotWord } from '../../../api/storage/snapshot-names.ts';
@@ -13,6 +12,7 @@ import { deferSignals, endingSignals } from '../../run-operation.ts';
 import { UsageError } from '../../usage-error.ts';
 import { findNameReferences } from '../../instances/find-name-references.ts';
 import { inBootOrder } from '../../instances/in-boot-order.ts';
+import { shouldRun } from '../../../api/instance/should-run.ts';
 
 interface ChoiceFlags extends StateFlags {
   readonly all?: boolean;
@@ -27,7 +27,7 @@ export async function startInstances(
     connection,
     names,
     flags,
-    ({ spec }) => !wantsRunning(spec) || spec.frozen === true,
+    (one) => !shouldRun(one) || one.spec.frozen === true,
   );
   await inBootOrder(connection, found, { ...flags, direction: 'start' }, (one) =>
     setRunning(connection, one, true, flags),
@@ -59,7 +59,7 @@ export async function stopInstances(
   names: readonly string[],
   flags: ChoiceFlags,
 ): Promise<void> {
-  const found = await chooseInstances(connection, names, flags, (one) => wantsRunning(one.spec) || isUp(one));
+  const found = await chooseInstances(connection, names, flags, (one) => shouldRun(one) || isUp(one));
   await inBootOrder(connection, found, { ...flags, direction: 'stop' }, (one) =>
     setRunning(connection, one, false, flags),
   );
@@ -70,7 +70,7 @@ export async function restartInstances(
   names: readonly string[],
   flags: ChoiceFlags,
 ): Promise<void> {
-  const found = await chooseInstances(connection, names, flags, (one) => wantsRunning(one.spec) && isUp(one));
+  const found = await chooseInstances(connection, names, flags, (one) => shouldRun(one) && isUp(one));
   refuseStopped(found);
   using interrupt = deferSignals(endingSignals);
   const own = { ...connection, signal: AbortSignal.any([connection.signal, interrupt.signal]) };
@@ -97,7 +97,7 @@ export async function deleteInstances(
   }
   const names = words.filter((word) => parseSnapshotWord(word) === undefined);
   const found = await getInstances(connection, names);
-  const running = found.find((instance) => wantsRunning(instance.spec) && isUp(instance));
+  const running = found.find((instance) => shouldRun(instance) && isUp(instance));
   if (running !== undefined && force !== true) {
     throw new UsageError(`${running.metadata.name} is running; stop it first, or pass --force`);
   }
@@ -112,7 +112,7 @@ export async function deleteInstances(
 }
 
 function refuseStopped(found: readonly Instance[]): void {
-  const stopped = found.find(({ spec }) => !wantsRunning(spec));
+  const stopped = found.find((one) => !shouldRun(one));
   if (stopped === undefined) return;
   const { name } = stopped.metadata;
   throw new UsageError(`${name} is not running; "muster start ${name}" starts it`);

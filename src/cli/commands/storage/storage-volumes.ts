@@ -1,5 +1,4 @@
 import { findCondition } from '../../../api/conditions.ts';
-import { wantsRunning } from '../../../api/defaults.ts';
 import { instances, profiles, storagePools, storageVolumes } from '../../../api/generated/resources.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
@@ -36,6 +35,7 @@ import { patchConfig, patchSpec } from '../../../lxd/translate-config.ts';
 import { volumeForm } from '../../../lxd/forms/storage-forms.ts';
 import { knownOf } from '../../../base/json-object.ts';
 import { requireExisting } from '../../instances/require-existing.ts';
+import { shouldRun } from '../../../api/instance/should-run.ts';
 
 const columns: readonly Column<StorageVolume>[] = [
   { title: 'POOL', cell: ({ spec }) => spec.pool },
@@ -285,7 +285,7 @@ export async function restoreVolume(
 ): Promise<void> {
   const stored = await getVolume(connection, pool, volume, flags);
   const found = await getSnapshot(connection, stored, snapshot);
-  const users = await listUsers(connection, stored, ({ spec }) => wantsRunning(spec));
+  const users = await listUsers(connection, stored, shouldRun);
   if (users.length > 0)
     throw new UsageError(
       `volume "${volume}" is in use, and was not changed; run "muster stop ${users.join(' ')}" first`,

@@ -112,7 +112,7 @@ function describeInstance(
     name: metadata.name,
     type: instanceType(spec),
     architecture: machine(),
-    ephemeral: false,
+    ephemeral: spec.ephemeral ?? false,
     privileged: security.privileged ?? false,
   };
   const flat = [...devices].map(([name, { type, disk, nic }]) => [name, { type, ...disk, ...nic }] as const);

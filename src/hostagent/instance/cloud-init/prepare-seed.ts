@@ -31,7 +31,11 @@ export async function assignCloudInitId(deps: SeedDeps, pass: Pass, signal: Abor
   using deadline = limit(deps, signal);
   const disk = open(deps, pass, deadline.signal);
   // It differs from the ID that goes with `spec.cloudInit`, so that cloud-init applies user data that is added later.
-  if (await disk?.has(newFrom === 'image' ? '/etc/cloud/cloud.cfg' : idPath))
+  const isAskedFor =
+    newFrom === 'image' &&
+    pass.resolution.kind === 'resolved' &&
+    pass.resolution.parts.olderSeed !== undefined;
+  if (isAskedFor || (await disk?.has(newFrom === 'image' ? '/etc/cloud/cloud.cfg' : idPath)) === true)
     await writeId(deps, pass, disk, uidOf(stored) + defaultIdSuffix);
   await deps.records.put({ uid: uidOf(stored), object: rememberObject(stored), disk: record }, hostName);
   pass.disk = record;
@@ -41,7 +45,7 @@ export async function assignCloudInitId(deps: SeedDeps, pass: Pass, signal: Abor
 export async function prepareSeed(
   deps: SeedDeps,
   pass: Pass,
-  { cloudInit, devices }: InstanceParts,
+  { cloudInit, devices, olderSeed }: InstanceParts,
   signal: AbortSignal,
 ): Promise<CloudSeed | undefined> {
   await assignCloudInitId(deps, pass, signal);
@@ -59,7 +63,8 @@ export async function prepareSeed(
   // It once had `spec.cloudInit`, whose ID must keep replacing that of the image's own seed.
   const formerId =
     id?.endsWith(defaultIdSuffix) === false ? { 'meta-data': base['meta-data'] ?? '' } : undefined;
-  return planSeed({ requested: cloudInit ?? formerId, onDisk: await readSeed(disk), defaults: base });
+  const requested = cloudInit ?? (olderSeed === undefined ? formerId : { ...olderSeed, ...formerId });
+  return planSeed({ requested, onDisk: await readSeed(disk), defaults: base });
 }
 
 function limit({ clock }: SeedDeps, signal: AbortSignal): Deadline {

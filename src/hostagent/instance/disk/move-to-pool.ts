@@ -3,7 +3,7 @@ import { isStopForced } from '../../../api/instance/force-stop.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import type { DiskRecord } from '../instance-records.ts';
-import { planEnd } from '../plan.ts';
+import { planInterruption } from '../plan.ts';
 import type { InstanceParts } from '../spec/resolve-instance.ts';
 import type { InstanceDisks } from './instance-disks.ts';
 import type { RestoreDeps } from './restore-disk.ts';
@@ -45,7 +45,7 @@ export async function moveToPool(
   }
   const doing = `moving its root disk to pool ${to}`;
   const graceMs = isStopForced(stored) ? 0 : parts.stopGraceMs;
-  const { steps, wait } = planEnd(await driver.observe(hostName, signal), graceMs, clock.now());
+  const { steps, wait } = planInterruption(await driver.observe(hostName, signal), graceMs, clock.now());
   for (const step of steps) await driver.apply(step, signal);
   if (wait !== undefined) return `${doing}: stopping it`;
   await remember({ ...known, sparePool: to });

@@ -1,7 +1,6 @@
 import { beginsEmpty } from '../../../api/instance/adoption.ts';
 import { describeAwaitedBackup } from '../../../api/cluster/backup.ts';
 import { findCondition } from '../../../api/conditions.ts';
-import { wantsRunning } from '../../../api/defaults.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { formatKey } from '../../../api/resource.ts';
@@ -29,6 +28,7 @@ import { findRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
 import { withUnpackLimit } from '../../storage/content/unpack-limit.ts';
 import { explicitSizeOf, spaceOf, rootSizeOf } from './root-size.ts';
 import { dropSpare, moveToPool } from './move-to-pool.ts';
+import { shouldRun } from '../../../api/instance/should-run.ts';
 
 // That the status has a digest tells everybody that the disk was made.
 const noImageDigest = 'none';
@@ -182,7 +182,7 @@ async function trySizing(
     await sizing;
     return true;
   } catch (error) {
-    if (isHostError(error, 'NoSpace') && !wantsRunning(stored.spec)) {
+    if (isHostError(error, 'NoSpace') && !shouldRun(stored)) {
       events.record(stored, 'Warning', 'ResizeFailed', describeError(error));
       return false;
     }

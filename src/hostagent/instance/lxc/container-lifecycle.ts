@@ -15,6 +15,8 @@ import { prepareBoot, type PrepareBootDeps, type StartStep } from './prepare-boo
 import { bootsFile } from './count-boots.ts';
 import { complaintsFile } from './lxc-tools.ts';
 import type { ContainerObserver, ContainerObserverDeps } from './container-observer.ts';
+import { removeInterceptionSocket } from './kernel/prepare-kernel.ts';
+import { removeRemappedRoot } from './kernel/remap-root.ts';
 
 export interface ContainerLifecycleDeps extends ContainerObserverDeps, PrepareBootDeps {
   readonly observer: ContainerObserver;
@@ -140,6 +142,8 @@ export class ContainerLifecycle {
       this.#deps.tools.removeLinks([...linksOf(observed.spec), ...linksOf(observed.runsWith)], signal),
       this.#deps.cgroup.remove(name, cgroups),
       this.#deps.confinement.remove(name),
+      removeRemappedRoot(join(this.#deps.directory, name)),
+      removeInterceptionSocket(join(this.#deps.directory, name)),
     ]);
     await rm(join(this.#deps.directory, name), { recursive: true, force: true });
     this.#deps.states.forget(name);

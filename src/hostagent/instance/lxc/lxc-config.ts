@@ -7,6 +7,10 @@ import { lentDirectory } from './application/network-script.ts';
 import type { Launch } from './application/plan-launch.ts';
 import type { InstanceHost } from '../instance-host.ts';
 import { limitSettings } from '../../cgroup/limit-settings.ts';
+import type { IdRange } from '../../../api/instance/raw-idmap.ts';
+import type { KernelPlaces } from './kernel/prepare-kernel.ts';
+import type { RemappedRoot } from './kernel/remap-root.ts';
+import { listIdRanges } from './kernel/container-ids.ts';
 
 export interface LxcPlaces {
   /** Directory of this container: configuration, logs, state. */
@@ -27,22 +31,22 @@ export interface LxcPlaces {
   readonly appArmorLabel?: string | undefined;
   /** The mount point of lxcfs, if it runs. */
   readonly lxcfs?: string | undefined;
+  readonly kernel?: KernelPlaces;
+  readonly remapped?: RemappedRoot | undefined;
   /** Set for a container without an init. */
   readonly launch?: Pick<Launch, 'stopSignal'> | undefined;
 }
 
 /** The whole configuration file of one container; nothing is included from elsewhere but the seccomp list. */
 export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: LxcPlaces): string {
-  const { base, count } = places.ids;
   const entries: readonly (readonly [string, string])[] = [
     ['lxc.uts.name', spec.hostname],
-    ['lxc.rootfs.path', `dir:${spec.rootfs}`],
+    ...rootEntries(spec, places),
     ...(spec.isPrivileged === true
       ? [...deviceRules, ...nodeRules(places.attachments)]
       : ([
           ...(places.isStoredAsInside ? [['lxc.rootfs.options', 'idmap=container'] as const] : []),
-          ['lxc.idmap', `u 0 ${base} ${count}`],
-          ['lxc.idmap', `g 0 ${base} ${count}`],
+          ...listIdRanges(places.ids, spec.hostIds).map(idEntry),
         ] as const)),
     ['lxc.autodev', '1'],
     ['lxc.tty.max', '0'],
@@ -52,7 +56,7 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
     ...lxcfsEntries(places),
     // Most of these mean nothing in a user namespace; dropped so that a program sees at once that it cannot.
     ['lxc.cap.drop', 'mac_admin mac_override sys_module sys_rawio sys_time'],
-    ...(host.seccompProfile === undefined ? [] : [['lxc.seccomp.profile', host.seccompProfile] as const]),
+    ...seccompEntries(host, places),
     ...(places.appArmorLabel === undefined ? [] : [['lxc.apparmor.profile', places.appArmorLabel] as const]),
     ['lxc.cgroup.dir.monitor', `${places.cgroup}/monitor`],
     ['lxc.cgroup.dir.container', `${places.cgroup}/${payloadCgroup}`],
@@ -60,6 +64,9 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
       ({ version, file, value }) => [`lxc.cgroup${version === 'v2' ? '2' : ''}.${file}`, value] as const,
     ),
     ['lxc.hook.start-host', `'${places.plugDevices}'`],
+    ...(places.kernel?.hook === undefined
+      ? []
+      : [['lxc.hook.start-host', `'${places.kernel.hook}'`] as const]),
     ['lxc.hook.stop', `'${places.plugDevices}'`],
     ['lxc.net.0.type', 'empty'],
     ['lxc.console.logfile', `${places.directory}/console.log`],
@@ -70,7 +77,39 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
       ([name, value]) => ['lxc.environment', `${name}=${value}`] as const,
     ),
   ];
-  return entries.map((entry) => formatEntry(...entry)).join('');
+  return entries.map((entry) => formatEntry(...entry)).join('') + formatRawLines(spec);
+}
+
+/** They come last, so that they override the other entries. */
+export function formatRawLines({ rawLxc = [] }: Pick<InstanceSpec, 'rawLxc'>): string {
+  return rawLxc.map((line) => `${line}\n`).join('');
+}
+
+function rootEntries(
+  { rootfs }: InstanceSpec,
+  { remapped }: LxcPlaces,
+): readonly (readonly [string, string])[] {
+  if (remapped === undefined) return [['lxc.rootfs.path', `dir:${rootfs}`]];
+  // By start-host the container has its own mount. post-stop is for a boot that fails before that.
+  const hooks = ['pre-start', 'start-host', 'post-stop'].map(
+    (type) => [`lxc.hook.${type}`, `'${remapped.hook}'`] as const,
+  );
+  return [['lxc.rootfs.path', `dir:${remapped.path}`], ...hooks];
+}
+
+function idEntry({ type, inside, host, count }: IdRange): readonly [string, string] {
+  return ['lxc.idmap', `${type.charAt(0)} ${inside} ${host} ${count}`];
+}
+
+function seccompEntries(
+  { seccompProfile }: InstanceHost,
+  { kernel }: LxcPlaces,
+): readonly (readonly [string, string])[] {
+  const { profile = seccompProfile, socket } = kernel?.interception ?? {};
+  return [
+    ...(profile === undefined ? [] : [['lxc.seccomp.profile', profile] as const]),
+    ...(socket === undefined ? [] : [['lxc.seccomp.notify.proxy', `unix:${socket}`] as const]),
+  ];
 }
 
 const lxcfsFiles = [

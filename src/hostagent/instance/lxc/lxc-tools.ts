@@ -10,6 +10,8 @@ import { parseLxcFailure, parseLxcInfo, type LxcInfo } from './lxc-output.ts';
 export interface LxcTools {
   info(name: string, signal: AbortSignal): Promise<LxcInfo>;
   start(name: string, signal: AbortSignal): Promise<LxcInfo>;
+  /** Rejects if liblxc does not accept these lines of `raw.lxc`. */
+  check(name: string, lines: string, signal: AbortSignal): Promise<void>;
   requestStop(name: string, signal: AbortSignal): Promise<void>;
   kill(name: string, signal: AbortSignal): Promise<void>;
   /** Allows a device, in the kernel's rule syntax, until the running container next boots. */
@@ -46,6 +48,8 @@ export function createLxcTools(commands: CommandRunner, lxcPath: string): LxcToo
       }
     },
 
+    check: (name, lines, signal) => checkLines(commands, lxcPath, name, lines, signal),
+
     async requestStop(name, signal) {
       await call('halt', [name], signal);
     },
@@ -75,6 +79,22 @@ export function createLxcTools(commands: CommandRunner, lxcPath: string): LxcToo
       return (await commands.run({ program: 'stat', args }, signal)).trim().split('\n').map(Number);
     },
   };
+}
+
+async function checkLines(
+  commands: CommandRunner,
+  lxcPath: string,
+  name: string,
+  text: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const command = { program, args: ['check', lxcPath, name], input: { kind: 'text', text } } as const;
+  const refused = (await commands.run(command, signal)).trim();
+  if (refused !== '')
+    throw new HostError(
+      'NotSupported',
+      `starting container ${name}: this host's LXC does not accept the key ${refused} of raw.lxc, or its value`,
+    );
 }
 
 async function keepOneOlder(log: string): Promise<void> {

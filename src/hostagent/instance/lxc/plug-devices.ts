@@ -17,7 +17,7 @@ import { delegateCommand, takeBackCommand } from './delegate-dataset.ts';
 import { formatFlags } from '../../exec/format-flags.ts';
 
 /** The compiled `muster-plug`; `native/muster-plug/muster-plug.c` describes it. */
-const plugProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-plug');
+export const plugProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-plug');
 
 export interface PlugPlaces {
   /** Holds the rules of each interface. */

@@ -12,10 +12,15 @@ import { generatorEnvironment, writeSystemdGenerator } from './apparmor/systemd-
 import { findLaunch, prepareLaunch } from './application/prepare-launch.ts';
 import { listDefaultDevices } from './default-devices.ts';
 import { findDisk } from './find-disk.ts';
-import { buildLxcConfig, type LxcPlaces } from './lxc-config.ts';
+import { formatRawLines, buildLxcConfig, type LxcPlaces } from './lxc-config.ts';
 import type { LxcStart } from './lxc-state.ts';
+import type { LxcTools } from './lxc-tools.ts';
 import { bootScriptFile, type RunningContainers } from './running-containers.ts';
 import { writeCloudSeed } from './write-cloud-seed.ts';
+import { findRootId } from './kernel/container-ids.ts';
+import { prepareHost } from './kernel/prepare-host.ts';
+import { prepareKernel } from './kernel/prepare-kernel.ts';
+import { prepareRemappedRoot } from './kernel/remap-root.ts';
 
 export interface PrepareBootDeps {
   readonly commands: CommandRunner;
@@ -25,6 +30,7 @@ export interface PrepareBootDeps {
   readonly cgroup: MemberCgroup;
   readonly running: RunningContainers;
   readonly confinement: Confinement;
+  readonly tools: LxcTools;
 }
 
 export type StartStep = Extract<InstanceStep, { action: 'start' }>;
@@ -37,7 +43,13 @@ export async function prepareBoot(
   signal: AbortSignal,
 ): Promise<Pick<LxcStart, 'attachments' | 'surroundings'>> {
   const directory = join(deps.directory, spec.name);
-  const [launch, hasLxcfs, appArmorLabel, disk] = await Promise.all([
+  // liblxc could not even report the state of a container whose configuration it rejects.
+  if (spec.rawLxc !== undefined) await deps.tools.check(spec.name, formatRawLines(spec), signal);
+  await prepareHost(commands, spec, signal);
+  const root = findRootId(ids, spec.hostIds);
+  const [kernel, remapped, launch, hasLxcfs, appArmorLabel, disk] = await Promise.all([
+    prepareKernel(directory, spec, host),
+    spec.hostIds === undefined || isStoredAsInside ? undefined : prepareRemappedRoot(directory, spec, ids),
     findLaunch(commands, spec, signal),
     isLxcfsRunning(lxcfsDirectory, (program, args, timeoutMs) =>
       commands.run({ program, args, timeoutMs }, signal),
@@ -49,16 +61,16 @@ export async function prepareBoot(
   const environment = { ...(needsGenerator && generatorEnvironment), ...spec.environment };
   const config = buildLxcConfig({ ...spec, environment }, host, {
     ...{ directory, plugDevices: join(directory, bootScriptFile), cgroup: cgroup.of(spec.name) },
-    ...{ attachments, launch, disk, ids, isStoredAsInside, appArmorLabel },
+    ...{ attachments, kernel, remapped, launch, disk, ids, isStoredAsInside, appArmorLabel },
     lxcfs: hasLxcfs ? lxcfsDirectory : undefined,
   });
   await writeFileAtomic(join(directory, 'config'), config);
   const all = {
     ...attachments,
     ...listDefaultDevices(attachments),
-    ...(await writeCloudSeed(directory, cloudSeed ?? spec.cloudInit, ids.base)),
+    ...(await writeCloudSeed(directory, cloudSeed ?? spec.cloudInit, root)),
     ...(needsGenerator && (await writeSystemdGenerator(directory))),
-    ...(launch && (await prepareLaunch(directory, launch, spec, ids.base))),
+    ...(launch && (await prepareLaunch(directory, launch, spec, root))),
   };
   await running.writeBootScript(spec.name, all);
   const surroundings = launch && { environment: launch.environment, directory: launch.directory };

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { wantsRunning } from '../../../api/defaults.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import type { NetworkPort } from '../../../api/generated/network-port.ts';
 import type { Network } from '../../../api/generated/network.ts';
@@ -13,6 +12,7 @@ import type { NetworkHost } from '../../network/driver.ts';
 import type { InstanceDriver } from '../driver.ts';
 import type { InstanceInformers } from '../instance-tools.ts';
 import type { StrayList } from '../strays/stray-list.ts';
+import { shouldRun } from '../../../api/instance/should-run.ts';
 
 /** What DHCP and DNS of a network have to know of the instances on this host, strays that run included. */
 export function listNetworkHosts(
@@ -59,7 +59,7 @@ export function listConcernedNetworks(
  */
 export function concernsNetworks({ before, after }: InformerChange<Instance>): boolean {
   if (after === undefined) return true;
-  if (before === undefined) return !wantsRunning(after.spec);
+  if (before === undefined) return !shouldRun(after);
   const wiringOf = ({ metadata, spec, status }: Instance) => [
     metadata.uid,
     spec.profiles,

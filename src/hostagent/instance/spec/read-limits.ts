@@ -1,11 +1,14 @@
+import { totalmem } from 'node:os';
 import { parseBytes } from '../../../api/formats/quantity.ts';
 import type { InstanceDeviceDisk, InstanceResources } from '../../../api/generated/instance.ts';
 import type { DiskRate, InstanceLimits } from '../driver.ts';
+import { percentOfMemory, readMemoryPercent } from '../../../api/placement/allocatable.ts';
 
 /** What a spec allows, as numbers. What it leaves out is left out. */
 export function readLimits(
   resources: InstanceResources,
   { readLimit, writeLimit }: Pick<InstanceDeviceDisk, 'readLimit' | 'writeLimit'> = {},
+  hostBytes = totalmem(),
 ): InstanceLimits {
   const { cpus, cpuAllowance, cpuPriority, cpuSet, memory, softMemory, swap, processes } = resources;
   return withoutUndefined({
@@ -14,13 +17,18 @@ export function readLimits(
     cpuPercent: readPercent(cpuAllowance),
     cpuPriority,
     cpuSet,
-    memoryBytes: memory === undefined ? undefined : parseBytes(memory),
+    memoryBytes: memory === undefined ? undefined : readMemory(memory, hostBytes),
     softMemoryBytes: softMemory === undefined ? undefined : parseBytes(softMemory),
-    swapBytes: swap === undefined ? undefined : parseBytes(swap),
+    swapBytes: swap === undefined || swap === 'unlimited' ? undefined : parseBytes(swap),
     processCount: processes,
     diskRead: readRate(readLimit),
     diskWrite: readRate(writeLimit),
   });
+}
+
+function readMemory(memory: string, hostBytes: number): number {
+  const percent = readMemoryPercent(memory);
+  return percent === undefined ? parseBytes(memory) : percentOfMemory(percent, hostBytes);
 }
 
 function readRate(text: string | undefined): DiskRate | undefined {

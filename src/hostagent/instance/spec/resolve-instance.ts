@@ -11,7 +11,7 @@ import type {
   InstanceReadiness,
 } from '../../../api/generated/instance.ts';
 import type { NetworkPort } from '../../../api/generated/network-port.ts';
-import { findDenied, describeDenied, type HostAccess } from '../../../api/instance/host-access.ts';
+import { listDenied, describeDenied, type HostAccess } from '../../../api/instance/host-access.ts';
 import { findUnmetRequirement } from '../../../api/image/requirements.ts';
 import { isCreatedOn, type HasParts } from '../../../api/is-created-on.ts';
 import type { Network } from '../../../api/generated/network.ts';
@@ -30,13 +30,15 @@ import { resolveProxy } from '../../device/proxy.ts';
 import { withPort } from '../../device/with-port.ts';
 import { listTies } from '../backend/memory-ties.ts';
 import { readLimits } from './read-limits.ts';
-import type { InstanceLimits, MachineSpec } from '../driver.ts';
+import type { InstanceLimits, KernelSpec, MachineSpec } from '../driver.ts';
 import { followsHost } from '../../device/find-nodes.ts';
 import { resolveTpm } from '../../device/tpm.ts';
 import { describeUnserved } from '../../../api/instance/machines.ts';
 import { buildCloudSeed } from '../backend/build-cloud-seed.ts';
 import { resolveMachine } from './resolve-machine.ts';
 import { isParentType } from '../../../api/network/parent-network.ts';
+import { resolveKernel } from './resolve-kernel.ts';
+import { olderCloudInitKeys } from '../../../api/instance/config-keys.ts';
 
 /** The cached objects that an instance refers to. */
 export interface InstanceWorld {
@@ -90,6 +92,9 @@ export interface InstanceParts {
   readonly migration?: InstanceMigration | undefined;
   /** Absent if the spec has no cloud-init settings. */
   readonly cloudInit?: Readonly<Record<string, string>>;
+  /** The seed files from LXD's older keys in `config`, for a container without `cloudInit`. They never change its instance ID. */
+  readonly olderSeed?: Readonly<Record<string, string>>;
+  readonly kernel?: KernelSpec;
   /** The readiness checks. */
   readonly readiness: InstanceReadiness;
 }
@@ -117,18 +122,14 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   }
   const unserved = describeNoRootPool(pool) ?? describeUnserved(expanded);
   if (unserved !== undefined) return blocked('NotServed', unserved);
-  const denied = findDenied(expanded, world.hostAccess);
+  const denied = listDenied(expanded, world.hostAccess);
   if (denied.length > 0) return blocked('NotAllowed', describeDenied(denied, instance.metadata));
   const image = world.getImage(instance.spec.image ?? '');
   const unmet = image && findUnmetRequirement(image, instance, expanded, world.cgroupVersion);
   if (unmet !== undefined) return blocked('ImageRequirementNotMet', unmet);
   const { devices, missing } = resolveDevices(instance, expanded, world);
   const imageDigest = image?.status?.digest;
-  const cloudInit =
-    Object.keys(expanded.cloudInit).length === 0 &&
-    instance.metadata.annotations?.[cloudInitIdAnnotation] === undefined
-      ? undefined
-      : buildCloudSeed(instance.metadata, expanded.cloudInit);
+  const kernel = resolveKernel(expanded);
   const followed = new Map([...expanded.devices].filter(([, device]) => followsHost(device)));
   const parts: InstanceParts = {
     pool,
@@ -142,7 +143,8 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
     isNesting: expanded.security.nesting ?? false,
     isPrivileged: expanded.security.privileged ?? false,
     ...(expanded.security.idmapSize === undefined ? {} : { idCount: expanded.security.idmapSize }),
-    ...(cloudInit === undefined ? {} : { cloudInit }),
+    ...resolveSeed(instance, expanded),
+    ...(Object.keys(kernel).length > 0 && { kernel }),
     readiness: expanded.readiness,
     ...readMobility(expanded, world),
     ...(imageDigest === undefined ? {} : { imageDigest }),
@@ -157,6 +159,24 @@ export function listSoundDevices(instance: Instance, world: InstanceWorld): read
   const expansion = expandInstance(instance, world.getProfile);
   if (expansion.kind === 'missing') return [];
   return resolveDevices(instance, expansion.instance, world).devices.map(({ spec }) => spec);
+}
+
+function resolveSeed(
+  { metadata }: Instance,
+  { cloudInit, config, isMachine }: ExpandedInstance,
+): Pick<InstanceParts, 'cloudInit' | 'olderSeed'> {
+  const older = Object.entries(olderCloudInitKeys).flatMap(([field, key]) => {
+    const text = config[key] ?? '';
+    return text === '' ? [] : [{ field, file: key.replace('user.', ''), text }];
+  });
+  const hasOwnId =
+    Object.keys(cloudInit).length > 0 || metadata.annotations?.[cloudInitIdAnnotation] !== undefined;
+  if (!hasOwnId && older.length === 0) return {};
+  // A VM has the same instance ID with and without these settings.
+  if (!hasOwnId && !isMachine)
+    return { olderSeed: Object.fromEntries(older.map(({ file, text }) => [file, text])) };
+  const fields = Object.fromEntries(older.map(({ field, text }) => [field, text]));
+  return { cloudInit: buildCloudSeed(metadata, { ...fields, ...cloudInit }) };
 }
 
 function readStopGraceMs(

@@ -24,6 +24,11 @@ const effects: Readonly<Record<keyof InstanceSpec, Effect>> = {
   cpuModel: 'atNextStart',
   cloudInit: 'atNextStart',
   application: 'atNextStart',
+  kernelModules: 'atNextStart',
+  sysctl: 'atNextStart',
+  hostIds: 'atNextStart',
+  rawLxc: 'atNextStart',
+  intercepted: 'atNextStart',
 };
 
 /** What people call a field, where that is not its name here. */
@@ -32,6 +37,11 @@ const apiNames: Partial<Record<keyof InstanceSpec, string>> = {
   isNesting: 'security.nesting',
   isPrivileged: 'security.privileged',
   idCount: 'security.idmap.size',
+  kernelModules: 'linux.kernel_modules',
+  sysctl: 'linux.sysctl',
+  hostIds: 'raw.idmap',
+  rawLxc: 'raw.lxc',
+  intercepted: 'security.syscalls.intercept',
   cpuModel: "the cluster's cpuBaselines",
 };
 

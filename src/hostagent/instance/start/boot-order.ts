@@ -1,4 +1,4 @@
-import { bootSettings, wantsRunning } from '../../../api/defaults.ts';
+import { bootSettings } from '../../../api/defaults.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import type { Profile } from '../../../api/generated/profile.ts';
 import { expandInstance } from '../../../api/instance/expand-instance.ts';
@@ -6,6 +6,7 @@ import { formatKey } from '../../../api/resource.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Informer } from '../../../runtime/informer.ts';
 import { uidOf } from '../../agent-tools.ts';
+import { shouldRun } from '../../../api/instance/should-run.ts';
 
 interface BootInformers {
   readonly instances: Informer<Instance>;
@@ -100,7 +101,8 @@ export function findBootEntry(
 ): BootEntry | undefined {
   const { namespace = 'default' } = instance.metadata;
   const expansion = expandInstance(instance, (name) => profiles.get(formatKey({ namespace, name })));
-  if (!wantsRunning(instance.spec) || expansion.kind !== 'expanded') return undefined;
+  if (expansion.kind !== 'expanded') return undefined;
+  if (!shouldRun(instance) && expansion.instance.boot.autostart !== true) return undefined;
   const { priority, delaySeconds } = bootSettings(expansion.instance.boot);
   return { uid: uidOf(instance), namespace, priority, delayMs: delaySeconds * 1_000 };
 }

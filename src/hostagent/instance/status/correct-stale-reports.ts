@@ -1,7 +1,6 @@
 import { uptime } from 'node:os';
 import { isApiError } from '../../../api/api-error.ts';
 import { isTrue, type ConditionText } from '../../../api/conditions.ts';
-import { wantsRunning } from '../../../api/defaults.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances as resource } from '../../../api/generated/resources.ts';
 import { defaultNamespace } from '../../../api/names.ts';
@@ -12,6 +11,7 @@ import { orAborted } from '../../../base/or-aborted.ts';
 import { commitDraft, say, type AgentTools } from '../../agent-tools.ts';
 import type { InstanceDriver } from '../driver.ts';
 import { instanceHostName } from '../names.ts';
+import { shouldRun } from '../../../api/instance/should-run.ts';
 
 export interface StaleReportDeps extends Pick<AgentTools, 'clock' | 'clusterApi' | 'logger' | 'memberName'> {
   readonly driver: Pick<InstanceDriver, 'observe'>;
@@ -82,7 +82,7 @@ async function reportDown(deps: StaleReportDeps, first: Instance, signal: AbortS
 function draftDown(stored: Instance, nowMs: number): Instance {
   const draft = structuredClone(stored);
   const status = (draft.status ??= {});
-  status.state = wantsRunning(stored.spec) ? 'Starting' : 'Stopping';
+  status.state = shouldRun(stored) ? 'Starting' : 'Stopping';
   Object.assign(status, { pid: undefined, runsWith: undefined, startedAt: undefined, addresses: undefined });
   const down: ConditionText = {
     status: 'False',

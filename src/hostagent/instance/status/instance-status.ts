@@ -8,6 +8,7 @@ import { canonicalSubnet, containsSubnet } from '../../../base/net/subnets.ts';
 import type { ResolvedNic } from '../../device/driver.ts';
 import type { InstanceAddress, InstanceObservation } from '../driver.ts';
 import type { InstanceWait } from '../plan.ts';
+import { hasEnded, shouldRun } from '../../../api/instance/should-run.ts';
 
 /** The facts at the end of one reconcile. */
 export interface InstanceFacts {
@@ -45,7 +46,11 @@ export function reportInstance(facts: InstanceFacts): InstanceReport {
 /** One that an evacuation keeps stopped is not as its spec wants it. */
 export function explainHold(stored: Instance, report: InstanceReport): InstanceReport {
   const { hold, message = '' } = readStay(stored);
-  if (hold === undefined || report.running.reason !== 'Stopped' || stored.spec.running === false)
+  if (
+    hold === undefined ||
+    report.running.reason !== 'Stopped' ||
+    !shouldRun({ ...stored, spec: { ...stored.spec, hold: undefined } })
+  )
     return report;
   const held: ConditionText = {
     status: 'False',
@@ -53,6 +58,26 @@ export function explainHold(stored: Instance, report: InstanceReport): InstanceR
     message: `stopped until its member is in service again: ${message}`,
   };
   return { ...report, running: held, ready: held };
+}
+
+/** Explains a state that differs from `spec.running` because of `boot.autostart` or `ephemeral`. */
+export function explainLifecycle(instance: Instance, report: InstanceReport): InstanceReport {
+  const { autostart } = instance.status ?? {};
+  const { reason } = report.running;
+  const explain = (message: string): InstanceReport => ({
+    ...report,
+    running: { ...report.running, message },
+    ready: report.ready.reason === reason ? { ...report.ready, message } : report.ready,
+  });
+  if (reason === 'Stopped' && hasEnded(instance))
+    return explain('it is ephemeral and has stopped, so it is being deleted');
+  if (reason === 'Stopped' && autostart?.running === false)
+    return explain(
+      `not started after its host booted, because of boot.autostart; "muster start ${instance.metadata.name}" starts it`,
+    );
+  return reason === 'Running' && autostart?.running === true
+    ? explain('started when its host booted, because of boot.autostart')
+    : report;
 }
 
 /** It may run as well as before a change, and still not be what its spec says now. */

@@ -9,7 +9,7 @@ import { describeMoving } from '../../move/describe-moving.ts';
 import type { InstanceObservation } from '../driver.ts';
 import type { Uses } from '../instance-tools.ts';
 import type { Pass } from '../pass.ts';
-import { describeWait, isWantedUp, type PlanDeps } from '../plan-with-restarts.ts';
+import { withLifecycle, describeWait, isWantedUp, type PlanDeps } from '../plan-with-restarts.ts';
 import type { Resolution } from '../spec/resolve-instance.ts';
 import { findChanges } from '../spec/spec-changes.ts';
 import { commitReport, type CommitReportDeps } from './commit-report.ts';
@@ -21,6 +21,7 @@ import {
   writeRunStatus,
   type InstanceFacts,
   explainHold,
+  explainLifecycle,
 } from './instance-status.ts';
 import { describeCarriedOut } from './describe-carried-out.ts';
 import { awaitsStart, reportReplacement } from '../../../api/storage/disk-requests.ts';
@@ -63,9 +64,9 @@ export async function reportStatus(
   };
   if (message !== undefined && !isTold(stored, message))
     deps.events.record(stored, 'Warning', 'Failed', message);
-  const report = explainHold(stored, reportInstance(facts));
+  const draft = structuredClone(withLifecycle(pass));
+  const report = explainLifecycle(draft, explainHold(draft, reportInstance(facts)));
   const ready = describeMoving(stored, report.ready);
-  const draft = structuredClone(stored);
   const status = (draft.status ??= {});
   status.state = report.state;
   writeRunStatus(status, facts);

@@ -13,7 +13,7 @@ export const namesDirectory = 'names';
 /** Of each interface the domain in which it looks first: that of its namespace. */
 export const domainsDirectory = 'domains';
 
-/** Undefined when there is no address to serve. Every line is ours: nothing of the host's own set-up is read. */
+/** Undefined when there is no address to serve. Nothing of the host's own set-up is read. */
 export function buildDnsmasqConfig(spec: NetworkSpec, directory: string): string | undefined {
   const { ipv4, ipv6, dns } = spec;
   if (ipv4 === undefined && ipv6 === undefined) return undefined;
@@ -42,6 +42,7 @@ export function buildDnsmasqConfig(spec: NetworkSpec, directory: string): string
     ...(ipv6?.hasDhcp === true ? ipv6Lines(ipv6) : []),
     // Also to who does not ask: larger frames would be lost without a word.
     ...(spec.mtu === 1_500 ? [] : [`dhcp-option-force=option:mtu,${spec.mtu}`]),
+    ...(spec.rawDnsmasq ?? []),
     // It listens on the addresses that there were at its start, and is restarted when this text changes.
     `# ${[spec.hwaddr, ipv4?.address, ipv4?.nodeAddress, ipv6?.address, ipv6?.nodeAddress].join(' ').trim()}`,
   ];

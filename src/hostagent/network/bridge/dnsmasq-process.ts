@@ -102,6 +102,12 @@ export function createDnsmasqProcess(
         await mkdir(join(directory, dir), { recursive: true, mode: 0o755 });
       }
       await writeFileAtomic(configPath(digest), text, 0o644);
+      // A mistake in raw.dnsmasq must not stop the server that is running.
+      if ((await findDigest()) !== undefined)
+        await commands.run(
+          { program: 'dnsmasq', args: ['--test', `--conf-file=${configPath(digest)}`] },
+          signal,
+        );
       await inTurn(() => restart(digest, signal));
       await forgetOtherConfigs(digest);
     },

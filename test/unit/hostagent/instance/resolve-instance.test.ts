@@ -11,6 +11,7 @@ import {
   resolveInstance,
   type InstanceWorld,
 } from '../../../../src/hostagent/instance/spec/resolve-instance.ts';
+import { findHostAccess } from '../../../../src/api/instance/host-access.ts';
 
 const head = { apiVersion: 'muster.dev/v1alpha1' };
 const created = { members: [{ name: 'm1', state: 'Created' as const }] };
@@ -68,6 +69,7 @@ function world(more: Partial<InstanceWorld> = {}): InstanceWorld {
     getNetwork: (name) => (name === 'muster0' ? network : undefined),
     getVolume: (name) => (name === 'data' ? volume : undefined),
     hostAccess: {
+      ...findHostAccess(undefined, { name: '' }),
       paths: ['/srv'],
       nodes: ['/dev/null'],
       datasets: [],

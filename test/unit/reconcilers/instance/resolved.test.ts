@@ -16,6 +16,7 @@ import {
   buildProfile,
   runStep,
 } from '../../../support/build-objects.ts';
+import { findHostAccess } from '../../../../src/api/instance/host-access.ts';
 
 const root: InstanceDevice = { type: 'disk', disk: { path: '/', pool: 'local' } };
 const nic: InstanceDevice = { type: 'nic', nic: { network: 'lan' } };
@@ -216,6 +217,7 @@ describe('reconcilers/instance/resolved', () => {
         claimantsOf: () => [],
         isDefaultOfAnother: () => false,
         hostAccess: {
+          ...findHostAccess(undefined, { name: '' }),
           paths: [],
           nodes: [],
           datasets: [],

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { InstanceDevice } from '../../../../../src/api/generated/instance.ts';
 import { expandInstance } from '../../../../../src/api/instance/expand-instance.ts';
-import { findDenied, findHostAccess } from '../../../../../src/api/instance/host-access.ts';
+import { findHostAccess, listDenied } from '../../../../../src/api/instance/host-access.ts';
 import { describeUnserved } from '../../../../../src/api/instance/machines.ts';
 import type { DriveSpec } from '../../../../../src/hostagent/device/driver.ts';
 import { assignBays } from '../../../../../src/hostagent/instance/qemu/devices/bays.ts';
@@ -42,6 +42,8 @@ function expand(one: InstanceDevice, type: 'container' | 'virtual-machine' = 'vi
   assert(expansion.kind === 'expanded');
   return expansion.instance;
 }
+
+const findDenied = (...given: Parameters<typeof listDenied>) => listDenied(...given).map(({ what }) => what);
 
 describe('devices of virtual machines', () => {
   for (const [change, pulledCount] of [

@@ -1,0 +1,45 @@
+import { isApiError } from '../api/api-error.ts';
+import type { Instance } from '../api/generated/instance.ts';
+import { instances as resource } from '../api/generated/resources.ts';
+import { hasEnded } from '../api/instance/should-run.ts';
+import { isDeleting } from '../reconcilers/finalizers.ts';
+import type { ClusterWriter } from '../runtime/cluster-api.ts';
+import type { Informer } from '../runtime/informer.ts';
+import { ownKeys } from '../runtime/key-stream.ts';
+import { createWorkQueue } from '../runtime/work-queue.ts';
+import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+
+const name = 'ephemeral-instances';
+
+/** Deletes each ephemeral instance that its member reports as ended. A member may not delete objects itself. */
+export function createEphemeralInstancesController(
+  instances: Informer<Instance>,
+  clusterApi: Pick<ClusterWriter, 'delete'>,
+  { clock, events, random, logger }: ControllerTools,
+): Controller {
+  const queue = createWorkQueue({
+    ...{ name, workers: 2, deadlineMs: 60_000, clock, random, logger },
+    async handle(key, signal) {
+      const stored = instances.get(key);
+      if (!isDue(stored)) return undefined;
+      // By version: it may have stopped being ephemeral since.
+      const { uid = '', resourceVersion = '' } = stored.metadata;
+      try {
+        await clusterApi.delete(resource, stored.metadata, { uid, resourceVersion }, signal);
+        events.record(stored, 'Normal', 'Deleting', 'is ephemeral and has stopped');
+      } catch (error) {
+        if (!isApiError(error, 'Conflict', 'NotFound')) throw error;
+      }
+      return undefined;
+    },
+  });
+  return createQueueController(
+    name,
+    queue,
+    ownKeys(instances, ({ after }) => isDue(after)),
+  );
+}
+
+function isDue(instance: Instance | undefined): instance is Instance {
+  return instance !== undefined && hasEnded(instance) && !isDeleting(instance.metadata);
+}

@@ -1,0 +1,61 @@
+import { readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isNamespacedSysctl } from '../../../../api/instance/sysctl.ts';
+import { quoteForShell } from '../../../../base/quote-for-shell.ts';
+import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
+import type { KernelSpec } from '../../driver.ts';
+import type { InstanceHost } from '../../instance-host.ts';
+import { complaintsFile } from '../lxc-tools.ts';
+import { plugProgram } from '../plug-devices.ts';
+import { pathBeside } from './path-beside.ts';
+
+/** The seccomp rules that send calls to `native/muster-plug/intercept.c`: character devices, and one-byte values. */
+const notifyRules = {
+  mknod: [
+    'mknod notify [1,8192,SCMP_CMP_MASKED_EQ,61440]',
+    'mknodat notify [2,8192,SCMP_CMP_MASKED_EQ,61440]',
+  ],
+  setxattr: ['setxattr notify [3,1,SCMP_CMP_EQ]', 'lsetxattr notify [3,1,SCMP_CMP_EQ]'],
+} as const;
+
+/** What the container's configuration needs for its sysctls and intercepted system calls. */
+export interface KernelPlaces {
+  /** A program for liblxc to run at each boot, after the devices are attached. */
+  readonly hook?: string;
+  readonly interception?: { readonly profile: string; readonly socket: string };
+}
+
+/** Writes the files, into the container's directory. */
+export async function prepareKernel(
+  directory: string,
+  { intercepted, sysctl = {} }: KernelSpec,
+  { seccompProfile }: Pick<InstanceHost, 'seccompProfile'>,
+): Promise<KernelPlaces> {
+  const [hook, profile, socket] = [
+    join(directory, 'set-up-kernel'),
+    join(directory, 'seccomp'),
+    pathBeside(directory),
+  ];
+  const calls = [
+    ...Object.entries(sysctl)
+      .filter(([name]) => isNamespacedSysctl(name))
+      .map((words) => formatCall('sysctl', words)),
+    ...(intercepted === undefined ? [] : [formatCall('intercept', [socket])]),
+  ];
+  if (calls.length === 0) return {};
+  const head = ['#!/bin/sh', `exec 2>>${quoteForShell(join(directory, complaintsFile))}`, 'set -e'];
+  await writeFileAtomic(hook, [...head, ...calls, ''].join('\n'), 0o700);
+  if (intercepted === undefined) return { hook };
+  const usual = seccompProfile === undefined ? '2\ndenylist' : await readFile(seccompProfile, 'utf8');
+  const rules = intercepted.flatMap((call) => notifyRules[call]);
+  await writeFileAtomic(profile, [usual.trimEnd(), '[all]', ...rules, ''].join('\n'));
+  return { hook, interception: { profile, socket } };
+}
+
+export function removeInterceptionSocket(directory: string): Promise<void> {
+  return rm(pathBeside(directory), { force: true });
+}
+
+function formatCall(verb: string, words: readonly string[]): string {
+  return [quoteForShell(plugProgram), verb, '"$LXC_PID"', ...words.map(quoteForShell)].join(' ');
+}

@@ -1,0 +1,68 @@
+import type { Instance, InstanceStatus } from '../../../api/generated/instance.ts';
+import { pausedAnnotation } from '../../../api/instance/adoption.ts';
+import type { ExpandedInstance } from '../../../api/instance/expand-instance.ts';
+import { isAutostartIgnored, shouldRun } from '../../../api/instance/should-run.ts';
+import { isHeld } from '../../../api/placement/evacuation.ts';
+
+/** The part of the status that `boot.autostart` and `ephemeral` need. An undefined field is removed. */
+export type Lifecycle = Pick<InstanceStatus, 'autostart' | 'ephemeral' | 'hostBoot'>;
+
+export interface LifecycleFacts {
+  readonly settings: Pick<ExpandedInstance, 'boot' | 'security'>;
+  /** See `readHostBoot`. */
+  readonly bootId: string;
+  /** `Exited`: it has stopped in this boot without a request. */
+  readonly state: 'Changing' | 'Exited' | 'Running' | 'Stopped';
+  /** A transfer or a standby namespace keeps it stopped. */
+  readonly isOnHold: boolean;
+}
+
+/** Applying the result and deciding again gives the same result, so a status write may be lost. */
+export function decideLifecycle(instance: Instance, facts: LifecycleFacts): Lifecycle {
+  const { spec, status: { epoch = 0, hostBoot } = {} } = instance;
+  const { bootId, settings } = facts;
+  // As in LXD, a boot does not count for an instance that an evacuation keeps stopped.
+  const isKeptStopped = facts.isOnHold || isHeld(instance);
+  const hasRebooted = hostBoot?.epoch === epoch && hostBoot.id !== bootId && !isKeptStopped;
+  const isTracked = settings.boot.autostart !== undefined || spec.ephemeral === true;
+  return {
+    hostBoot: isTracked ? { id: bootId, epoch } : undefined,
+    autostart: decideAutostart(instance, facts, hasRebooted),
+    ephemeral: decideEphemeral(instance, facts, { hasRebooted, isKeptStopped }),
+  };
+}
+
+function decideAutostart(
+  instance: Instance,
+  { bootId, settings: { boot, security }, state }: LifecycleFacts,
+  hasRebooted: boolean,
+): Lifecycle['autostart'] {
+  const running = boot.autostart;
+  const isPossible = running === true ? security.protectedFromStart !== true : state !== 'Running';
+  const earlier = isAutostartIgnored(instance) ? undefined : instance.status?.autostart;
+  const decided = hasRebooted && running !== undefined && isPossible ? { running, bootID: bootId } : earlier;
+  return decided?.running === (instance.spec.running ?? true) ? undefined : decided;
+}
+
+function decideEphemeral(
+  instance: Instance,
+  { settings, state }: LifecycleFacts,
+  { hasRebooted, isKeptStopped }: { readonly hasRebooted: boolean; readonly isKeptStopped: boolean },
+): Lifecycle['ephemeral'] {
+  const before = instance.status?.ephemeral;
+  if (instance.spec.ephemeral !== true || settings.security.protectedFromDeletion === true) return undefined;
+  if (before === 'Ended' || state === 'Changing') return before;
+  if (state === 'Running') return 'Started';
+  if (isKeptStopped || isSuspended(instance)) return undefined;
+  const isWanted = shouldRun(instance);
+  const hasEnded = isWanted && state === 'Exited';
+  return hasEnded || (before === 'Started' && (hasRebooted || !isWanted)) ? 'Ended' : before;
+}
+
+/** Stopped in order to continue later. */
+function isSuspended({ metadata, spec }: Instance): boolean {
+  return (
+    (spec.running === false && spec.statefulStop === true) ||
+    metadata.annotations?.[pausedAnnotation] !== undefined
+  );
+}

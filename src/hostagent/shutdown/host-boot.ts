@@ -1,0 +1,19 @@
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import { sha256Hex } from '../../base/sha256-hex.ts';
+import { readBootId } from '../exec/process-identity.ts';
+import { readText } from '../exec/read-text.ts';
+import { writeFileAtomic } from '../exec/write-file-atomic.ts';
+
+const fileName = 'last-shutdown';
+
+/** Identifies this boot of the host. A restart of musterd keeps it. */
+export async function readHostBoot(recordsDirectory: string): Promise<string> {
+  const shutdown = await readText(join(recordsDirectory, fileName));
+  return sha256Hex(`${await readBootId()} ${shutdown}`).slice(0, 16);
+}
+
+/** Makes the next start count as a boot even if the kernel keeps running, as in a soft reboot. */
+export function noteShutdown(recordsDirectory: string): Promise<void> {
+  return writeFileAtomic(join(recordsDirectory, fileName), randomUUID());
+}
