@@ -300,35 +300,146 @@ spec:
                         A number, or a name in the image's /etc/group. Default: the user's groups. Incus: oci.gid.
                       type: string
                       pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$
+                    additionalGroups:
+                      description: 'More groups for the user, besides its own. Compose: group_add.'
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: set
+                      items:
+                        description: A number, or a name in the image's /etc/group.
+                        type: string
+                        pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$
                     stopSignal:
                       description: >-
                         The signal that stops the application, such as SIGQUIT. Default: the image's, or SIGTERM.
                       type: string
                       pattern: ^[A-Za-z0-9+-]{1,16}$
                     capabilities:
-                      description: The Linux capabilities of the application, which apply within the container's user namespace.
+                      description: >-
+                        The Linux capabilities that the application can have. They apply within the container's user namespace, and
+                        a user other than root gets them only from a setuid program or file capabilities. Default: all that add
+                        accepts.
                       type: object
                       properties:
                         add:
                           description: >-
-                            Capabilities to add. Compose: cap_add.
+                            Capabilities to keep even if drop names them, or has ALL. Compose: cap_add.
                           type: array
                           maxItems: 64
                           x-kubernetes-list-type: set
                           items:
                             description: A capability without the prefix CAP_, such as NET_ADMIN, or ALL.
                             type: string
-                            pattern: ^[A-Z][A-Z_]{1,31}$
+                            enum:
+                              [
+                                ALL,
+                                AUDIT_CONTROL,
+                                AUDIT_READ,
+                                AUDIT_WRITE,
+                                BLOCK_SUSPEND,
+                                BPF,
+                                CHECKPOINT_RESTORE,
+                                CHOWN,
+                                DAC_OVERRIDE,
+                                DAC_READ_SEARCH,
+                                FOWNER,
+                                FSETID,
+                                IPC_LOCK,
+                                IPC_OWNER,
+                                KILL,
+                                LEASE,
+                                LINUX_IMMUTABLE,
+                                MKNOD,
+                                NET_ADMIN,
+                                NET_BIND_SERVICE,
+                                NET_BROADCAST,
+                                NET_RAW,
+                                PERFMON,
+                                SETFCAP,
+                                SETGID,
+                                SETPCAP,
+                                SETUID,
+                                SYSLOG,
+                                SYS_ADMIN,
+                                SYS_BOOT,
+                                SYS_CHROOT,
+                                SYS_NICE,
+                                SYS_PACCT,
+                                SYS_PTRACE,
+                                SYS_RESOURCE,
+                                SYS_TTY_CONFIG,
+                                WAKE_ALARM,
+                              ]
                         drop:
                           description: >-
-                            Capabilities to drop. Compose: cap_drop.
+                            Capabilities to remove from the bounding set. Compose: cap_drop.
                           type: array
                           maxItems: 64
                           x-kubernetes-list-type: set
                           items:
                             description: A capability without the prefix CAP_, such as NET_ADMIN, or ALL.
                             type: string
-                            pattern: ^[A-Z][A-Z_]{1,31}$
+                            enum:
+                              [
+                                ALL,
+                                AUDIT_CONTROL,
+                                AUDIT_READ,
+                                AUDIT_WRITE,
+                                BLOCK_SUSPEND,
+                                BPF,
+                                CHECKPOINT_RESTORE,
+                                CHOWN,
+                                DAC_OVERRIDE,
+                                DAC_READ_SEARCH,
+                                FOWNER,
+                                FSETID,
+                                IPC_LOCK,
+                                IPC_OWNER,
+                                KILL,
+                                LEASE,
+                                LINUX_IMMUTABLE,
+                                MAC_ADMIN,
+                                MAC_OVERRIDE,
+                                MKNOD,
+                                NET_ADMIN,
+                                NET_BIND_SERVICE,
+                                NET_BROADCAST,
+                                NET_RAW,
+                                PERFMON,
+                                SETFCAP,
+                                SETGID,
+                                SETPCAP,
+                                SETUID,
+                                SYSLOG,
+                                SYS_ADMIN,
+                                SYS_BOOT,
+                                SYS_CHROOT,
+                                SYS_MODULE,
+                                SYS_NICE,
+                                SYS_PACCT,
+                                SYS_PTRACE,
+                                SYS_RAWIO,
+                                SYS_RESOURCE,
+                                SYS_TIME,
+                                SYS_TTY_CONFIG,
+                                WAKE_ALARM,
+                              ]
+                    noNewPrivileges:
+                      description: >-
+                        Prevents the application from gaining privileges through setuid programs and file capabilities. Default
+                        false. Compose: no-new-privileges in security_opt.
+                      type: boolean
+                    readOnlyRoot:
+                      description: >-
+                        Mounts the root disk read-only before the application starts. Other disks stay writable. Root in the
+                        container can undo this, unless the capability SYS_ADMIN is dropped. Default false. Compose: read_only.
+                      type: boolean
+                    hostname:
+                      description: >-
+                        The host name that the application sees. It is not a DNS name, unless dnsAliases lists it too. Default: the
+                        instance's name. Compose: hostname.
+                      type: string
+                      pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$
                 restore:
                   description: >-
                     Restores a Snapshot of this instance, once for each change of this field: the instance is stopped, its root
@@ -373,6 +484,18 @@ spec:
                   description: A free-form description.
                   type: string
                   maxLength: 1024
+                dnsAliases:
+                  description: >-
+                    More DNS names for the instance. Each resolves as the instance's own name does, within its namespace. A name
+                    that several instances have resolves to all of them. Compose: container_name, hostname and aliases.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: set
+                  items:
+                    description: A name in lower case, such as shop_db.
+                    type: string
+                    maxLength: 63
+                    pattern: ^[a-z0-9_][a-z0-9_-]*(\.[a-z0-9_][a-z0-9_-]*)*$
                 architecture:
                   description: >-
                     The architecture that its member must have, such as x86_64 or aarch64. Default: the image's. LXD:
@@ -1065,6 +1188,8 @@ spec:
                               neither
                           - rule: self.?path.orValue('') == '/' || !(has(self.readLimit) || has(self.writeLimit))
                             message: only the root disk supports read and write limits
+                          - rule: self.?source.orValue('') == 'tmpfs:' || !(has(self.mode) || has(self.uid) || has(self.gid))
+                            message: only a tmpfs has a mode, a uid or a gid
                         properties:
                           path:
                             description: >-
@@ -1074,7 +1199,7 @@ spec:
                             pattern: ^/
                           source:
                             description: >-
-                              A host directory that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system
+                              A host directory or file that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system
                               that is empty at each start. Every disk except the root disk needs a source or a volume. LXD:
                               source.
                             type: string
@@ -1115,6 +1240,22 @@ spec:
                               The write limit of the root disk, in the same format. LXD: limits.write.
                             type: string
                             pattern: ^[1-9][0-9]{0,8}([KMG]iB?|[kKMG]B?|B|iops)$
+                          mode:
+                            description: The mode of a tmpfs, in octal, such as "1777". Default 0755.
+                            type: string
+                            pattern: ^[0-7]{3,4}$
+                          uid:
+                            description: The owner of a tmpfs in the instance. Default 0.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 65535
+                          gid:
+                            description: The group of a tmpfs in the instance. Default 0.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 65535
                           readOnly:
                             description: >-
                               Mounts the disk read-only. Default false. LXD: readonly.

@@ -91,6 +91,16 @@ spec:
                   type: string
                   maxLength: 63
                   pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                dnsAliases:
+                  description: The instance's other DNS names.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: set
+                  items:
+                    description: A name in lower case.
+                    type: string
+                    maxLength: 63
+                    pattern: ^[a-z0-9_][a-z0-9_-]*(\.[a-z0-9_][a-z0-9_-]*)*$
                 device:
                   description: The NIC's device name in the instance's spec.
                   type: string

@@ -436,6 +436,8 @@ spec:
                               neither
                           - rule: self.?path.orValue('') == '/' || !(has(self.readLimit) || has(self.writeLimit))
                             message: only the root disk supports read and write limits
+                          - rule: self.?source.orValue('') == 'tmpfs:' || !(has(self.mode) || has(self.uid) || has(self.gid))
+                            message: only a tmpfs has a mode, a uid or a gid
                         properties:
                           path:
                             description: >-
@@ -445,7 +447,7 @@ spec:
                             pattern: ^/
                           source:
                             description: >-
-                              A host directory that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system
+                              A host directory or file that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system
                               that is empty at each start. Every disk except the root disk needs a source or a volume. LXD:
                               source.
                             type: string
@@ -486,6 +488,22 @@ spec:
                               The write limit of the root disk, in the same format. LXD: limits.write.
                             type: string
                             pattern: ^[1-9][0-9]{0,8}([KMG]iB?|[kKMG]B?|B|iops)$
+                          mode:
+                            description: The mode of a tmpfs, in octal, such as "1777". Default 0755.
+                            type: string
+                            pattern: ^[0-7]{3,4}$
+                          uid:
+                            description: The owner of a tmpfs in the instance. Default 0.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 65535
+                          gid:
+                            description: The group of a tmpfs in the instance. Default 0.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 65535
                           readOnly:
                             description: >-
                               Mounts the disk read-only. Default false. LXD: readonly.

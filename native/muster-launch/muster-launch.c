@@ -7,6 +7,9 @@
  *   u, g   user and group, by name or number      d   the working directory
  *   e      NAME=VALUE                             a   the next word of the command
  *   n      a NIC                                  v   where a volume is mounted
+ *   h      the host name                          c   the number of a capability to drop
+ *   r      the root disk is read-only             p   no new privileges
+ *   G      an additional group
  *
  * All of this happens inside the container, with no more rights than its root has. What goes wrong is said in its log.
  */
@@ -21,7 +24,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
@@ -106,6 +111,17 @@ static void find_groups(struct account *account, const char *wanted)
 		fail("looking for group", wanted, "/etc/group has none of that name");
 }
 
+static void add_groups(struct account *account)
+{
+	for (char **wanted = list_orders('G', 0); *wanted != NULL; wanted++) {
+		struct account found = { 0 };
+		find_groups(&found, *wanted);
+		if (account->group_count == MOST_GROUPS)
+			fail("adding group", *wanted, "the user has too many groups");
+		account->groups[account->group_count++] = found.group;
+	}
+}
+
 /* Its output is a log: lines end as they were written. */
 static void calm_console(void)
 {
@@ -156,6 +172,28 @@ static void enter_folder(char *path)
 		fail("entering", path, NULL);
 }
 
+/* The kernel refuses a remount that would clear a flag which the host has set. These have the same values for both calls. */
+static void make_root_read_only(void)
+{
+	struct statvfs root;
+	unsigned long kept = ST_NOSUID | ST_NODEV | ST_NOEXEC;
+	if (statvfs("/", &root) < 0 || mount(NULL, "/", NULL, MS_REMOUNT | MS_BIND | MS_RDONLY | (root.f_flag & kept), NULL) < 0)
+		fail("making", "the root disk read-only", NULL);
+}
+
+/* The bounding set takes effect at the exec, so the user can still be changed after this. */
+static void restrict_application(void)
+{
+	if (*list_orders('r', 0) != NULL)
+		make_root_read_only();
+	/* EINVAL: this kernel is older than the capability. */
+	for (char **number = list_orders('c', 0); *number != NULL; number++)
+		if (prctl(PR_CAPBSET_DROP, strtoul(*number, NULL, 10), 0, 0, 0) < 0 && errno != EINVAL)
+			fail("dropping capability", *number, NULL);
+	if (*list_orders('p', 0) != NULL && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
+		fail("setting", "no_new_privs", NULL);
+}
+
 int main(void)
 {
 	umask(022);
@@ -164,9 +202,13 @@ int main(void)
 	char **command = list_orders('a', 0), *user = *list_orders('u', 0);
 	struct account account = find_user(user);
 	find_groups(&account, *list_orders('g', 0));
+	add_groups(&account);
 	/* Unless a device is there already. */
 	if (mkdir("/dev/shm", 0755) == 0)
 		mount("shm", "/dev/shm", "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777,size=64m");
+	char *hostname = *list_orders('h', 0);
+	if (hostname != NULL && sethostname(hostname, strlen(hostname)) < 0)
+		fail("setting the host name", hostname, NULL);
 	set_up_network();
 	for (char **volume = list_orders('v', 0); account.user != 0 && *volume != NULL; volume++)
 		hand_over_if_new(*volume, &account);
@@ -174,6 +216,7 @@ int main(void)
 	/* Images have links from their log files to /dev/stdout, which is opened anew. */
 	if (fchown(STDOUT_FILENO, account.user, -1) < 0)
 		fprintf(stderr, "muster: giving the console to user %s: %m\n", user);
+	restrict_application();
 	if (setgroups(account.group_count, account.groups) < 0 || setgid(account.group) < 0 || setuid(account.user) < 0)
 		fail("becoming user", user, errno == EINVAL ? "a container has the ids up to 65535" : NULL);
 	clearenv();

@@ -3,7 +3,7 @@
  *
  *   muster-plug directory PID FLAGS BASE PATH TARGET   PATH below BASE, in which no link is followed
  *   muster-plug served    PID FLAGS TARGET PIDFILE PROGRAM...   a file system that the program serves: see serve-fuse.c
- *   muster-plug tmpfs     PID BYTES TARGET
+ *   muster-plug tmpfs     PID BYTES TARGET [MODE UID GID]
  *   muster-plug node      PID c|b MAJOR MINOR MODE UID GID TARGET
  *   muster-plug unplug    PID TARGET
  *   muster-plug sysctl    PID NAME VALUE               a parameter of its network, IPC or UTS namespace
@@ -152,6 +152,9 @@ static int open_below(const char *base, const char *path, bool is_optional)
 		.resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_MAGICLINKS,
 	};
 	int folder = open(base, O_PATH | O_CLOEXEC);
+	/* BASE itself may be a file, in which nothing can be looked up. */
+	if (folder >= 0 && strcmp(path, ".") == 0)
+		return folder;
 	int found = folder < 0 ? -1 : syscall(SYS_openat2, folder, path, &how, sizeof how);
 	if (found < 0 && errno == ENOENT && is_optional)
 		exit(EXIT_SUCCESS);
@@ -297,7 +300,10 @@ static void plug_served(struct container container, const char *pid, char **args
 
 static void plug_tmpfs(struct container container, char **args)
 {
-	int tree = make_tmpfs(args[0], container.root, map_id(container.pid, "gid_map", 0), "755");
+	char **access = args[2] == NULL ? (char *[]){ "755", "0", "0" } : args + 2;
+	uid_t user = map_id(container.pid, "uid_map", strtoul(access[1], NULL, 10));
+	gid_t group = map_id(container.pid, "gid_map", strtoul(access[2], NULL, 10));
+	int tree = make_tmpfs(args[0], user, group, access[0]);
 	become_its_root(container);
 	enter(container);
 	give(tree, args[1]);
@@ -404,6 +410,7 @@ static const struct {
 } verbs[] = {
 	{ "directory", 4, plug_directory },
 	{ "tmpfs", 2, plug_tmpfs },
+	{ "tmpfs", 5, plug_tmpfs },
 	{ "node", 7, plug_node },
 	{ "sysctl", 2, set_sysctl },
 	{ "intercept", 1, intercept },

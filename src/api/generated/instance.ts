@@ -75,6 +75,12 @@ export interface InstanceSpec {
    */
   description?: string | undefined;
   /**
+   * More DNS names for the instance. Each resolves as the instance's own name does, within its namespace. A name that several instances have resolves to all of them. Compose: container_name, hostname and aliases.
+   *
+   * @maxItems 16
+   */
+  dnsAliases?: string[] | undefined;
+  /**
    * The architecture that its member must have, such as x86_64 or aarch64. Default: the image's. LXD: architecture.
    */
   architecture?:
@@ -191,27 +197,130 @@ export interface InstanceApplication {
    */
   group?: string | undefined;
   /**
+   * More groups for the user, besides its own. Compose: group_add.
+   *
+   * @maxItems 32
+   */
+  additionalGroups?: string[] | undefined;
+  /**
    * The signal that stops the application, such as SIGQUIT. Default: the image's, or SIGTERM.
    */
   stopSignal?: string | undefined;
   capabilities?: InstanceApplicationCapabilities | undefined;
+  /**
+   * Prevents the application from gaining privileges through setuid programs and file capabilities. Default false. Compose: no-new-privileges in security_opt.
+   */
+  noNewPrivileges?: boolean | undefined;
+  /**
+   * Mounts the root disk read-only before the application starts. Other disks stay writable. Root in the container can undo this, unless the capability SYS_ADMIN is dropped. Default false. Compose: read_only.
+   */
+  readOnlyRoot?: boolean | undefined;
+  /**
+   * The host name that the application sees. It is not a DNS name, unless dnsAliases lists it too. Default: the instance's name. Compose: hostname.
+   */
+  hostname?: string | undefined;
 }
 /**
- * The Linux capabilities of the application, which apply within the container's user namespace.
+ * The Linux capabilities that the application can have. They apply within the container's user namespace, and a user other than root gets them only from a setuid program or file capabilities. Default: all that add accepts.
  */
 export interface InstanceApplicationCapabilities {
   /**
-   * Capabilities to add. Compose: cap_add.
+   * Capabilities to keep even if drop names them, or has ALL. Compose: cap_add.
    *
    * @maxItems 64
    */
-  add?: string[] | undefined;
+  add?:
+    | (
+        | 'ALL'
+        | 'AUDIT_CONTROL'
+        | 'AUDIT_READ'
+        | 'AUDIT_WRITE'
+        | 'BLOCK_SUSPEND'
+        | 'BPF'
+        | 'CHECKPOINT_RESTORE'
+        | 'CHOWN'
+        | 'DAC_OVERRIDE'
+        | 'DAC_READ_SEARCH'
+        | 'FOWNER'
+        | 'FSETID'
+        | 'IPC_LOCK'
+        | 'IPC_OWNER'
+        | 'KILL'
+        | 'LEASE'
+        | 'LINUX_IMMUTABLE'
+        | 'MKNOD'
+        | 'NET_ADMIN'
+        | 'NET_BIND_SERVICE'
+        | 'NET_BROADCAST'
+        | 'NET_RAW'
+        | 'PERFMON'
+        | 'SETFCAP'
+        | 'SETGID'
+        | 'SETPCAP'
+        | 'SETUID'
+        | 'SYSLOG'
+        | 'SYS_ADMIN'
+        | 'SYS_BOOT'
+        | 'SYS_CHROOT'
+        | 'SYS_NICE'
+        | 'SYS_PACCT'
+        | 'SYS_PTRACE'
+        | 'SYS_RESOURCE'
+        | 'SYS_TTY_CONFIG'
+        | 'WAKE_ALARM'
+      )[]
+    | undefined;
   /**
-   * Capabilities to drop. Compose: cap_drop.
+   * Capabilities to remove from the bounding set. Compose: cap_drop.
    *
    * @maxItems 64
    */
-  drop?: string[] | undefined;
+  drop?:
+    | (
+        | 'ALL'
+        | 'AUDIT_CONTROL'
+        | 'AUDIT_READ'
+        | 'AUDIT_WRITE'
+        | 'BLOCK_SUSPEND'
+        | 'BPF'
+        | 'CHECKPOINT_RESTORE'
+        | 'CHOWN'
+        | 'DAC_OVERRIDE'
+        | 'DAC_READ_SEARCH'
+        | 'FOWNER'
+        | 'FSETID'
+        | 'IPC_LOCK'
+        | 'IPC_OWNER'
+        | 'KILL'
+        | 'LEASE'
+        | 'LINUX_IMMUTABLE'
+        | 'MAC_ADMIN'
+        | 'MAC_OVERRIDE'
+        | 'MKNOD'
+        | 'NET_ADMIN'
+        | 'NET_BIND_SERVICE'
+        | 'NET_BROADCAST'
+        | 'NET_RAW'
+        | 'PERFMON'
+        | 'SETFCAP'
+        | 'SETGID'
+        | 'SETPCAP'
+        | 'SETUID'
+        | 'SYSLOG'
+        | 'SYS_ADMIN'
+        | 'SYS_BOOT'
+        | 'SYS_CHROOT'
+        | 'SYS_MODULE'
+        | 'SYS_NICE'
+        | 'SYS_PACCT'
+        | 'SYS_PTRACE'
+        | 'SYS_RAWIO'
+        | 'SYS_RESOURCE'
+        | 'SYS_TIME'
+        | 'SYS_TTY_CONFIG'
+        | 'WAKE_ALARM'
+      )[]
+    | undefined;
 }
 /**
  * Restores a Snapshot of this instance, once for each change of this field: the instance is stopped, its root disk is replaced by the snapshot, and it is started again if it should run. Later changes to the disk are lost. Keeping or removing the field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc restore.
@@ -612,7 +721,7 @@ export interface InstanceDeviceDisk {
    */
   path?: string | undefined;
   /**
-   * A host directory that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system that is empty at each start. Every disk except the root disk needs a source or a volume. LXD: source.
+   * A host directory or file that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system that is empty at each start. Every disk except the root disk needs a source or a volume. LXD: source.
    */
   source?: string | undefined;
   /**
@@ -635,6 +744,18 @@ export interface InstanceDeviceDisk {
    * The write limit of the root disk, in the same format. LXD: limits.write.
    */
   writeLimit?: string | undefined;
+  /**
+   * The mode of a tmpfs, in octal, such as "1777". Default 0755.
+   */
+  mode?: string | undefined;
+  /**
+   * The owner of a tmpfs in the instance. Default 0.
+   */
+  uid?: number | undefined;
+  /**
+   * The group of a tmpfs in the instance. Default 0.
+   */
+  gid?: number | undefined;
   /**
    * Mounts the disk read-only. Default false. LXD: readonly.
    */

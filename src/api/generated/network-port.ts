@@ -24,6 +24,12 @@ export interface NetworkPortSpec {
    */
   instance: string;
   /**
+   * The instance's other DNS names.
+   *
+   * @maxItems 16
+   */
+  dnsAliases?: string[] | undefined;
+  /**
    * The NIC's device name in the instance's spec.
    */
   device: string;

@@ -41,6 +41,7 @@ const settings: readonly (readonly PathStep[])[] = [
   ['boot', 'autostart'],
   ['config', /^environment\..*[.-]/],
   ['devices', '*', 'config'],
+  ...['gid', 'mode', 'uid'].map((field) => ['devices', '*', 'disk', field]),
   ['linux'],
   ['raw'],
   ['resources', 'memory', /%$/],
@@ -48,7 +49,13 @@ const settings: readonly (readonly PathStep[])[] = [
   ['security', 'interceptMknod'],
   ['security', 'interceptSetxattr'],
 ];
-const instanceSettings = [...settings, ['ephemeral'], ['application', 'capabilities']];
+const ofApplication = ['additionalGroups', 'capabilities', 'hostname', 'noNewPrivileges', 'readOnlyRoot'];
+const instanceSettings = [
+  ...settings,
+  ['dnsAliases'],
+  ['ephemeral'],
+  ...ofApplication.map((field) => ['application', field]),
+];
 const grants = ['gids', 'kernelModules', 'networks', 'rawLxc', 'sysctls', 'uids'];
 
 /** What a member of an earlier release would store and then ignore, at the cost of data or of a limit. */

@@ -1,7 +1,7 @@
 import { findGrantedPath, type HostAccess } from '../../api/instance/host-access.ts';
 import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
-import type { DeviceDriver, DirectorySpec, ResolvedDisk } from './driver.ts';
+import type { DeviceDriver, DirectorySpec, ResolvedDisk, TmpfsSpec } from './driver.ts';
 
 /** A disk that is no volume of a pool. Undefined where the member's directory is not granted. */
 export function resolveDisk(
@@ -15,11 +15,15 @@ export function resolveDisk(
     recursive,
     required,
     shifted,
+    ...others
   }: InstanceDeviceDisk,
   access: HostAccess,
 ): ResolvedDisk | undefined {
   if (source === 'tmpfs:')
-    return { type: 'disk', spec: { type: 'tmpfs', id, path, sizeBytes: parseBytes(size) } };
+    return {
+      type: 'disk',
+      spec: { type: 'tmpfs', id, path, sizeBytes: parseBytes(size), ...readTmpfsAccess(others) },
+    };
   const base = findGrantedPath(access, source);
   if (base === undefined) return undefined;
   const below = source.slice(base.length).replace(/^\//, '');
@@ -35,12 +39,25 @@ export function resolveDisk(
   return { type: 'disk', spec };
 }
 
+/** Empty for the defaults: a tmpfs that an earlier release mounted must not look changed, or it would be emptied. */
+function readTmpfsAccess({ mode, uid, gid }: InstanceDeviceDisk): Pick<TmpfsSpec, 'access'> {
+  if ((mode ?? uid ?? gid) === undefined) return {};
+  return { access: { mode: mode ?? '755', uid: uid ?? 0, gid: gid ?? 0 } };
+}
+
 /** Nothing has to be made for them on this host. Whether a directory is there shows when it is mounted, by a process that may hang. */
 export function createDiskDriver(): DeviceDriver<ResolvedDisk> {
   return {
     attach({ spec }) {
       if (spec.type === 'tmpfs')
-        return Promise.resolve([{ kind: 'tmpfs', target: spec.path, sizeBytes: spec.sizeBytes }]);
+        return Promise.resolve([
+          {
+            kind: 'tmpfs',
+            target: spec.path,
+            sizeBytes: spec.sizeBytes,
+            ...(spec.access && { access: spec.access }),
+          },
+        ]);
       const { type: kind, id, path: target, server, isReadOnly = false, isShifted = false, ...rest } = spec;
       const served = server && { server: { id, words: server } };
       return Promise.resolve([{ kind, target, isReadOnly, isShifted, ...served, ...rest }]);

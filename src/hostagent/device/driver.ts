@@ -98,6 +98,8 @@ export interface TmpfsSpec {
   readonly id: string;
   readonly path: string;
   readonly sizeBytes: number;
+  /** Default: root's, with the mode 755. */
+  readonly access?: { readonly mode: string; readonly uid: number; readonly gid: number };
 }
 
 /** A device node of this host. */
@@ -219,7 +221,7 @@ export interface DatasetAttachment {
   readonly dataset: string;
 }
 
-export interface TmpfsAttachment {
+export interface TmpfsAttachment extends Pick<TmpfsSpec, 'access'> {
   readonly kind: 'tmpfs';
   readonly target: string;
   readonly sizeBytes: number;

@@ -98,7 +98,9 @@ export function buildNetworkHost(
     id: deviceId(uid, device),
     hwaddr: hwaddr ?? nicHwaddr(uid, device),
     owner: { namespace, instance: name, labels, acls: nic.acls ?? [] },
-    ...(networkSettings(network).dns.mode === 'none' ? {} : { name: { name, namespace } }),
+    ...(networkSettings(network).dns.mode === 'none'
+      ? {}
+      : { name: { name, namespace, ...(spec.dnsAliases && { aliases: spec.dnsAliases }) } }),
     ...(ipv4Address === undefined ? {} : { ipv4Address }),
     ...(ipv6Address === undefined ? {} : { ipv6Address }),
     ...(ingressLimit === undefined ? {} : { ingressRate: parseRate(ingressLimit) }),

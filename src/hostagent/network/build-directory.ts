@@ -22,8 +22,10 @@ export function buildDirectory(
     const { metadata, spec } = port;
     const domain = domains.get(spec.network);
     if (domain === undefined) return [];
-    const name = `${spec.instance}.${metadata.namespace ?? defaultNamespace}.${domain}`;
-    return addressesOfPort(port).map((address) => ({ name, address }));
+    return [spec.instance, ...(spec.dnsAliases ?? [])].flatMap((own) => {
+      const name = `${own}.${metadata.namespace ?? defaultNamespace}.${domain}`;
+      return addressesOfPort(port).map((address) => ({ name, address }));
+    });
   });
   const routes = ports
     .filter(({ spec }) => spec.network === network.metadata.name && spec.member !== memberName)

@@ -134,7 +134,7 @@ export interface NetworkHost {
   readonly id: string;
   readonly hwaddr: string;
   /** Resolves as `name.namespace.domain`, and as `name` in its own namespace. Absent if the network has no DNS. */
-  readonly name?: { readonly name: string; readonly namespace: string };
+  readonly name?: { readonly name: string; readonly namespace: string; readonly aliases?: readonly string[] };
   /** A reserved address. Otherwise the driver allocates one. */
   readonly ipv4Address?: string;
   readonly ipv6Address?: string;

@@ -45,6 +45,7 @@ export function listDesiredPorts(
         ipv6Address: nic.ipv6Address && canonicalIp(nic.ipv6Address),
         routes: routes && [...routes],
         acls: nic.acls,
+        ...(instance.spec.dnsAliases && { dnsAliases: instance.spec.dnsAliases }),
         unfiltered: isUnfiltered || undefined,
       },
     };

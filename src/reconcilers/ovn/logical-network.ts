@@ -10,6 +10,7 @@ export interface LogicalPort {
   readonly id: string;
   readonly namespace: string;
   readonly instance: string;
+  readonly dnsAliases?: readonly string[] | undefined;
   readonly hwaddr: string;
   readonly addresses: readonly string[];
   readonly routes: readonly string[];

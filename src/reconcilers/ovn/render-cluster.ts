@@ -92,7 +92,8 @@ function toLogicalPort(
     gatewaysOf(network).some((subnet) => containsSubnet(subnet, one)),
   );
   const who = { id: metadata.name, namespace: metadata.namespace ?? '', instance: spec.instance };
-  return [{ ...who, hwaddr, addresses, routes, chassis, isUnfiltered: spec.unfiltered === true }];
+  const { dnsAliases, unfiltered } = spec;
+  return [{ ...who, dnsAliases, hwaddr, addresses, routes, chassis, isUnfiltered: unfiltered === true }];
 }
 
 function renderSharedSets(prefix: string, networks: readonly Network[]): readonly Row[] {

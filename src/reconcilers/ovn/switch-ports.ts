@@ -80,11 +80,12 @@ export function renderNames(logical: LogicalNetwork): readonly Row[] {
   const records = new Map<string, string>();
   for (const { network, ports } of [logical, ...logical.peers] satisfies Segment[]) {
     const { domain, mode } = networkSettings(network).dns;
-    for (const { instance, namespace, addresses } of mode === 'none' ? [] : ports) {
-      const name = `${instance}.${namespace}.${domain}`;
+    for (const { instance, dnsAliases = [], namespace, addresses } of mode === 'none' ? [] : ports) {
+      const qualify = (name: string): string => `${name}.${namespace}.${domain}`;
       const told = logical.way === undefined ? withBothFamilies(addresses) : addresses;
-      if (told.length > 0) records.set(name, present(records.get(name), ...told).join(' '));
-      for (const address of addresses) records.set(reverseNameOf(address), name);
+      for (const name of told.length === 0 ? [] : new Set([instance, ...dnsAliases].map(qualify)))
+        records.set(name, present(records.get(name), ...told).join(' '));
+      for (const address of addresses) records.set(reverseNameOf(address), qualify(instance));
     }
   }
   return records.size === 0 ? [] : [row('DNS', 'names', { records })];

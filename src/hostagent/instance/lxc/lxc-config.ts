@@ -1,3 +1,4 @@
+import { withheldCapabilities } from '../../../api/instance/capabilities.ts';
 import type { Attachments, NodeAttachment } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { InstanceSpec } from '../driver.ts';
@@ -55,7 +56,7 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
     ['lxc.mount.entry', 'mqueue dev/mqueue mqueue nosuid,nodev,noexec,create=dir,optional 0 0'],
     ...lxcfsEntries(places),
     // Most of these mean nothing in a user namespace; dropped so that a program sees at once that it cannot.
-    ['lxc.cap.drop', 'mac_admin mac_override sys_module sys_rawio sys_time'],
+    ['lxc.cap.drop', withheldCapabilities.join(' ').toLowerCase()],
     ...seccompEntries(host, places),
     ...(places.appArmorLabel === undefined ? [] : [['lxc.apparmor.profile', places.appArmorLabel] as const]),
     ['lxc.cgroup.dir.monitor', `${places.cgroup}/monitor`],
@@ -74,7 +75,7 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
     ...startEntries(places),
     ...(spec.isNesting === true ? uncovered : []),
     ...Object.entries(spec.environment).map(
-      ([name, value]) => ['lxc.environment', `${name}=${value}`] as const,
+      ([name, value]) => ['lxc.environment', keepBlanks(`${name}=${value}`)] as const,
     ),
   ];
   return entries.map((entry) => formatEntry(...entry)).join('') + formatRawLines(spec);
@@ -173,6 +174,11 @@ function nodeRules(attachments: Attachments): readonly (readonly [string, string
 
 export function nodeRule({ isBlock, major, minor }: NodeAttachment): string {
   return `${isBlock ? 'b' : 'c'} ${major}:${minor} rwm`;
+}
+
+/** liblxc trims a value, and then removes one pair of quotes around it. */
+function keepBlanks(value: string): string {
+  return /\s$/.test(value) ? `"${value}"` : value;
 }
 
 /** A line break in a value would be a second entry, written by whoever wrote the value. */

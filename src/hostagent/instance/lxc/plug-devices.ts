@@ -7,6 +7,7 @@ import type {
   NicAttachment,
   NicSpec,
   ProxyAttachment,
+  TmpfsAttachment,
 } from '../../device/driver.ts';
 import type { Command } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
@@ -75,13 +76,17 @@ export function plugCommand(
       };
     }
     case 'tmpfs':
-      return { program: plugProgram, args: ['tmpfs', pid, `${attachment.sizeBytes}`, attachment.target] };
+      return { program: plugProgram, args: ['tmpfs', pid, ...listTmpfsWords(attachment)] };
     case 'node': {
       const { isBlock, major, minor, mode, uid, gid, target } = attachment;
       const numbers = [major, minor, mode, uid, gid].map(String);
       return { program: plugProgram, args: ['node', pid, isBlock ? 'b' : 'c', ...numbers, target] };
     }
   }
+}
+
+function listTmpfsWords({ sizeBytes, target, access }: TmpfsAttachment): readonly string[] {
+  return [sizeBytes, target, ...(access ? [access.mode, access.uid, access.gid] : [])].map(String);
 }
 
 function plugNicCommand(nic: NicAttachment, pid: string, ports: string): Command {

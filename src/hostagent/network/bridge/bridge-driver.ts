@@ -288,9 +288,10 @@ async function barHost(
 
 function namesOf({ dns, isJoined }: NetworkSpec, { name }: NetworkHost) {
   const domain = `${name?.namespace ?? ''}.${dns.domain}`;
+  const qualify = (names: readonly string[]): string => names.map((one) => `${one}.${domain}`).join(' ');
   return {
     // The names of a joined bridge are in its directory.
-    name: name === undefined || isJoined === true ? undefined : `${name.name}.${domain}`,
+    name: name === undefined || isJoined === true ? undefined : qualify([name.name, ...(name.aliases ?? [])]),
     domains: [...(name === undefined ? [] : [domain]), ...(dns.search ?? [])],
   };
 }

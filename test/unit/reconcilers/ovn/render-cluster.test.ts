@@ -187,6 +187,12 @@ describe('reconcilers/ovn/render-cluster', () => {
       /10.1.0.5 ::ffff:10.1.0.5/,
     ],
     [
+      'resolves an alias',
+      'DNS',
+      { port: { dnsAliases: ['shop_web'] } },
+      /shop_web.shop.muster,10.1.0.5 fd01::5/,
+    ],
+    [
       'names in both directions',
       'DNS',
       {},

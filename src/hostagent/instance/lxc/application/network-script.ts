@@ -39,7 +39,7 @@ start)
   $b mkdir -p /etc
   $b hostname | put hostname
   put_hosts
-  echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start
+  [ -e ${lentDirectory}/orders/own-port-start ] || echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start
   for card; do set_up "$card"; done
   ;;
 plug)

@@ -1,12 +1,17 @@
 import { constants } from 'node:os';
 import { posix } from 'node:path';
+import type { InstanceApplication } from '../../../../api/generated/instance.ts';
 import type { Application } from '../../../../api/instance/application.ts';
+import { listDroppedCapabilities } from '../../../../api/instance/capabilities.ts';
 import { briefLine } from '../../../../base/plain-line.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import type { InstanceSpec } from '../../driver.ts';
 
 /** The fully resolved settings for starting an application. */
-export interface Launch {
+export interface Launch extends Pick<
+  InstanceApplication,
+  'additionalGroups' | 'capabilities' | 'hostname' | 'noNewPrivileges' | 'readOnlyRoot'
+> {
   readonly words: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly directory: string;
@@ -32,12 +37,29 @@ export function planLaunch(
   if (words.length === 0) throw refuse('its image has no command; set spec.application.command');
   const { workingDir = '/', user = '0', stopSignal = 'SIGTERM' } = { ...image, ...own };
   return {
+    ...pickOwnSettings(own),
     words,
-    environment: { PATH: usualPath, HOSTNAME: spec.hostname, ...image.environment, ...spec.environment },
+    environment: {
+      PATH: usualPath,
+      HOSTNAME: own.hostname ?? spec.hostname,
+      ...image.environment,
+      ...spec.environment,
+    },
     directory: posix.resolve('/', workingDir),
     user,
     group: own.group ?? (own.user === undefined ? image.group : undefined),
     stopSignal: readSignal(stopSignal),
+  };
+}
+
+/** The settings that no image has. */
+function pickOwnSettings(own: InstanceApplication): Partial<Launch> {
+  return {
+    ...(own.additionalGroups && { additionalGroups: own.additionalGroups }),
+    ...(own.capabilities && { capabilities: own.capabilities }),
+    ...(own.hostname !== undefined && { hostname: own.hostname }),
+    ...(own.noNewPrivileges === true && { noNewPrivileges: true }),
+    ...(own.readOnlyRoot === true && { readOnlyRoot: true }),
   };
 }
 
@@ -61,11 +83,16 @@ export function formatOrders(launch: Launch, nics: readonly string[], volumes: r
   const orders = [
     `u${launch.user}`,
     ...(launch.group === undefined ? [] : [`g${launch.group}`]),
+    ...(launch.additionalGroups ?? []).map((group) => `G${group}`),
     `d${launch.directory}`,
     ...Object.entries(launch.environment).map(([name, value]) => `e${name}=${value}`),
     ...launch.words.map((word) => `a${word}`),
     ...nics.map((nic) => `n${nic}`),
     ...volumes.map((volume) => `v${volume}`),
+    ...(launch.hostname === undefined ? [] : [`h${launch.hostname}`]),
+    ...listDroppedCapabilities(launch.capabilities).map((number) => `c${number}`),
+    ...(launch.readOnlyRoot === true ? ['r'] : []),
+    ...(launch.noNewPrivileges === true ? ['p'] : []),
   ];
   if (orders.some((order) => order.includes('\0'))) throw refuse('an argument contains a NUL character');
   return orders.map((order) => `${order}\0`).join('');

@@ -49,7 +49,7 @@ async function readApplication(
 export async function prepareLaunch(
   directory: string,
   launch: Launch,
-  { devices }: InstanceSpec,
+  { devices, sysctl = {} }: InstanceSpec,
   owner: number,
 ): Promise<Attachments> {
   const nics = devices.flatMap((device) => (device.type === 'nic' ? device.name : []));
@@ -61,7 +61,12 @@ export async function prepareLaunch(
   const orders = join(directory, 'orders');
   await rm(orders, { recursive: true, force: true });
   await mkdir(orders);
-  const files = { launch: formatOrders(launch, nics, volumes), network: networkScript };
+  const files = {
+    launch: formatOrders(launch, nics, volumes),
+    network: networkScript,
+    // Unless the instance says otherwise, any user may listen on any port, as in Docker.
+    ...('net.ipv4.ip_unprivileged_port_start' in sysctl && { 'own-port-start': '' }),
+  };
   for (const [name, text] of Object.entries(files)) await writeFile(join(orders, name), text);
   for (const name of ['.', ...Object.keys(files)]) {
     await chmod(join(orders, name), 0o700);

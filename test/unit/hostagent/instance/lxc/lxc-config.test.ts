@@ -59,6 +59,11 @@ lxc.environment = GREETING=hello world
     );
   });
 
+  it('quotes a variable that ends with a blank', () => {
+    const config = buildLxcConfig({ ...spec, environment: { A: '"b" ' } }, host, places);
+    assert(config.endsWith('lxc.environment = "A="b" "\n'));
+  });
+
   const lines = [
     {
       name: 'limits in the unified hierarchy',

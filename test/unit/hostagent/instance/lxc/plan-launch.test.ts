@@ -41,6 +41,28 @@ describe('hostagent/instance/lxc: planLaunch', () => {
     assert.deepEqual(planLaunch(undefined, { ...plain, application: { command: ['sh'] } })?.words, ['sh']);
   });
 
+  it('passes on the settings that no image has', () => {
+    const application = {
+      hostname: 'www',
+      additionalGroups: ['44'],
+      readOnlyRoot: true,
+      noNewPrivileges: true,
+    };
+    const launch = planLaunch(image, { ...plain, application }) ?? usual;
+    const orders = formatOrders(launch, [], []).split('\0');
+    for (const order of ['hwww', 'eHOSTNAME=www', 'G44', 'r', 'p']) assert(orders.includes(order), order);
+  });
+
+  it('drops capabilities as Docker does', () => {
+    const dropped = (capabilities: InstanceApplication['capabilities']): readonly string[] =>
+      formatOrders({ ...usual, capabilities }, [], []).match(/(?<=\0c)\d+/g) ?? [];
+    assert.deepEqual(dropped({ add: ['NET_ADMIN'] }), []);
+    assert.deepEqual(dropped({ add: ['KILL'], drop: ['KILL', 'NET_RAW'] }), ['13']);
+    assert.deepEqual(dropped({ add: ['ALL'], drop: ['ALL', 'SYS_ADMIN'] }), ['21']);
+    const allButOne = dropped({ add: ['NET_ADMIN'], drop: ['ALL'] });
+    assert.deepEqual([allButOne.length, allButOne.includes('12')], [40, false]);
+  });
+
   it('refuses what cannot be started', () => {
     assert.throws(() => planLaunch(parseApplication({ Cmd: null }), plain), /has no command/);
     assert.throws(() => planLaunch({ ...image, stopSignal: '1\nlxc.hook' }, plain), /is not a signal/);
