@@ -32,6 +32,11 @@ export class Fields {
     return this.node(name) !== undefined;
   }
 
+  /** Unlike `has`, also true for a key without a value. */
+  hasKey(name: string): boolean {
+    return this.#entries.has(name);
+  }
+
   /** Numbers and booleans stay as typed. */
   text(name: string): string | undefined {
     const node = this.node(name);

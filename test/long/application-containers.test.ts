@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { images, instances } from '../../src/api/generated/resources.ts';
-import { runMuster } from '../support/clients/run-muster.ts';
+import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import {
@@ -226,5 +226,78 @@ volumes: { kept: }
     await cluster().kubectl(['apply', '-f', file]);
     await waitUntilReady(cluster(), ['back-end', 'front']);
     await eventually('its answer', 60_000, async () => assert.match(await logOf('front'), /composed/));
+  });
+
+  it('gives a service the mounts, settings and names of its Compose file', async () => {
+    const directory = join(cluster().directory, 'shop');
+    await mkdir(join(directory, 'data'), { recursive: true, mode: 0o700 });
+    const files = {
+      '.env': 'SITE=shop.test\nLINK="https://${SITE}/#in "\n',
+      'site.conf': 'one file',
+      'key.txt': 'hidden',
+      'compose.yaml': `
+services:
+  store:
+    image: web
+    user: '0'
+    group_add: [logs]
+    container_name: shop_store
+    hostname: stock
+    entrypoint: httpd -f -p 80 -h /srv
+    stop_signal: SIGKILL
+    environment: { discovery.type: single-node, LINK: $LINK }
+    volumes: ['./data:/data:z', './site.conf:/etc/site.conf:ro']
+    secrets: [key]
+    tmpfs: ['/scratch:size=8m,uid=101']
+    sysctls: { net.core.somaxconn: 777, net.ipv4.ip_unprivileged_port_start: 1024 }
+    cap_drop: [ALL]
+    cap_add: [NET_ADMIN, NET_BIND_SERVICE]
+    security_opt: ['no-new-privileges:true']
+    read_only: yes
+secrets: { key: { file: ./key.txt } }
+`,
+    };
+    for (const [name, text] of Object.entries(files))
+      await writeFile(join(directory, name), text, { mode: 0o600 });
+    const { stdout, stderr } = await tryMuster(cluster(), ['compose', join(directory, 'compose.yaml')]);
+    await muster(/^ {2}muster (cluster grant .*)$/m.exec(stderr)?.[1] ?? stderr);
+    await writeFile(join(directory, 'shop.yaml'), stdout);
+    await cluster().kubectl(['apply', '-f', join(directory, 'shop.yaml')]);
+    await waitUntilReady(cluster(), ['store']);
+    await eventually('its alias', 60_000, async () =>
+      assert.equal(await inside('store', 'wget -qO- http://shop_store/'), 'composed'),
+    );
+    const checks = [
+      ['cat /etc/site.conf /run/secrets/key', 'one filehidden'],
+      ['touch /run/secrets/key /new 2>&1 | grep -c Read-only', '2\n'],
+      ['echo written >/data/new; stat -c %u /data/new', '0\n'],
+      ['stat -c "%a %u" /scratch; stat -f -c "%T %b" /scratch', '1777 101\ntmpfs 2048\n'],
+      ['cd /proc/sys/net; cat core/somaxconn ipv4/ip_unprivileged_port_start', '777\n1024\n'],
+      [
+        'grep -E "^(Groups|CapEff|NoNewPrivs)" /proc/1/status | xargs',
+        'Groups: 4 CapEff: 0000000000001400 NoNewPrivs: 1\n',
+      ],
+      [
+        'tr "\\0" "\\n" </proc/1/environ | grep -E "^(discovery|LINK)" | sort',
+        'LINK=https://shop.test/#in \ndiscovery.type=single-node\n',
+      ],
+      ['hostname', 'stock\n'],
+    ] as const;
+    for (const [script, wanted] of checks) assert.equal(await inside('store', script), wanted, script);
+    assert.equal(await readFile(join(directory, 'data/new'), 'utf8'), 'written\n');
+  });
+
+  it('resolves an alias on a network over all members', async () => {
+    await cluster().kubectl([
+      'patch',
+      'instance',
+      'own',
+      '--type=merge',
+      '-p',
+      '{"spec":{"dnsAliases":["own_too"]}}',
+    ]);
+    await eventually('the alias', 60_000, async () =>
+      assert.equal(await inside('own', 'wget -qO- http://own_too:81/'), 'two'),
+    );
   });
 });

@@ -1,41 +1,49 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { basename, dirname, resolve } from 'node:path';
-import { parseEnv } from 'node:util';
-import { describeError } from '../../base/describe-error.ts';
+import { existsSync, statSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, isAbsolute, relative, resolve } from 'node:path';
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances } from '../../api/generated/resources.ts';
 import { plainLine } from '../../base/plain-line.ts';
-import type { Variables } from '../compose/interpolate.ts';
-import { translateCompose, type Composition } from '../compose/translate-compose.ts';
-import { UsageError } from '../usage-error.ts';
-import { formatYaml, parseYaml } from '../yaml.ts';
+import { parseDocument } from '../../documents/parse-yaml.ts';
+import { readTextFile } from '../../documents/read-text.ts';
+import { describeHostNeeds, listHostPaths } from '../compose/describe-host-needs.ts';
+import type { EnvFile } from '../compose/parse-env-file.ts';
+import { resolvePath } from '../compose/read-mounts.ts';
+import { translateCompose } from '../compose/translate-compose.ts';
+import { readTarget } from '../instances/launch-spec.ts';
+import { formatYaml } from '../yaml.ts';
 
-/** Asks no cluster, and changes nothing. */
-export function printCompose(file: string, { storage }: { readonly storage: string }): Promise<void> {
-  const directory = dirname(resolve(file));
-  const readEnvFile = (path: string): Variables | undefined => {
-    try {
-      return parseEnv(readFileSync(resolve(directory, path), 'utf8'));
-    } catch {
-      return undefined; // whoever needs it says so
-    }
-  };
-  const variables = { ...readEnvFile('.env'), ...process.env };
-  try {
-    const requests = { project: basename(directory), pool: storage, variables, readEnvFile };
-    const { objects, notes } = translateCompose(parseYaml(readFileSync(file, 'utf8')), requests);
-    process.stdout.write(objects.map(formatYaml).join('---\n'));
-    for (const note of notes) console.error(plainLine(note));
-    if (objects.some(needsHost))
-      console.error('Published ports and bind mounts work once spec.hostAccess of the Cluster allows them.');
-    const override = file.replace(/\.ya?ml$/, '.override$&');
-    if (override !== file && existsSync(override))
-      console.error(`${override} is not read; merge both files with "docker compose config"`);
-  } catch (error) {
-    throw new UsageError(`${file}: ${describeError(error)}`);
-  }
-  return Promise.resolve();
+interface ComposeFlags {
+  readonly storage: string;
+  readonly namespace?: string;
+  readonly target?: string;
 }
 
-function needsHost({ spec }: Composition['objects'][number]): boolean {
-  const devices = Object.values(('devices' in spec ? spec.devices : undefined) ?? {});
-  return devices.some(({ disk, proxy }) => proxy !== undefined || disk?.source?.startsWith('/') === true);
+/** Asks no cluster, and changes nothing. */
+export async function printCompose(
+  file: string,
+  { storage, namespace, target }: ComposeFlags,
+): Promise<void> {
+  const place = { directory: dirname(resolve(file)), home: homedir() };
+  const readEnvFile = (path: string): Promise<EnvFile | undefined> => {
+    const absolute = resolvePath(path, place);
+    return readIfPresent(isAbsolute(file) ? absolute : relative('.', absolute));
+  };
+  const { objects, notes } = await translateCompose(parseDocument(await readTextFile(file), file), {
+    ...{ ...place, variables: process.env, readEnvFile, pool: storage, namespace },
+    placement: target === undefined ? undefined : readTarget(target),
+  });
+  process.stdout.write(objects.map(formatYaml).join('---\n'));
+  const created = objects.filter((object): object is Instance => object.kind === instances.kind);
+  const missingPaths = listHostPaths(created).filter((path) => !existsSync(path));
+  for (const line of [...notes, ...describeHostNeeds(created, missingPaths)]) console.error(plainLine(line));
+  const override = file.replace(/\.ya?ml$/, '.override$&');
+  if (override !== file && existsSync(override))
+    console.error(`${override} is not read; merge both files with "docker compose config"`);
+}
+
+/** A directory counts as absent: `.env` is also a common name for a Python environment. */
+async function readIfPresent(file: string): Promise<EnvFile | undefined> {
+  if (!existsSync(file) || statSync(file).isDirectory()) return undefined;
+  return { file, text: await readTextFile(file) };
 }

@@ -1,46 +1,23 @@
-import { isJsonObject } from '../../base/json-object.ts';
-import { UsageError } from '../usage-error.ts';
+import type { YamlNode } from '../../documents/node.ts';
+import { substitute, type Scope } from './substitute.ts';
 
-export type Variables = Readonly<Record<string, string | undefined>>;
-
-/** Tells of a key that has no counterpart, or not quite. */
-export type Note = (key: string, why: string) => void;
-
-// A default may be a variable itself.
-const reference = /\$(?:\$|([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:(:?)([-+?])((?:[^{}]|\{[^{}]*\})*))?\})/g;
-
-/** Fills `$NAME`, `${NAME:-default}` and their kin into every value, as Compose does. */
-export function interpolate(value: unknown, variables: Variables, note: Note, path = ''): unknown {
-  if (typeof value === 'string') return fill(value, variables, (why) => note(path, why));
-  if (Array.isArray(value)) return value.map((one) => interpolate(one, variables, note, path));
-  if (!isJsonObject(value)) return value;
-  return Object.fromEntries(
-    listEntries(value).map(([key, one]) => [
-      key,
-      interpolate(one, variables, note, path === '' ? key : `${path}.${key}`),
-    ]),
-  );
-}
-
-/** Our parser leaves YAML's merge key as it stands, and Compose files use it a lot. What comes later in the answer wins. */
-function listEntries({
-  '<<': merged,
-  ...own
-}: Readonly<Record<string, unknown>>): readonly [string, unknown][] {
-  return [...[merged].flat().filter(isJsonObject).toReversed().flatMap(listEntries), ...Object.entries(own)];
-}
-
-function fill(text: string, variables: Variables, note: (why: string) => void): string {
-  return text.replaceAll(reference, (_, ...parts: readonly (string | undefined)[]) => {
-    const [bare, braced, colon, operator, other = ''] = parts;
-    const name = bare ?? braced;
-    if (name === undefined) return '$';
-    const found = Object.hasOwn(variables, name) ? variables[name] : undefined;
-    const value = colon === ':' && found === '' ? undefined : found;
-    if (operator === '+') return value === undefined ? '' : fill(other, variables, note);
-    if (value !== undefined) return value;
-    if (operator === '?') throw new UsageError(`the variable ${name} is not set: ${other}`);
-    if (operator === undefined) note(`the variable ${name} is not set; using an empty string`);
-    return fill(other, variables, note);
-  });
+/** Substitutes the variables in every value of a Compose file. As in Compose, keys stay as they are. */
+export function interpolate(node: YamlNode, scope: Scope, path = ''): YamlNode {
+  switch (node.kind) {
+    case 'scalar':
+      if (!node.text.includes('$')) return node;
+      // The result is text, even if it is empty or reads `null`.
+      return { ...node, isPlain: false, text: substitute(node.text, scope, { ...node, key: path }) };
+    case 'sequence':
+      return { ...node, items: node.items.map((item) => interpolate(item, scope, path)) };
+    case 'mapping': {
+      const entries = [...node.entries].map(([name, entry]) => {
+        // Extensions hold anchors, which are interpolated where they are used.
+        if (path === '' && name.startsWith('x-')) return [name, entry] as const;
+        const value = interpolate(entry.value, scope, path === '' ? name : `${path}.${name}`);
+        return [name, { ...entry, value }] as const;
+      });
+      return { ...node, entries: new Map(entries) };
+    }
+  }
 }

@@ -1,197 +1,248 @@
-import { explainConfig, instanceConfigPrefixes } from '../../api/instance/config-keys.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
-import { isJsonObject } from '../../base/json-object.ts';
+import { Fields } from '../../documents/fields.ts';
 import { setByPath } from '../../lxd/key-tables.ts';
+import { checkValueLength, itemChars } from './limits.ts';
+import { readFileMounts, readShmSize, readTmpfs, readVolumes } from './read-mounts.ts';
+import { readPorts } from './read-ports.ts';
+import { readCapabilities, readSecurityOptions, readSysctls } from './read-security.ts';
 import {
-  publishForm,
-  readMount,
-  readPublish,
-  volumeForm,
-  type NamedDevice,
-} from '../instances/docker-words.ts';
-import { splitWords } from '../../base/split-words.ts';
-import type { Note, Variables } from './interpolate.ts';
+  listItems,
+  listOtherKeys,
+  listPairs,
+  listTexts,
+  quote,
+  readFlag,
+  readText,
+  type Project,
+  type Rule,
+  type Setting,
+} from './setting.ts';
+import { splitCommand } from './split-command.ts';
+import type { Scope } from './substitute.ts';
+import { readSeconds, readSize } from './units.ts';
 
-export interface Surroundings {
-  readonly variables: Variables;
-  /** Takes the path as written in the Compose file. Returns undefined if the file cannot be read. */
-  readonly readEnvFile: (path: string) => Variables | undefined;
-}
+export const noBuilds = 'Muster does not build images: push the image to a registry, and set "image"';
+export const oneNetwork =
+  'all services are on the network of the profile "default"; use a NetworkACL to isolate them';
 
-interface Sheet extends Surroundings {
-  readonly set: (path: readonly string[], value: unknown) => void;
-  readonly note: (why: string) => void;
-}
+/** Read by the caller, because it involves files or other services. */
+const elsewhere: Rule = () => undefined;
+/** Muster behaves that way without being asked. */
+const satisfied: Rule = () => undefined;
 
-type Rule = (value: unknown, sheet: Sheet) => void;
-
-const needless: Rule = () => undefined;
-const because =
-  (why: string): Rule =>
-  (_, { note }) =>
-    note(why);
-/** `read` answers undefined for what it cannot take. */
-const field =
-  (path: string, read: (value: unknown) => unknown): Rule =>
-  (value, { set, note }) => {
-    const found = read(value);
-    if (found === undefined) note(`${JSON.stringify(value)} is not valid`);
-    else set(path.split('.'), found);
+/** `usual` matches the values that need no note. */
+function differs(text: string, usual?: RegExp): Rule {
+  return ({ node, note }) => {
+    if (node.kind !== 'scalar' || usual?.test(node.text) !== true) note(text);
   };
+}
 
-const memory = field('resources.memory', readBytes);
-const cpus = field('resources.cpuAllowance', (value) =>
-  Number(value) >= 0.01 ? `${Math.round(Number(value) * 100)}ms/100ms` : undefined,
+function ifTrue(rule: Rule): Rule {
+  return (setting) => {
+    if (readFlag(setting)) rule(setting);
+  };
+}
+
+/** `read` returns undefined for an invalid value. An empty one, usually from an unset variable, leaves the default. */
+function field(path: string, read: (text: string) => unknown, isDefault = /^$/): Rule {
+  return (setting) => {
+    const text = readText(setting);
+    if (isDefault.test(text)) return;
+    const value = read(text);
+    if (value === undefined) setting.note(`${quote(text)} is not valid`);
+    else setByPath(setting.spec, path.split('.'), value);
+  };
+}
+
+const matching = (pattern: RegExp) => (text: string) => (pattern.test(text) ? text : undefined);
+const accountName = /^\w[\w.-]{0,63}$/;
+const unlimited = /^(|0|0\.0+|-1)$/;
+const memory = field('resources.memory', readSize, unlimited);
+const cpus = field(
+  'resources.cpuAllowance',
+  (text) =>
+    Number(text) >= 0.01 && Number(text) <= 4_096 ? `${Math.round(Number(text) * 100)}ms/100ms` : undefined,
+  unlimited,
 );
-const processes = field('resources.processes', (value) => (Number(value) > 0 ? Number(value) : undefined));
+const processes = field(
+  'resources.processes',
+  (text) => (/^[1-9]\d{0,8}$/.test(text) ? Number(text) : undefined),
+  unlimited,
+);
+const replicas = differs('one instance is created; use an InstanceSet for more', /^1$/);
+const alwaysRestarted = 'an instance is always restarted when it exits';
+const probeTiming = differs(
+  'is not supported; the check runs each second until it succeeds, and then twice a minute',
+);
 
 /** By their paths below a service, in the order in which they are applied. */
 const rules: ReadonlyMap<string, Rule> = new Map([
-  ['image', needless],
-  ['entrypoint', field('application.command', readWords)],
-  ['command', field('application.args', readWords)],
-  ['working_dir', field('application.workingDir', String)],
+  ...['image', 'profiles', 'env_file', 'environment', 'container_name', 'links'].map(
+    (key) => [key, elsewhere] as const,
+  ),
+  ['entrypoint', readCommand('command')],
+  ['command', readCommand('args')],
+  ['working_dir', field('application.workingDir', matching(/^\//))],
   ['user', readUser],
-  ['stop_signal', field('application.stopSignal', String)],
-  ['stop_grace_period', field('boot.stopSeconds', readSeconds)],
-  ['env_file', readEnvFiles],
-  ['environment', readEnvironment],
-  ['ports', devices(readPort, publishForm)],
-  ['volumes', devices(readVolume, volumeForm)],
+  ['group_add', readGroups],
+  ['labels', readLabels],
+  ['hostname', field('application.hostname', matching(/^\w[\w.-]{0,63}$/))],
+  ['stop_signal', field('application.stopSignal', matching(/^[A-Za-z0-9+-]{1,16}$/))],
+  ['stop_grace_period', readGracePeriod],
+  ['cap_add', readCapabilities('add')],
+  ['cap_drop', readCapabilities('drop')],
+  ['security_opt', readSecurityOptions],
+  ['read_only', ifTrue(({ spec }) => setByPath(spec, ['application', 'readOnlyRoot'], true))],
+  ['sysctls', readSysctls],
+  ['ports', readPorts],
+  ['shm_size', readShmSize],
+  ['volumes', readVolumes],
+  ['tmpfs', readTmpfs],
+  ['configs', readFileMounts('configs')],
+  ['secrets', readFileMounts('secrets')],
+  ['devices', readDevices],
   ['healthcheck.test', readHealthcheck],
+  ['healthcheck.disable', ifTrue(({ spec }) => delete spec.readiness)],
+  ...['interval', 'timeout', 'retries', 'start_period', 'start_interval'].map(
+    (key) => [`healthcheck.${key}`, probeTiming] as const,
+  ),
   ['mem_limit', memory],
   ['cpus', cpus],
-  ['cpuset', field('resources.cpuSet', String)],
+  ['cpuset', field('resources.cpuSet', matching(/^\d+(-\d+)?(,\d+(-\d+)?)*$/))],
   ['pids_limit', processes],
   ['deploy.resources.limits.memory', memory],
   ['deploy.resources.limits.cpus', cpus],
   ['deploy.resources.limits.pids', processes],
-  [
-    'restart',
-    (value, { note }) => {
-      if (value !== 'always' && value !== 'unless-stopped')
-        note('an instance is always restarted when it exits');
-    },
-  ],
-  ['expose', needless],
-  ['tty', needless],
-  ['stdin_open', needless],
-  ['build', because('Muster does not build images: push the image to a registry, and set "image"')],
-  [
-    'depends_on',
-    because('all services start at once; one that exits because another is not ready is restarted'),
-  ],
-  [
-    'networks',
-    because('all services are on the network of the profile "default"; use a NetworkACL to isolate them'),
-  ],
-  ['container_name', because('an instance is named after its service')],
-  ['deploy.replicas', because('one instance is created; use an InstanceSet for more')],
+  ['restart', differs(alwaysRestarted, /^(always|unless-stopped)$/)],
+  ['deploy.restart_policy.condition', differs(alwaysRestarted, /^any$/)],
+  ['expose', satisfied],
+  ['tty', ifTrue(satisfied)],
+  ['stdin_open', ifTrue(satisfied)],
+  ['build', differs('is ignored: Muster does not build images, and pulls "image" from its registry')],
+  ['depends_on', readDependencies],
+  ['networks', readNetworks],
+  ['network_mode', differs('is not supported; the instance has its own address', /^(|bridge|default)$/)],
+  ['privileged', ifTrue(differs('is not supported; the container runs in a user namespace'))],
+  ['init', ifTrue(differs('is not supported; the application is process 1'))],
+  ['deploy.replicas', replicas],
+  ['scale', replicas],
 ]);
 
-/** All but its image. */
-export function translateService(
-  service: Readonly<Record<string, unknown>>,
-  surroundings: Surroundings,
-  note: Note,
-): InstanceSpec {
+/** Translates the keys that need neither files nor other services, and reports those that have no rule. */
+export function translateService(service: Fields, project: Project, { note, charge }: Scope): InstanceSpec {
   const spec: InstanceSpec = {};
   const given = new Map(flatten(service, ''));
   for (const [key, rule] of rules) {
-    const value = given.get(key) ?? undefined;
-    const set: Sheet['set'] = (path, found) => setByPath(spec, path, found);
-    if (value !== undefined) rule(value, { ...surroundings, set, note: (why) => note(key, why) });
+    const [node, path] = [given.get(key), service.pathOf(key)];
+    if (node === undefined) continue;
+    if (node.kind !== 'scalar')
+      charge(itemChars * (node.kind === 'mapping' ? node.entries.size : node.items.length), node);
+    rule({ node, path, project, spec, note: (text) => note(path, text) });
   }
-  for (const key of given.keys()) if (!rules.has(key) && !key.startsWith('x-')) note(key, 'is not supported');
+  for (const key of given.keys()) if (!rules.has(key)) note(service.pathOf(key), 'is not supported');
   return spec;
 }
 
 /** As deep as there are rules. */
 function flatten(
-  fields: Readonly<Record<string, unknown>>,
+  fields: Fields,
   prefix: string,
-): readonly (readonly [string, unknown])[] {
-  return Object.entries(fields).flatMap(([name, value]) => {
+): readonly (readonly [string, Setting['node'] | undefined])[] {
+  return listOtherKeys(fields, []).flatMap((name) => {
     const key = `${prefix}${name}`;
-    return isJsonObject(value) && rules.keys().some((known) => known.startsWith(`${key}.`))
-      ? flatten(value, `${key}.`)
-      : [[key, value] as const];
+    const hasRulesBelow = rules.keys().some((known) => known.startsWith(`${key}.`));
+    return hasRulesBelow ? flatten(fields.map(name), `${key}.`) : [[key, fields.node(name)] as const];
   });
 }
 
-function readWords(value: unknown): readonly string[] | undefined {
-  return Array.isArray(value) ? value.map(String) : splitWords(String(value));
-}
-
-function readUser(value: unknown, { set }: Sheet): void {
-  const [user = '', group = ''] = String(value).split(':');
-  if (user !== '') set(['application', 'user'], user);
-  if (group !== '') set(['application', 'group'], group);
-}
-
-/** Docker counts in powers of 1024, whatever the letter. */
-function readBytes(value: unknown): string | undefined {
-  const [, count, unit = ''] = /^(\d+(?:\.\d+)?) ?([kmg]?)b?$/.exec(String(value).toLowerCase()) ?? [];
-  if (count === undefined) return undefined;
-  return `${Math.ceil((Number(count) * 1024 ** ['', 'k', 'm', 'g'].indexOf(unit)) / 1024 ** 2)}MiB`;
-}
-
-function readSeconds(value: unknown): number | undefined {
-  const [whole, hours = 0, minutes = 0, seconds = 0] =
-    /^(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?$/.exec(String(value)) ?? [];
-  return whole === undefined ? undefined : Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds);
-}
-
-function readEnvFiles(value: unknown, sheet: Sheet): void {
-  for (const entry of [value].flat()) {
-    const path = String(isJsonObject(entry) ? entry['path'] : entry);
-    const variables = sheet.readEnvFile(path);
-    if (variables === undefined) sheet.note(`${path} cannot be read`);
-    else readEnvironment(variables, sheet);
-  }
-}
-
-/** One without a value has that of whoever runs the command. */
-function readEnvironment(value: unknown, { set, note, variables }: Sheet): void {
-  const entries = isJsonObject(value)
-    ? Object.entries(value)
-    : [value].flat().map((line) => String(line).split(/=(.*)/s));
-  for (const [name = '', given] of entries) {
-    const found: unknown = given ?? variables[name];
-    if (found === undefined) continue;
-    const [key, text] = [`environment.${name}`, typeof found === 'string' ? found : JSON.stringify(found)];
-    const problem = explainConfig([key, text], instanceConfigPrefixes);
-    if (problem === undefined) set(['config', key], text);
-    else note(problem);
-  }
-}
-
-function devices(read: (entry: unknown) => NamedDevice | undefined, form: string): Rule {
-  return (value, { set, note }) => {
-    for (const entry of [value].flat()) {
-      const found = read(entry);
-      if (found === undefined) note(`${JSON.stringify(entry)} is ignored; write ${form}`);
-      else set(['devices', found[0]], found[1]);
+function readCommand(name: 'args' | 'command'): Rule {
+  return (setting) => {
+    const { node, note, spec } = setting;
+    if (node.kind === 'scalar') checkValueLength(node.text.length, node);
+    const split = node.kind === 'scalar' ? splitCommand(node.text) : { words: listTexts(setting) };
+    if (split === undefined) {
+      note('the command is not valid: it has an open quote, or a parenthesis outside quotes');
+      return;
     }
+    setByPath(spec, ['application', name], split.words);
+    if (split.operator !== undefined)
+      note(`as in Compose, the command ends before "${split.operator}"; use sh -c '…' for a shell`);
   };
 }
 
-function readPort(entry: unknown): NamedDevice | undefined {
-  if (!isJsonObject(entry)) return readPublish(String(entry));
-  const { host_ip: address = '0.0.0.0', published, target, protocol = 'tcp' } = entry;
-  return readPublish(`${[address, published, target].join(':')}/${String(protocol)}`);
+function readUser(setting: Setting): void {
+  // For Docker an empty name before the colon is root, not the image's user.
+  const [user = '', group = ''] = readText(setting).replace(/^:/, '0:').split(/:(.*)/s);
+  for (const [key, name] of Object.entries({ user, group })) {
+    if (accountName.test(name)) setByPath(setting.spec, ['application', key], name);
+    else if (name !== '') setting.note(`the ${key} ${quote(name)} is not valid`);
+  }
 }
 
-function readVolume(entry: unknown): NamedDevice | undefined {
-  if (!isJsonObject(entry)) return readMount(String(entry));
-  const { type: _type, source, target, read_only: isReadOnly, ...more } = entry;
-  return Object.keys(more).length > 0
-    ? undefined
-    : readMount([source, target, isReadOnly === true ? 'ro' : 'rw'].join(':'));
+function readGroups(setting: Setting): void {
+  const groups = [...new Set(listTexts(setting))];
+  for (const group of groups) if (!accountName.test(group)) setting.note(`${quote(group)} is not valid`);
+  setByPath(
+    setting.spec,
+    ['application', 'additionalGroups'],
+    groups.filter((group) => accountName.test(group)),
+  );
 }
 
-function readHealthcheck(value: unknown, { set }: Sheet): void {
-  const [how, ...words] = Array.isArray(value) ? value.map(String) : ['CMD-SHELL', String(value)];
-  if (how !== 'NONE')
-    set(['readiness', 'command'], how === 'CMD' ? words : ['/bin/sh', '-c', words.join(' ')]);
+/** Docker's labels are free text, which those of Kubernetes are not. */
+function readLabels(setting: Setting): void {
+  const labels = listPairs(setting);
+  for (const [name, value] of labels) (setting.spec.config ??= {})[`user.label.${name}`] = value?.text ?? '';
+  if (labels.some(([name]) => name.startsWith('traefik.')))
+    setting.note("are kept as user.label.* in config, but Traefik reads labels only from Docker's API");
+}
+
+function readGracePeriod(setting: Setting): void {
+  const [seconds, most] = [readSeconds(readText(setting)), 3_600];
+  if (seconds === undefined) {
+    setting.note(`${quote(readText(setting))} is not valid`);
+    return;
+  }
+  if (seconds > most) setting.note('is reduced to the limit of one hour');
+  setByPath(setting.spec, ['boot', 'stopSeconds'], Math.min(seconds, most));
+}
+
+function readHealthcheck(setting: Setting): void {
+  const [how, ...words] =
+    setting.node.kind === 'scalar' ? ['CMD-SHELL', setting.node.text] : listTexts(setting);
+  if (how === undefined || how === 'NONE') return;
+  if ((how !== 'CMD' && how !== 'CMD-SHELL') || words.length === 0) {
+    setting.note('is not valid: write NONE, or a command after CMD or CMD-SHELL');
+    return;
+  }
+  setting.spec.readiness = { command: how === 'CMD' ? words : ['/bin/sh', '-c', words.join(' ')] };
+}
+
+function readDevices(setting: Setting): void {
+  for (const item of listItems(setting)) {
+    const long = item.node.kind === 'mapping' ? new Fields(item.node, item.path) : undefined;
+    const [source = '', target = source] = long
+      ? [long.requireText('source'), long.text('target')]
+      : readText(item).split(':');
+    // Every container has these two.
+    if (source !== target || !['/dev/fuse', '/dev/net/tun'].includes(source))
+      setting.note(`${quote(source)} is ignored; add a device of the type unix-char, unix-block, gpu or usb`);
+  }
+}
+
+function readDependencies({ node, path, note }: Setting): void {
+  note('all services start at once; one that exits because another is not ready is restarted');
+  if (node.kind !== 'mapping') return;
+  const services = new Fields(node, path);
+  for (const name of services.names())
+    if (services.map(name).text('condition') === 'service_completed_successfully')
+      note(`${name} is expected to run once, but ${alwaysRestarted}`);
+}
+
+function readNetworks({ node, path, note }: Setting): void {
+  note(oneNetwork);
+  if (node.kind !== 'mapping') return;
+  const networks = new Fields(node, path);
+  for (const name of networks.names())
+    for (const key of listOtherKeys(networks.map(name), ['aliases'])) note(`${key} is not supported`);
 }

@@ -1,96 +1,158 @@
+import { basename } from 'node:path';
 import type { ImageRemote } from '../../api/generated/image-remote.ts';
 import type { Image } from '../../api/generated/image.ts';
-import type { Instance } from '../../api/generated/instance.ts';
+import type { Instance, InstancePlacement, InstanceSpec } from '../../api/generated/instance.ts';
 import { imageRemotes, images, instances, storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameRemoteImage } from '../../api/image/remote-word.ts';
-import { asObject, isJsonObject } from '../../base/json-object.ts';
+import { DocumentError } from '../../documents/document-error.ts';
+import { Fields } from '../../documents/fields.ts';
+import { childOf, type YamlNode } from '../../documents/node.ts';
 import { toName } from '../instances/docker-words.ts';
-import { UsageError } from '../usage-error.ts';
-import { interpolate, type Note } from './interpolate.ts';
-import { translateService, type Surroundings } from './service-keys.ts';
+import { checkKeys } from './check-keys.ts';
+import { interpolate } from './interpolate.ts';
+import { createCharge, maxServices } from './limits.ts';
+import { createNotes } from './notes.ts';
+import { parseEnvFile } from './parse-env-file.ts';
+import { readEnvironment, type ReadEnvFile } from './read-environment.ts';
+import { findLocalMount } from './read-mounts.ts';
+import { listLinkAliases, nameInstance, readDnsAliases } from './read-names.ts';
+import { noBuilds, oneNetwork, translateService } from './service-keys.ts';
+import { listOtherKeys, quote, type Project } from './setting.ts';
+import { substitute, type Scope } from './substitute.ts';
 
-export interface ComposeOptions extends Surroundings {
-  /** Used if the file has no name. */
-  readonly project: string;
+export interface ComposeOptions extends Pick<Project, 'directory' | 'home'> {
+  /** Those of the shell, which take precedence over `.env`. */
+  readonly variables: Readonly<Record<string, string | undefined>>;
+  readonly readEnvFile: ReadEnvFile;
   /** The pool for the volumes. */
   readonly pool: string;
+  readonly namespace?: string | undefined;
+  readonly placement?: InstancePlacement | undefined;
 }
 
-type Made = Image | ImageRemote | Instance | StorageVolume;
+type ComposedObject = Image | ImageRemote | Instance | StorageVolume;
 
 export interface Composition {
   /** In dependency order. */
-  readonly objects: readonly Made[];
-  /** Each note starts with the key that it concerns. */
+  readonly objects: readonly ComposedObject[];
+  /** Each note starts with the keys that it concerns. */
   readonly notes: readonly string[];
+}
+
+interface Translation {
+  readonly project: Project;
+  readonly scope: Scope;
+  readonly options: ComposeOptions;
+  readonly labels: Record<string, string>;
+  readonly linkAliases: ReadonlyMap<string, readonly string[]>;
 }
 
 const projectLabel = 'app.kubernetes.io/part-of';
 
-/** The objects that a Compose file comes to, and what of it they lack. */
-export function translateCompose(document: unknown, requests: ComposeOptions): Composition {
-  const notes: string[] = [];
-  const note: Note = (key, why) => notes.push(`${key}: ${why}`);
-  const {
-    name = requests.project,
-    services,
-    volumes,
-    version: _version,
-    ...others
-  } = asObject(interpolate(document, requests.variables, note));
-  if (!isJsonObject(services)) throw new UsageError('it has no services, so it is not a Compose file');
-  for (const key of Object.keys(others)) if (!key.startsWith('x-')) note(key, 'is not supported');
-  const project = toName(String(name).slice(0, 63)) || 'compose';
-  const made = Object.entries(services).flatMap(([service, fields]) =>
-    makeService(service, asObject(fields), { ...requests, project }, (key, why) =>
-      note(`services.${service}${key && `.${key}`}`, why),
-    ),
-  );
-  const all = [
-    ...Object.entries(asObject(volumes)).flatMap((volume) => makeVolume(volume, requests.pool, note)),
-    ...made,
-  ];
-  const objects = new Map<string, Made>();
-  for (const object of all) {
-    const key = `${object.kind} ${object.metadata.name}`;
-    const other = objects.get(key);
-    if (
-      other !== undefined &&
-      (object.kind === instances.kind || JSON.stringify(other) !== JSON.stringify(object))
-    )
-      throw new UsageError(`two of its names would both become ${key}; change one`);
-    objects.set(key, object);
-  }
-  return { objects: [...objects.values()], notes };
+/** Returns the objects for a Compose file, and notes on what they lack. Throws a `DocumentError` for an invalid file. */
+export async function translateCompose(document: YamlNode, options: ComposeOptions): Promise<Composition> {
+  if (document.kind === 'mapping') checkKeys(document);
+  if (childOf(document, 'services')?.kind !== 'mapping')
+    throw new DocumentError({ file: document.file }, 'it has no services, so it is not a Compose file');
+  const notes = createNotes();
+  const { scope, name } = await readVariables(new Fields(document), options, notes.add);
+  const fields = new Fields(interpolate(document, scope));
+  const services = fields.map('services');
+  if (services.names().length > maxServices)
+    throw fields.problem('services', `has more than the limit of ${maxServices}`);
+  noteTopLevel(fields, notes.add);
+  const translation = {
+    ...{ project: { ...options, fields }, scope, options, linkAliases: listLinkAliases(services) },
+    labels: { [projectLabel]: toName(name.slice(0, 63)) || 'compose' },
+  };
+  const objects = new Map<string, ComposedObject>();
+  const volumes = fields.map('volumes');
+  for (const volume of volumes.names())
+    addObjects(objects, buildVolume(volume, volumes.map(volume), translation), volumes, volume);
+  for (const service of services.names())
+    addObjects(objects, await buildService(service, services.map(service), translation), services, service);
+  return {
+    objects: [...objects.values()].map((object) => putInNamespace(object, options)),
+    notes: notes.list(),
+  };
 }
 
-function makeService(
-  service: string,
-  fields: Readonly<Record<string, unknown>>,
-  requests: ComposeOptions,
-  note: Note,
-): readonly Made[] {
-  const spec = translateService(fields, requests, note);
-  if (typeof fields['image'] !== 'string') {
-    note('', 'is skipped: it has no image');
-    return [];
-  }
-  if (fields['profiles'] !== undefined) {
-    note('', 'is skipped: it runs only with a profile');
-    return [];
-  }
-  const name = toName(
-    toName(service)
-      .replace(/^(?![a-z])/, 's-')
-      .slice(0, 63),
+/** Returns the variables of the shell and of `.env`, and the project's name, which is a variable too. */
+async function readVariables(
+  fields: Fields,
+  { variables, readEnvFile, directory }: ComposeOptions,
+  note: Scope['note'],
+): Promise<{ readonly scope: Scope; readonly name: string }> {
+  const [ofShell, ofFile] = [new Map(Object.entries(variables)), new Map<string, string>()];
+  const shell: Scope = { lookUp: (name) => ofShell.get(name), charge: createCharge(), note };
+  const file = await readEnvFile('.env');
+  if (file !== undefined) parseEnvFile(file, shell, ofFile);
+  const scope: Scope = { ...shell, lookUp: (name) => ofShell.get(name) ?? ofFile.get(name) };
+  const ofDocument = substitute(fields.text('name') ?? '', scope, { ...fields.placeOf('name'), key: 'name' });
+  const name = [scope.lookUp('COMPOSE_PROJECT_NAME'), ofDocument].find(Boolean) ?? basename(directory);
+  ofShell.set(
+    'COMPOSE_PROJECT_NAME',
+    name
+      .toLowerCase()
+      .replaceAll(/[^\w-]/g, '')
+      .replace(/^[_-]+/, ''),
   );
-  if (name !== service) note('', `is renamed to ${name}, which other services must use too`);
-  const { host, alias } = splitImage(fields['image']);
+  return { scope, name };
+}
+
+function noteTopLevel(fields: Fields, note: Scope['note']): void {
+  const sections = ['configs', 'networks', 'secrets', 'services', 'volumes'];
+  for (const key of listOtherKeys(fields, [...sections, 'name', 'version'])) note(key, 'is not supported');
+  if (fields.has('networks')) note('networks', oneNetwork);
+  for (const section of ['configs', 'networks', 'secrets'].map((key) => fields.map(key))) {
+    for (const entry of section.names().map((name) => section.map(name))) {
+      const handled = ['file', 'name', ...(entry.text('driver') === 'bridge' ? ['driver'] : [])];
+      for (const key of listOtherKeys(entry, handled)) note(entry.pathOf(key), 'is not supported');
+    }
+  }
+}
+
+function putInNamespace(object: ComposedObject, { namespace }: ComposeOptions): ComposedObject {
+  if (namespace === undefined || object.kind === imageRemotes.kind) return object;
+  return { ...object, metadata: { ...object.metadata, namespace } };
+}
+
+/** Services may share an image or a remote, but no two names may become one. */
+function addObjects(
+  objects: Map<string, ComposedObject>,
+  added: readonly ComposedObject[],
+  parent: Fields,
+  name: string,
+): void {
+  for (const object of added) {
+    const key = `${object.kind} ${object.metadata.name}`;
+    const other = objects.get(key);
+    const isShared = object.kind !== instances.kind && object.kind !== storageVolumes.kind;
+    if (other !== undefined && !(isShared && JSON.stringify(other) === JSON.stringify(object)))
+      throw new DocumentError(parent.placeOf(name), `two names would both become ${key}; change one`);
+    objects.set(key, object);
+  }
+}
+
+async function buildService(
+  name: string,
+  service: Fields,
+  translation: Translation,
+): Promise<readonly ComposedObject[]> {
+  const { scope, labels, options } = translation;
+  const reason = explainSkipping(service, scope);
+  if (reason !== undefined) {
+    scope.note(service.path, `is skipped: ${reason}`);
+    return [];
+  }
+  const spec = await buildSpec(name, service, translation);
+  const instance = nameInstance(name);
+  if (instance !== name) scope.note(service.path, `is renamed to ${instance}`);
+  const { host, alias } = splitImage(service.requireText('image'));
   const source = { remote: host === undefined ? 'docker' : toName(host), alias };
   const image = nameRemoteImage(source);
-  const labels = { [projectLabel]: requests.project };
-  // The usual network is one of each member, and a volume is on one.
+  // The default network is local to each member, and so is a volume.
   const affinity = [{ labelSelector: { matchLabels: labels }, topologyKey: 'kubernetes.io/hostname' }];
   const remote = {
     ...headOf(imageRemotes, source.remote),
@@ -100,27 +162,75 @@ function makeService(
     ...(host === undefined ? [] : [remote]),
     { ...headOf(images, image), spec: { source } },
     {
-      ...headOf(instances, name),
-      metadata: { name, labels },
-      spec: { image, ...spec, placement: { affinity } },
+      ...headOf(instances, instance),
+      metadata: { name: instance, labels },
+      spec: { image, ...spec, placement: { ...options.placement, affinity } },
     },
   ];
 }
 
-/** By Docker's rule: a first step that looks like a host is one. Without one it is Docker Hub. */
+function explainSkipping(service: Fields, { lookUp, note }: Scope): string | undefined {
+  const [profiles, active] = [service.textList('profiles'), lookUp('COMPOSE_PROFILES')?.split(',') ?? []];
+  if (profiles.length > 0 && !active.some((one) => one === '*' || profiles.includes(one.trim())))
+    return 'it runs only with a profile; set COMPOSE_PROFILES to include it';
+  const image = service.text('image') ?? '';
+  if (image.length <= 253 && /^[a-z0-9](?:[\w.+:@/-]*\w)?$/i.test(image)) return undefined;
+  if (image !== '') return `${quote(image)} is not a valid image name`;
+  if (service.has('build')) note(service.pathOf('build'), noBuilds);
+  for (const key of ['extends', 'provider'])
+    if (service.has(key)) note(service.pathOf(key), 'is not supported');
+  return 'it has no image';
+}
+
+async function buildSpec(
+  name: string,
+  service: Fields,
+  { project, scope, options, linkAliases }: Translation,
+): Promise<InstanceSpec> {
+  const spec = translateService(service, project, scope);
+  const config = { ...(await readEnvironment(service, scope, options.readEnvFile)), ...spec.config };
+  const dnsAliases = readDnsAliases(name, service, linkAliases.get(name) ?? [], scope.note);
+  const counts = [
+    ['variables and labels', config, 500],
+    ['ports and mounts', spec.devices, 100],
+    ['words in its entrypoint', spec.application?.command, 256],
+    ['words in its command', spec.application?.args, 256],
+    ['additional groups', spec.application?.additionalGroups, 32],
+    ['sysctls', spec.linux?.sysctl, 100],
+  ] as const;
+  for (const [what, items = {}, most] of counts)
+    if (Object.keys(items).length > most)
+      scope.note(service.path, `has more than ${most} ${what}, so the cluster will refuse it`);
+  return {
+    ...spec,
+    ...(dnsAliases.length > 0 && { dnsAliases }),
+    ...(Object.keys(config).length > 0 && { config }),
+  };
+}
+
+/** By Docker's rule: a first part that looks like a host is one. Without one it is Docker Hub. */
 function splitImage(image: string): { readonly host?: string; readonly alias: string } {
   const [, host, alias = image] = /^(localhost|[^/]*[.:][^/]*)\/(.*)$/.exec(image) ?? [];
   return host === undefined || host === 'docker.io' ? { alias } : { host, alias };
 }
 
-function makeVolume(
-  [name, fields]: readonly [string, unknown],
-  pool: string,
-  note: Note,
+function buildVolume(
+  name: string,
+  volume: Fields,
+  { scope, options }: Translation,
 ): readonly StorageVolume[] {
-  const { external, ...others } = asObject(fields);
-  for (const key of Object.keys(others)) note(`volumes.${name}.${key}`, 'is not supported');
-  return external === true ? [] : [{ ...headOf(storageVolumes, toName(name)), spec: { pool } }];
+  if (findLocalMount(volume) !== undefined) return [];
+  const external = volume.node('external');
+  const isExternal = external?.kind === 'mapping' || volume.flag('external') === true;
+  for (const key of listOtherKeys(volume, [
+    'external',
+    'name',
+    ...(volume.text('driver') === 'local' ? ['driver'] : []),
+  ]))
+    scope.note(volume.pathOf(key), 'is not supported');
+  if (volume.has('name') || external?.kind === 'mapping')
+    scope.note(volume.pathOf('name'), 'is not supported; a StorageVolume is named after its key in volumes');
+  return isExternal ? [] : [{ ...headOf(storageVolumes, toName(name)), spec: { pool: options.pool } }];
 }
 
 function headOf({ apiVersion, kind }: { readonly apiVersion: string; readonly kind: string }, name: string) {

@@ -29,7 +29,7 @@ export function readMount(text: string): NamedDevice | undefined {
 }
 
 /** Two paths never get one name: one of them would not be mounted. */
-function nameMount(path: string): string {
+export function nameMount(path: string): string {
   const isReadable = /^(?:\/[a-z0-9]+)+$/.test(path) && path.length <= 60;
   return toName(
     isReadable ? `at${path}` : `at-${toName(path).slice(-53)}-${hash('sha256', path).slice(0, 6)}`,

@@ -40,6 +40,11 @@ export function addInstanceCommands(program: Command): void {
     .command('compose <file>')
     .description('convert a Compose file to YAML for "kubectl apply", and list what is not supported')
     .option('-s, --storage <pool>', 'the pool for its volumes', 'local')
+    .option('-n, --namespace <namespace>', 'the namespace to write into its objects; default: none')
+    .option(
+      '--target <member>',
+      'the member that has its mounted paths, or @GROUP for any member of a cluster group',
+    )
     .action(does(async () => (await import('../commands/compose.ts')).printCompose));
   program
     .command('info <instance>')

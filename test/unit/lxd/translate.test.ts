@@ -29,9 +29,8 @@ describe('cli: the objects of LXD', () => {
     const config = {
       ...{
         'limits.cpu': '2',
-        'limits.memory': '150%',
-        'raw.lxc': 'lxc.cap.drop=',
-        'raw.seccomp': 'x',
+        'limits.memory': '50%',
+        'raw.lxc': 'x',
         constructor: 'x',
         'image.os': 'Debian',
       },
@@ -49,10 +48,10 @@ describe('cli: the objects of LXD', () => {
     assert.deepEqual(translateInstance({ name: 'web', profiles: ['Small'], config, ...expanded }), {
       spec: {
         ...{ running: false, profiles: ['small'], resources: { cpus: 2 }, cloudInit: { userData: 'new' } },
-        ...{ config: { 'user.team': 'blue' }, raw: { lxc: 'lxc.cap.drop=' } },
+        ...{ config: { 'user.team': 'blue' }, snapshots: { schedule: '@daily' } },
         devices: { eth0: { type: 'nic', nic: { hwaddr: '00:16:3e:00:00:01', network: 'lan' } } },
       },
-      left: ['limits.memory=150%', 'raw.seccomp', 'constructor'],
+      left: ['limits.memory=50%', 'raw.lxc', 'constructor'],
     });
   });
 
@@ -107,7 +106,7 @@ describe('cli: the objects of LXD', () => {
     const bridge = {
       name: 'b',
       type: 'bridge',
-      config: { 'ipv4.address': '10.5.0.1/24', 'ipv6.dhcp.ranges': 'x' },
+      config: { 'ipv4.address': '10.5.0.1/24', 'raw.dnsmasq': 'x' },
       memberConfigs: {},
     };
     assert.deepEqual(translateNetwork(bridge, { nameOf: (_kind, name) => name }, 'lxd'), {
@@ -117,7 +116,7 @@ describe('cli: the objects of LXD', () => {
         ipv4: { address: '10.5.0.1/24', nat: false },
         ipv6: { address: 'none' },
       },
-      left: ['ipv6.dhcp.ranges'],
+      left: ['raw.dnsmasq'],
     });
   });
 

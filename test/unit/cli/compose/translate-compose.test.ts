@@ -1,26 +1,14 @@
 import assert from 'node:assert/strict';
-import { translateCompose, type Composition } from '../../../../src/cli/compose/translate-compose.ts';
-import { parseYaml } from '../../../../src/cli/yaml.ts';
-import { compileKindSchema } from '../../../../src/apiserver/schema/kind-schema.ts';
-import { readDefinitions } from '../../../support/kinds.ts';
+import { compose } from '../../../support/compose.ts';
 
-const schemas = new Map(readDefinitions().map(({ kind }) => [kind.kind, compileKindSchema(kind)]));
-
-function compose(text: string): Composition {
-  const composition = translateCompose(parseYaml(text), {
-    ...{ project: 'My Shop', pool: 'local', variables: { TAG: '16', EMPTY: '' } },
-    readEnvFile: (path) => (path === 'a.env' ? { A: 'file', B: 'file' } : undefined),
-  });
-  for (const object of composition.objects) {
-    const schema = schemas.get(object.kind);
-    assert(schema !== undefined);
-    const metadata = { ...object.metadata, ...(object.kind !== 'ImageRemote' && { namespace: 'shop' }) };
-    const { object: pruned, unknownFields } = schema.prune({ ...object, metadata });
-    assert.deepEqual([unknownFields, schema.validate(schema.applyDefaults(pruned))], [[], []]);
-  }
-  return composition;
-}
-
+const at = (name: string, disk: object) => ({ devices: { [name]: { type: 'disk', disk } } });
+const tmpfs = { source: 'tmpfs:', size: '1GiB', mode: '1777' };
+const top = `
+volumes:
+  db_data:
+  there: { driver_opts: { type: none, o: bind, device: ./there } }
+secrets: { key: { file: ./key.txt } }
+configs: { site: { file: /etc/site } }`;
 const proxy = (listen: string, connect: string) => ({ type: 'proxy', proxy: { listen, connect } });
 
 describe('cli/compose: translateCompose', () => {
@@ -60,10 +48,83 @@ describe('cli/compose: translateCompose', () => {
     ['healthcheck: {test: a || b}', { readiness: { command: ['/bin/sh', '-c', 'a || b'] } }],
     ['mem_limit: 1.5g, pids_limit: 50', { resources: { memory: '1536MiB', processes: 50 } }],
     ['deploy: {resources: {limits: {cpus: "1.5"}}}', { resources: { cpuAllowance: '150ms/100ms' } }],
+    ['healthcheck: {test: [CMD, probe], disable: yes}', {}],
+    ['privileged: no, init: false, scale: 1, mem_limit: 0, devices: [/dev/net/tun], command: ', {}],
+    ['stop_grace_period: 1500ms', { boot: { stopSeconds: 2 } }],
+    [String.raw`command: 'a "b\.c\n" $$(d e) ""'`, { application: { args: ['a', 'b.c\n', '$(d e)', ''] } }],
+    [
+      'environment: {discovery.type: "one ", ID: 123456789012345678, A: yes, B: True, C: "${EMPTY}"}',
+      {
+        config: {
+          ...{ 'environment.discovery.type': 'one ', 'environment.ID': '123456789012345678' },
+          ...{ 'environment.A': 'yes', 'environment.B': 'true', 'environment.C': '' },
+        },
+      },
+    ],
+    [
+      'environment: [A, P=$COMPOSE_PROJECT_NAME], env_file: [a.env, {path: gone.env, required: no}]',
+      { config: { 'environment.B': 'file', 'environment.P': 'myshop' } },
+    ],
+    ['env_file: [{path: raw.env, format: raw}]', { config: { 'environment.A': '"$B" #c' } }],
+    ['ports: ["::1:53:54/UDP"]', { devices: { 'udp-1-53': proxy('udp:[::1]:53', 'udp:127.0.0.1:54') } }],
+    [
+      'volumes: ["./a/../html/:/in:ro,z"]',
+      at('at-in', { source: '/srv/My Shop/html', path: '/in', readOnly: true, shifted: true }),
+    ],
+    ['volumes: ["~/x:/in:cached"]', at('at-in', { source: '/home/me/x', path: '/in', shifted: true })],
+    [
+      'volumes: [{type: bind, source: .., target: /in, bind: {selinux: Z}}]',
+      at('at-in', { source: '/srv', path: '/in', shifted: true }),
+    ],
+    ['volumes: ["/run/x:/in:rslave"]', at('at-in', { source: '/run/x', path: '/in', propagation: 'rslave' })],
+    ['volumes: ["there:/in"]', at('at-in', { source: '/srv/My Shop/there', path: '/in', shifted: true })],
+    [
+      'volumes: [{type: tmpfs, target: /in, tmpfs: {size: 2097152, mode: 0750}}]',
+      at('at-in', { ...tmpfs, path: '/in', size: '2MiB', mode: '750' }),
+    ],
+    ['tmpfs: /tmp', at('at-tmp', { ...tmpfs, path: '/tmp' })],
+    [
+      'tmpfs: ["/run:rw,size=64m,mode=0700,uid=7,gid=8"]',
+      at('at-run', { ...tmpfs, path: '/run', size: '64MiB', mode: '0700', uid: 7, gid: 8 }),
+    ],
+    ['shm_size: 2gb', at('at-dev-shm', { ...tmpfs, path: '/dev/shm', size: '2048MiB' })],
+    [
+      'secrets: [key]',
+      at('at-run-secrets-key', {
+        source: '/srv/My Shop/key.txt',
+        path: '/run/secrets/key',
+        readOnly: true,
+        shifted: true,
+      }),
+    ],
+    [
+      'configs: [{source: site, target: /in}]',
+      at('at-in', { source: '/etc/site', path: '/in', readOnly: true, shifted: true }),
+    ],
+    ['sysctls: [net.core.somaxconn=1024]', { linux: { sysctl: { 'net.core.somaxconn': '1024' } } }],
+    ['sysctls: {net.ipv4.ip_forward: 1}', { linux: { sysctl: { 'net.ipv4.ip_forward': '1' } } }],
+    [
+      'cap_add: [cap_net_admin, NET_ADMIN], cap_drop: [all]',
+      { application: { capabilities: { add: ['NET_ADMIN'], drop: ['ALL'] } } },
+    ],
+    [
+      'read_only: yes, security_opt: ["no-new-privileges:true"], group_add: [44]',
+      { application: { readOnlyRoot: true, noNewPrivileges: true, additionalGroups: ['44'] } },
+    ],
+    ['container_name: web', {}],
+    ['user: "$EMPTY:4"', { application: { user: '0', group: '4' } }],
+    [
+      'container_name: Shop_Web, hostname: www, links: ["web:front"]',
+      { application: { hostname: 'www' }, dnsAliases: ['shop_web', 'www', 'front'] },
+    ],
+    ['labels: [a.b=c d]', { config: { 'user.label.a.b': 'c d' } }],
   ];
   for (const [keys, wanted] of served) {
-    it(`takes ${keys}`, () => {
-      const { objects, notes } = compose(`services: {web: {image: nginx, ${keys}}}`);
+    it(`takes ${keys}`, async () => {
+      const { objects, notes } = await compose(`services: {web: {image: nginx, ${keys}}}${top}`, {
+        'a.env': 'A=file\nB=file',
+        'raw.env': 'A="$B" #c',
+      });
       const found = objects.at(-1)?.spec;
       assert.deepEqual(
         [{ ...found, placement: {} }, notes],
@@ -73,27 +134,50 @@ describe('cli/compose: translateCompose', () => {
   }
 
   const named: readonly (readonly [keys: string, note: RegExp])[] = [
-    ['cap_add: [NET_ADMIN]', /^cap_add: is not supported$/],
-    ['healthcheck: {interval: 5s}', /^healthcheck.interval: is not supported$/],
+    ['ulimits: {nofile: 5}', /^ulimits: is not supported$/],
+    ['cap_add: [SYS_MODULE]', /^cap_add: SYS_MODULE is ignored: it acts on the host/],
+    ['cap_add: [IPC_LOCK]', /^cap_add: IPC_LOCK applies only within the container's user namespace/],
+    ['cap_drop: [NET_ADMN]', /^cap_drop: .*did you mean NET_ADMIN/],
+    ['sysctls: [somaxconn=1]', /^sysctls: "somaxconn" is ignored/],
+    ['tmpfs: "/run:noexec"', /^tmpfs: the option "noexec" is not supported/],
+    ['volumes: ["./a:/b:r0"]', /^volumes: the option "r0" is not supported/],
+    ['volumes: ["dta:/b"]', /^volumes: dta is not declared/],
+    ['volumes: [/data]', /^volumes: "\/data" is ignored: without a named volume/],
+    [
+      'volumes: [{type: volume, source: a, target: /b, volume: {subpath: c}}]',
+      /^volumes: .*subpath is not supported/,
+    ],
+    ['secrets: [absent]', /^secrets: "absent" is ignored/],
+    ['ports: ["1-300:1-300"]', /^ports: .* up to 256 ports/],
+    ['ports: [{published: 1, target: 1, name: a}]', /^ports: name is not supported/],
+    ['networks: {a: {ipv4_address: 10.0.0.2}}', /ipv4_address is not supported$/],
+    ['command: a && b', /^command: as in Compose, the command ends before "&"/],
+    ['environment: {A: 1.10}', /^environment: A stays as typed/],
+    ['environment: {A: "a\\nb"}', /^environment: .*must be a single line/],
+    ['user: "1:$$(id -g)"', /^user: the group .* is not valid/],
+    ['depends_on: {job: {condition: service_completed_successfully}}', /job is expected to run once/],
+    ['labels: [traefik.enable=true]', /^labels: .*Traefik reads labels only from Docker/],
+    ['profiles: [debug]', /^services.web: is skipped: it runs only with a profile/],
+    ['healthcheck: {interval: 5s}', /^healthcheck.interval: is not supported; /],
     ['deploy: {resources: {reservations: {}}}', /^deploy.resources.reservations: /],
     ['restart: "no"', /^restart: .*always restarted when it exits/],
     ['depends_on: [db]', /^depends_on: all services start at once/],
     ['ports: [80]', /^ports: 80 is ignored/],
-    ['volumes: ["./html:/srv"]', /^volumes: ".\/html:\/srv" is ignored/],
-    ['environment: {a.b: c}', /^environment: .*is not a valid environment variable/],
+    ['volumes: ["html/x:/srv"]', /^volumes: "html\/x" is ignored/],
+    ['environment: {a b: c}', /^environment: .*is not a valid environment variable/],
     ['env_file: [gone.env]', /^env_file: gone.env cannot be read/],
     [`command: "'open"`, /^command: .* is not valid/],
     ['user: $WHO', /^user: the variable WHO is not set/],
   ];
   for (const [keys, note] of named) {
-    it(`names ${keys}`, () => {
-      const { notes } = compose(`services: {web: {image: nginx, ${keys}}}`);
+    it(`names ${keys}`, async () => {
+      const { notes } = await compose(`services: {web: {image: nginx, ${keys}}}`);
       assert.match(notes.join('\n').replace(/^services\.web\./, ''), note);
     });
   }
 
-  it('makes each image, remote and volume once', () => {
-    const { objects, notes } = compose(`
+  it('makes each image, remote and volume once', async () => {
+    const { objects, notes } = await compose(`
 services:
   a: { image: 'postgres:\${TAG}' }
   2_b: { image: 'docker.io/postgres:16' }
@@ -110,15 +194,53 @@ networks: { back: }`);
     );
     assert.deepEqual(
       notes.map((note) => note.split(':')[0]),
-      ['networks', 'services.2_b', 'services.d.build', 'services.d', 'volumes.db_data.driver'],
+      ['networks', 'volumes.db_data.driver', 'services.2_b', 'services.d.build', 'services.d'],
     );
   });
 
+  it('prints a note once for all services', async () => {
+    const { notes } = await compose(
+      'services: {a: {image: x, restart: "no"}, b: {image: x, restart: on-failure}}',
+    );
+    assert.deepEqual(notes, [
+      'services.a.restart, services.b.restart: an instance is always restarted when it exits',
+    ]);
+  });
+
+  const misspelt: readonly (readonly [keys: string, wrong: string, meant: string])[] = [
+    ['enviroment: [A=b]', 'enviroment', 'environment'],
+    ['volumes: [{type: bind, source: /a, target: /b, readonly: true}]', 'readonly', 'read_only'],
+    ['volumes: [{type: bind, source: /a, target: /b, bind: {selinx: z}}]', 'selinx', 'selinux'],
+    ['ports: [{target: 1, publised: 1}]', 'publised', 'published'],
+    ['healthcheck: {intervall: 5s}', 'intervall', 'interval'],
+    ['deploy: {resources: {limits: {memroy: 1g}}}', 'memroy', 'memory'],
+    ['networks: {a: {aliasses: [b]}}', 'aliasses', 'aliases'],
+    ['build: {contex: .}', 'contex', 'context'],
+    ['logging: {drivr: none}', 'drivr', 'driver'],
+    ['env_file: [{path: a, requird: no}]', 'requird', 'required'],
+  ];
+  for (const [text, wrong, meant] of [
+    ...misspelt.map(([keys, ...words]) => [`services:\n  web:\n    ${keys}`, ...words] as const),
+    ['services: {}\n\nvolums:', 'volums', 'volumes'],
+    ['services: {}\nvolumes:\n  a: {extrnal: true}', 'extrnal', 'external'],
+    ['services: {}\nnetworks:\n  a: {ipam: {config: [{subnt: a}]}}', 'subnt', 'subnet'],
+    ['x-a: &a\n  image: x\n  restrat: always\nservices: {web: {<<: *a}}', 'restrat', 'restart'],
+  ] as const) {
+    it(`refuses the key ${wrong} with its line`, () =>
+      assert.rejects(compose(text), {
+        message: new RegExp(`^compose.yaml:3: unknown key "${wrong}".*did you mean "${meant}"`),
+      }));
+  }
+
   for (const [text, refusal] of [
+    ['services: {a: {image: x, env_file: [{path: a, x-own: 1}]}}', /unknown key "x-own"/],
+    ['services: {a: {image: x, environment: [A: b]}}', /environment\[0\] must be a string/],
+    ['services: {a: {image: x, read_only: maybe}}', /read_only must be true or false/],
+    ['services: {}\nvolumes: {a_b: , a-b: }', /both become StorageVolume a-b/],
     ['[1]', /no services/],
     ['services: {a_b: {image: x}, a-b: {image: x}}', /both become Instance a-b/],
     ['services: {a: {image: "${NO:?say it}"}}', /NO is not set: say it/],
   ] as const) {
-    it(`refuses ${text}`, () => assert.throws(() => compose(text), refusal));
+    it(`refuses ${text}`, () => assert.rejects(compose(text), refusal));
   }
 });

@@ -1,0 +1,95 @@
+import { explainConfig, instanceConfigPrefixes } from '../../api/instance/config-keys.ts';
+import { briefLine } from '../../base/plain-line.ts';
+import { Fields } from '../../documents/fields.ts';
+import type { ScalarNode } from '../../documents/node.ts';
+import { readAsKubectl, readPlain } from '../../documents/scalars.ts';
+import { variableChars } from './limits.ts';
+import { parseEnvFile, type EnvFile } from './parse-env-file.ts';
+import { listItems, listPairs, readText } from './setting.ts';
+import type { Scope } from './substitute.ts';
+
+/** Takes the path as written in the Compose file. Returns undefined if there is no such file. */
+export type ReadEnvFile = (path: string) => Promise<EnvFile | undefined>;
+
+/** Returns the `config` of an instance: the variables of `env_file`, overridden by those of `environment`. */
+export async function readEnvironment(
+  service: Fields,
+  scope: Scope,
+  readEnvFile: ReadEnvFile,
+): Promise<Record<string, string>> {
+  const own = readOwnVariables(service, scope);
+  const variables = new Map<string, string>();
+  const ofFiles = { ...scope, lookUp: (name: string) => scope.lookUp(name) ?? own.get(name) };
+  for (const [name, value] of own) if (value !== undefined) variables.set(name, value);
+  for (const { path, isRaw, isRequired } of listEnvFiles(service)) {
+    const found = await readEnvFile(path);
+    if (found !== undefined) parseEnvFile({ ...found, isRaw }, ofFiles, variables);
+    else if (isRequired)
+      scope.note(service.pathOf('env_file'), `${path} cannot be read: there is no such file`);
+  }
+  const config: Record<string, string> = {};
+  for (const [name, value] of new Map([...variables, ...own])) {
+    const note = (text: string): void =>
+      scope.note(service.pathOf(own.has(name) ? 'environment' : 'env_file'), text);
+    if (value !== undefined) Object.assign(config, toConfig(name, value, note));
+  }
+  return config;
+}
+
+function toConfig(name: string, value: string, note: (text: string) => void): Record<string, string> {
+  // A folded block of YAML ends with one.
+  const line = value.endsWith('\n') ? value.slice(0, -1) : value;
+  const key = `environment.${name}`;
+  const problem = explainConfig([key, line], instanceConfigPrefixes);
+  if (problem !== undefined) {
+    note(`a variable is left out: ${briefLine(problem, 300)}`);
+    return {};
+  }
+  if (line !== value) note(`the line break at the end of ${name} is removed`);
+  return { [key]: line };
+}
+
+/** A name without a value takes that of the shell or of `.env`. If it has none there either, it is unset. */
+function readOwnVariables(service: Fields, scope: Scope): ReadonlyMap<string, string | undefined> {
+  const [node, path] = [service.node('environment'), service.pathOf('environment')];
+  const pairs = node === undefined ? [] : listPairs({ node, path });
+  return new Map(
+    pairs.map(([name, given]) => {
+      const value =
+        given === undefined ? scope.lookUp(name) : readValue(name, given, (text) => scope.note(path, text));
+      scope.charge(variableChars + (value?.length ?? 0), service.placeOf('environment'));
+      return [name, value];
+    }),
+  );
+}
+
+function readValue(name: string, { text, isPlain }: ScalarNode, note: (text: string) => void): string {
+  if (!isPlain) return text;
+  // Compose passes `True` as `true`, and applications compare with that.
+  if (typeof readPlain(text) === 'boolean') return text.toLowerCase();
+  const theirs = readAsKubectl(text);
+  if (typeof theirs === 'number' && String(theirs) !== text && !/^-?[1-9]\d{0,18}$/.test(text))
+    note(`${name} stays as typed, but Compose reads it as a number and changes it; quote the value`);
+  return text;
+}
+
+interface EnvFileEntry {
+  readonly path: string;
+  readonly isRaw: boolean;
+  readonly isRequired: boolean;
+}
+
+function listEnvFiles(service: Fields): readonly EnvFileEntry[] {
+  const node = service.node('env_file');
+  return (node === undefined ? [] : listItems({ node, path: service.pathOf('env_file') })).map((item) => {
+    if (item.node.kind !== 'mapping') return { path: readText(item), isRaw: false, isRequired: true };
+    const entry = new Fields(item.node, item.path);
+    const format = entry.text('format') ?? '';
+    if (format !== '' && format !== 'raw') throw entry.problem('format', 'must be "raw", or absent');
+    return {
+      path: entry.requireText('path'),
+      isRaw: format === 'raw',
+      isRequired: entry.flag('required') ?? true,
+    };
+  });
+}

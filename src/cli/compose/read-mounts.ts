@@ -1,0 +1,226 @@
+import { posix } from 'node:path';
+import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
+import { DocumentError } from '../../documents/document-error.ts';
+import { Fields } from '../../documents/fields.ts';
+import { readAsKubectl } from '../../documents/scalars.ts';
+import { nameMount, toName } from '../instances/docker-words.ts';
+import {
+  listItems,
+  listOtherKeys,
+  listTexts,
+  quote,
+  readText,
+  type Project,
+  type Rule,
+  type Setting,
+} from './setting.ts';
+import { readSize } from './units.ts';
+
+interface Mount {
+  readonly type: string;
+  readonly source: string;
+  readonly target: string;
+  /** As in the short syntax: `ro`, `z`, `size=1m`. */
+  readonly options: readonly string[];
+}
+
+/** Docker's is half of the host's memory, which is not known here. */
+const defaultTmpfsSize = '1GiB';
+/** Muster relabels nothing and copies nothing into a volume, and the caching options are for Docker Desktop. */
+const satisfiedOptions = /^(|r[ow]|[zZ]|cached|consistent|delegated|default|nocopy|r?private)$/;
+/** The kernel cannot map the owners of most of these file systems. */
+const systemPaths = /^\/($|(dev|proc|sys|run|var\/run)(\/|$))/;
+
+export function readVolumes(setting: Setting): void {
+  for (const item of listItems(setting)) {
+    const given =
+      item.node.kind === 'mapping'
+        ? readLongMount(new Fields(item.node, item.path))
+        : readShortMount(readText(item));
+    const mount = given.type === 'volume' ? resolveVolume(given, setting) : given;
+    if (mount.type === 'tmpfs') addTmpfs(mount, setting);
+    else if (mount.type === 'bind') addBind(mount, setting);
+    else if (mount.type === 'volume') addVolume(mount, setting);
+    else
+      setting.note(
+        `${quote(mount.target)} is ignored: write [SOURCE:]/PATH[:OPTIONS], or use the type bind, volume or tmpfs`,
+      );
+  }
+}
+
+export function readTmpfs(setting: Setting): void {
+  for (const text of listTexts(setting)) {
+    const [target = '', options = ''] = text.split(/:(.*)/s);
+    addTmpfs({ target, options: options.split(',') }, setting);
+  }
+}
+
+export function readShmSize(setting: Setting): void {
+  addTmpfs({ target: '/dev/shm', options: [`size=${readText(setting)}`] }, setting);
+}
+
+/** Compose mounts the file of a secret or a config read-only. */
+export function readFileMounts(section: 'configs' | 'secrets'): Rule {
+  return (setting) => {
+    for (const item of listItems(setting)) {
+      const entry = item.node.kind === 'mapping' ? new Fields(item.node, item.path) : undefined;
+      const name = entry?.requireText('source') ?? readText(item);
+      const file = setting.project.fields.map(section).map(name).text('file');
+      const target = posix.resolve(
+        section === 'secrets' ? '/run/secrets' : '/',
+        entry?.text('target') ?? name,
+      );
+      if (file === undefined)
+        setting.note(`${quote(name)} is ignored: only one with a "file" in ${section} can be mounted`);
+      else addBind({ source: file, target, options: ['ro'] }, setting, true);
+      for (const key of entry === undefined ? [] : listOtherKeys(entry, ['source', 'target']))
+        setting.note(`${key} is not supported; as in Compose, the file keeps its owner and mode`);
+    }
+  };
+}
+
+/** Returns what a volume of the local driver stands for, if its `driver_opts` name a directory or a tmpfs. */
+export function findLocalMount(volume: Fields): Omit<Mount, 'target'> | undefined {
+  const driver = volume.map('driver_opts');
+  const isPlain = listOtherKeys(volume, ['driver', 'driver_opts', 'name']).length === 0;
+  if (
+    !isPlain ||
+    (volume.text('driver') ?? 'local') !== 'local' ||
+    listOtherKeys(driver, ['device', 'o', 'type']).length > 0
+  )
+    return undefined;
+  const [source = '', options] = [driver.text('device'), (driver.text('o') ?? '').split(',')];
+  if (driver.text('type') === 'tmpfs') return { type: 'tmpfs', source: '', options };
+  return options.includes('bind')
+    ? { type: 'bind', source, options: options.filter((one) => one !== 'bind') }
+    : undefined;
+}
+
+function resolveVolume(mount: Mount, { project, note }: Setting): Mount {
+  const local = findLocalMount(project.fields.map('volumes').map(mount.source));
+  if (local === undefined) return mount;
+  if (local.type === 'tmpfs') note(`${mount.source} becomes a tmpfs, which services do not share`);
+  return { ...mount, ...local, options: [...local.options, ...mount.options] };
+}
+
+function readShortMount(text: string): Mount {
+  const [source = '', target, options = '', ...rest] = text.split(':');
+  if (target === undefined) return { type: 'volume', source: '', target: source, options: [] };
+  if (source === '' || rest.length > 0 || /^[a-z]:[\\/].*:[\\/]/i.test(text))
+    return { type: '', source, target: text, options: [] };
+  return { type: /^[./~]/.test(source) ? 'bind' : 'volume', source, target, options: options.split(',') };
+}
+
+function readLongMount(mount: Fields): Mount {
+  const [bind, tmpfs, source = ''] = [mount.map('bind'), mount.map('tmpfs'), mount.text('source')];
+  const options = [
+    ...(mount.flag('read_only') === true ? ['ro'] : []),
+    ...[mount.text('consistency'), bind.text('propagation'), bind.text('selinux')].filter(
+      (word) => word !== undefined,
+    ),
+    ...listOtherKeys(tmpfs, []).map(
+      (key) => `${key}=${key === 'mode' ? readMode(tmpfs) : tmpfs.requireText(key)}`,
+    ),
+    // A missing source is never created, which the command reports once for all mounts.
+    ...listOtherKeys(bind, ['create_host_path', 'propagation', 'selinux']).map((key) => `bind.${key}`),
+    ...listOtherKeys(mount.map('volume'), ['nocopy']).map((key) => `volume.${key}`),
+    ...listOtherKeys(mount.map('image'), []).map((key) => `image.${key}`),
+  ];
+  const type = mount.text('type') ?? (/^[./~]/.test(source) ? 'bind' : 'volume');
+  return { type, source, target: mount.requireText('target'), options };
+}
+
+/** Here the mode is a number of YAML, which is octal only with a leading zero. */
+function readMode(tmpfs: Fields): string {
+  const mode = readAsKubectl(tmpfs.requireText('mode'));
+  return typeof mode === 'number' ? mode.toString(8).padStart(3, '0') : tmpfs.requireText('mode');
+}
+
+/** Resolves a path of the computer that has the Compose file. */
+export function resolvePath(path: string, { directory, home }: Pick<Project, 'directory' | 'home'>): string {
+  return posix.resolve(directory, path.startsWith('~') ? posix.join(home, path.slice(1)) : path);
+}
+
+function addBind(
+  { source: given, target, options }: Omit<Mount, 'type'>,
+  setting: Setting,
+  isPrivate = false,
+): void {
+  if (given === '') {
+    setting.note(`${quote(target)} is ignored: its source is empty`);
+    return;
+  }
+  const source = resolvePath(given, setting.project);
+  if (source.length > 4_096)
+    throw new DocumentError(setting.node, `${setting.path} has a path of more than 4096 characters`);
+  const isReadOnly = readsOnly(options);
+  // Unshifted, every file belongs to nobody: the application could neither write nor read a private one.
+  const isShifted =
+    [isPrivate, !isReadOnly, !given.startsWith('/')].includes(true) && !systemPaths.test(source);
+  const followsHost = !isReadOnly && !isShifted && options.includes('rslave');
+  const disk: InstanceDeviceDisk = {
+    ...{ source, ...(isReadOnly && { readOnly: true }), ...(isShifted && { shifted: true }) },
+    ...(/^\/(|dev|sys|run|var\/run)$/.test(source) && { recursive: true }),
+    ...(followsHost && { propagation: 'rslave' }),
+  };
+  addDisk(target, disk, setting);
+  noteOptions(
+    options.filter((option) => !(followsHost && option === 'rslave')),
+    target,
+    setting,
+  );
+  if (source.endsWith('/docker.sock'))
+    setting.note(`${source} is mounted, but Muster does not have Docker's API`);
+}
+
+function addVolume({ source, target, options }: Mount, setting: Setting): void {
+  const { note, project } = setting;
+  if (source === '') {
+    note(`${quote(target)} is ignored: without a named volume, its data stays on the root disk`);
+    return;
+  }
+  if (!/^[A-Za-z0-9][\w.-]*$/.test(source)) {
+    note(`${quote(source)} is ignored: it is not a volume's name; begin a directory with ./ or /`);
+    return;
+  }
+  if (options.includes('volume.subpath')) {
+    note(`${quote(target)} is ignored: volume.subpath is not supported`);
+    return;
+  }
+  addDisk(target, { volume: toName(source), ...(readsOnly(options) && { readOnly: true }) }, setting);
+  noteOptions(options, target, setting);
+  if (!project.fields.map('volumes').hasKey(source))
+    note(`${source} is not declared in volumes; create the StorageVolume ${toName(source)} yourself`);
+}
+
+function addTmpfs({ target, options }: Pick<Mount, 'options' | 'target'>, setting: Setting): void {
+  const disk: InstanceDeviceDisk = { source: 'tmpfs:', size: defaultTmpfsSize, mode: '1777' };
+  for (const option of options) {
+    const [key = '', value = ''] = option.split('=');
+    if (key === 'size' && readSize(value) !== undefined) disk.size = readSize(value);
+    else if (/^mode=0?[0-7]{3,4}$/.test(option)) disk.mode = value.slice(-4);
+    else if (/^[ug]id=\d+$/.test(option) && Number(value) <= 65_535)
+      Object.assign(disk, { [key]: Number(value) });
+    else if (!['', 'rw', 'exec', 'suid', 'dev'].includes(option)) noteOption(option, target, setting);
+  }
+  addDisk(target, disk, setting);
+}
+
+function readsOnly(options: readonly string[]): boolean {
+  return options.findLast((option) => option === 'ro' || option === 'rw') === 'ro';
+}
+
+function addDisk(target: string, disk: InstanceDeviceDisk, { spec, note }: Setting): void {
+  const path = posix.resolve('/', target);
+  if (path === '/' || !target.startsWith('/'))
+    note(`${quote(target)} is ignored: a mount needs an absolute path other than /`);
+  else (spec.devices ??= {})[nameMount(path)] = { type: 'disk', disk: { ...disk, path } };
+}
+
+function noteOptions(options: readonly string[], target: string, setting: Setting): void {
+  for (const option of options) if (!satisfiedOptions.test(option)) noteOption(option, target, setting);
+}
+
+function noteOption(option: string, target: string, { note }: Setting): void {
+  note(`the option ${quote(option)} is not supported; ${quote(target)} is mounted without it`);
+}

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { compileKindSchema } from '../../src/apiserver/schema/kind-schema.ts';
+import { translateCompose, type Composition } from '../../src/cli/compose/translate-compose.ts';
+import { parseDocument } from '../../src/documents/parse-yaml.ts';
+import { readDefinitions } from './kinds.ts';
+
+const schemas = new Map(readDefinitions().map(({ kind }) => [kind.kind, compileKindSchema(kind)]));
+
+/** Translates a Compose file with these files beside it, and checks each object against its schema. */
+export async function compose(
+  text: string,
+  files: Readonly<Record<string, string>> = {},
+): Promise<Composition> {
+  const composition = await translateCompose(parseDocument(text, 'compose.yaml'), {
+    ...{ directory: '/srv/My Shop', home: '/home/me', pool: 'local', variables: { TAG: '16', EMPTY: '' } },
+    readEnvFile: (file) =>
+      Promise.resolve(files[file] === undefined ? undefined : { file, text: files[file] }),
+  });
+  for (const object of composition.objects) {
+    const schema = schemas.get(object.kind);
+    assert(schema !== undefined);
+    const metadata = { ...object.metadata, ...(object.kind !== 'ImageRemote' && { namespace: 'shop' }) };
+    const { object: pruned, unknownFields } = schema.prune({ ...object, metadata });
+    assert.deepEqual([unknownFields, schema.validate(schema.applyDefaults(pruned))], [[], []]);
+  }
+  return composition;
+}
