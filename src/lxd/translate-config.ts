@@ -68,9 +68,10 @@ export function replaceConfig<Spec extends object>(
   note: (text: string) => void,
 ): Spec {
   const cleared = { config: null };
-  for (const [key, { path, or }] of Object.entries(rules.keys))
-    if (rules.musterOnly?.test(key) !== true)
-      for (const one of [path, or?.path ?? path]) if (one[0] !== 'config') setByPath(cleared, one, null);
+  const paths = Object.entries(rules.keys)
+    .filter(([key]) => rules.musterOnly?.test(key) !== true)
+    .flatMap(([, { path, or }]) => [path, or?.path ?? path]);
+  for (const path of paths) if (path[0] !== 'config') setByPath(cleared, path, null);
   const entries = Object.entries(config).filter(([key]) => !isState(key));
   const needless = entries.filter((entry) => isNeedless(rules, entry));
   for (const [key, value] of needless) note(`${key}=${value} has no effect in Muster, and is left out`);

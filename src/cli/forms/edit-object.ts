@@ -41,7 +41,7 @@ async function editInEditor(
   save: (input: YamlNode) => Promise<void>,
 ): Promise<void> {
   const header = `# Desired state of ${title}. Lines that begin with "#" are ignored.\n`;
-  const state = { text: header + before };
+  const state: { text: string; refused?: string } = { text: header + before };
   for (;;) {
     const saved = await openEditor(state.text, process.env);
     const spec = saved.replace(/^#.*\n?/gm, '');
@@ -49,11 +49,12 @@ async function editInEditor(
       await save(parseDocument(spec === before ? '' : saved, 'the edited file'));
       return;
     } catch (error) {
-      // At the end, so that the line numbers in the message stay true.
+      if (spec.trimEnd() === state.refused) throw error;
+      state.refused = spec.trimEnd();
+      // At the end, so that the line in the message stays true.
       const problem = formatError(error).replaceAll('\n', '\n# ');
-      const next = `${saved.replace(/^# Refused: [^]*# Save without changes to cancel\.\n/m, '').replace(/\n?$/, '\n')}# Refused: ${problem}\n# Save without changes to cancel.\n`;
-      if (next === saved) throw error;
-      state.text = next;
+      const kept = saved.replace(/^# Refused: .*\n(#.*\n?)*/m, '').replace(/\n?$/, '\n');
+      state.text = `${kept}# Refused: ${problem}\n# Save without changes to cancel.\n`;
     }
   }
 }

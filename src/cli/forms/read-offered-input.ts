@@ -94,10 +94,12 @@ async function readStream(firstByteMs: number): Promise<Buffer> {
   );
 }
 
-/** Judges by the first line that is not blank or a comment. No such line counts as an empty map. */
+/** Whether any line begins as a map does. Input with only blank lines and comments counts as an empty map. */
 function looksLikeMap(bytes: Buffer): boolean {
-  const [first] = /^[ \t]*[^\s#].*/m.exec(decodeLeniently(bytes).text) ?? [];
-  return first === undefined || /^\s*([{%]|---|["']?[\w.-]+["']?\s*:(\s|$))/.test(first);
+  const lines = decodeLeniently(bytes).text.match(/^[ \t]*[^\s#].*/gm) ?? [];
+  return (
+    lines.length === 0 || lines.some((line) => /^\s*(\{\s*["'\w]|["']?[\w.-]+["']?\s*:(\s|$))/.test(line))
+  );
 }
 
 /** A pipe cannot be peeked at. Its writers have ended and it is empty, so what fits can be written back in order. */

@@ -19,8 +19,6 @@ import { UsageError } from '../usage-error.ts';
 import type { Daemon } from './daemon.ts';
 import type { BootstrapPlan, InitPlan, JoinPlan } from './plan.ts';
 import { waitUntilOnline, type StartupProbe } from './wait-until-online.ts';
-import { listNetworkGrants } from '../../api/instance/host-access.ts';
-import type { Network } from '../../api/generated/network.ts';
 import { addHostGrants } from '../members/add-host-grants.ts';
 
 export interface CarryOutDeps {
@@ -164,15 +162,13 @@ async function readLastWrite(directory: string): Promise<string> {
 }
 
 async function putObjects(
-  { name, objects, patches, trustPassword, maasServer, maasMachine }: BootstrapPlan,
+  { name, objects, patches, grants = [], trustPassword, maasServer, maasMachine }: BootstrapPlan,
   { dataDir, report }: CarryOutDeps,
 ): Promise<void> {
   await withCluster(
     kubeconfigOf(dataDir),
     async ({ clusterApi, signal }) => {
-      // Only the host's root can apply a preseed, so its raw.dnsmasq needs no further consent.
-      const bridges = objects.filter((object): object is Network => object.kind === 'Network');
-      await addHostGrants({ clusterApi, signal }, bridges.flatMap(listNetworkGrants));
+      await addHostGrants({ clusterApi, signal }, grants);
       for (const object of objects) {
         const result = await putObject(clusterApi, object, signal, patches?.get(object));
         report(`${object.kind} ${keyOf(object)}: ${result === 'unchanged' ? 'unchanged' : result}`);

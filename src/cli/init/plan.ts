@@ -1,6 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import type { StatusCause } from '../../api/api-error.ts';
+import { clusters } from '../../api/generated/resources.ts';
+import type { HostGrant } from '../../api/instance/host-access.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import { clusterName } from '../../api/names.ts';
 import type { FetchTokenOptions } from '../../membership/client/fetch-token.ts';
 import { findPasswordProblem } from '../../membership/client/trust-password.ts';
 import { findMaasKeyProblem, findMaasUrlProblem, type MaasServer } from '../hosts/maas/maas-server.ts';
@@ -8,6 +11,7 @@ import { UsageError } from '../usage-error.ts';
 import type { Preseed, PreseedCluster, PreseedMemberConfig } from './preseed.ts';
 import { readAddresses, readClientAddresses, withPort, type HostDefaults } from './addresses.ts';
 import { replaceFanKeys } from './fan-keys.ts';
+import { planGrants } from './plan-grants.ts';
 import { withDefaults, withoutDefaults } from './network-defaults.ts';
 import { atKey, inDocument, KeyError } from '../../lxd/key-error.ts';
 import { describeCause } from '../format-error.ts';
@@ -31,6 +35,8 @@ export interface BootstrapPlan {
   readonly maasMachine?: string;
   /** The objects to create or update, in order, once the cluster responds. */
   readonly objects: readonly KubernetesObject[];
+  /** Appended to `spec.hostAccess` of the Cluster. */
+  readonly grants?: readonly HostGrant[];
   /** What is merged in place of such an object, if it exists already. */
   readonly patches?: ReadonlyMap<KubernetesObject, KubernetesObject>;
 }
@@ -73,19 +79,31 @@ export function planInit(
       atKey(['networks', String(index)], () => withDefaults(replaceFanKeys(network, host), host)),
     );
     const translated = translatePreseed({ ...preseed, networks }, name, note);
-    if (validate !== undefined) requireValid(translated, validate);
+    if (validate !== undefined)
+      requireValid([...translated, ...translated.flatMap(asClusterPatch)], validate);
     const objects = translated.map(({ object }) => object);
     const plan = {
       kind: 'bootstrap' as const,
       name,
       ...addresses,
       objects,
+      grants: [
+        ...new Map(objects.flatMap(planGrants).map((grant) => [JSON.stringify(grant), grant])).values(),
+      ],
       patches: listPatches(preseed, translated),
       ...readMaas(preseed.config),
     };
     const trustPassword = readTrustPassword(preseed.config, note);
     return trustPassword === undefined ? plan : { ...plan, trustPassword };
   });
+}
+
+/** Returns the grants of an object in a form that can be validated. */
+function asClusterPatch({ object, locate }: Translated): readonly Translated[] {
+  const hostAccess = planGrants(object);
+  const { apiVersion, kind } = clusters;
+  const patch = { apiVersion, kind, metadata: { name: clusterName }, spec: { hostAccess } };
+  return hostAccess.length === 0 ? [] : [{ object: patch, locate }];
 }
 
 function listPatches(

@@ -1,5 +1,6 @@
 import { instanceProfiles, instanceType } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import { nameKnown } from '../../base/name-known.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
 import { UsageError } from '../usage-error.ts';
 import { configChangeFor, readConfigKey } from '../../lxd/instance-settings.ts';
@@ -12,7 +13,7 @@ const hasAddress: Test = ({ status }, value) =>
 const tests: ReadonlyMap<string, Test> = new Map<string, Test>([
   ['name', ({ metadata }, value) => matches(metadata.name, value)],
   ['status', ({ status }, value) => (status?.state ?? 'Pending').toLowerCase() === value.toLowerCase()],
-  ['type', ({ spec }, value) => instanceType(spec) === value],
+  ['type', ({ spec }, value) => instanceType(spec) === value.toLowerCase()],
   ['location', ({ status }, value) => status?.member === value],
   ['image', ({ spec }, value) => spec.image === value],
   ['profile', ({ spec }, value) => instanceProfiles(spec).includes(value)],
@@ -20,11 +21,23 @@ const tests: ReadonlyMap<string, Test> = new Map<string, Test>([
   ['ipv6', hasAddress],
 ]);
 
+const fixedValues: ReadonlyMap<string, readonly string[]> = new Map([
+  [
+    'status',
+    ['pending', 'preparing', 'stopped', 'starting', 'running', 'stopping', 'frozen', 'error', 'unknown'],
+  ],
+  ['type', ['container', 'virtual-machine']],
+]);
+
 /** `KEY=VALUE,VALUE` as `lxc list` takes it. An unknown key is refused: it would silently match nothing. */
 export function parseFilter(word: string): (instance: Instance) => boolean {
   const key = word.slice(0, word.indexOf('='));
   const values = word.slice(key.length + 1).split(',');
   const test = tests.get(key.toLowerCase());
+  const choices = fixedValues.get(key.toLowerCase());
+  const wrong = values.find((value) => choices?.includes(value.toLowerCase()) === false);
+  if (wrong !== undefined)
+    throw new UsageError(`${key} cannot be "${wrong}"; ${nameKnown(wrong, choices ?? [])}`);
   if (test !== undefined) return (instance) => values.some((value) => test(instance, value));
   if (!key.includes('.'))
     throw new UsageError(
@@ -54,7 +67,7 @@ export function parseNameFilter(word: string): (instance: Instance) => boolean {
   return ({ metadata }) => metadata.name.startsWith(word) || matches(metadata.name, word);
 }
 
-function matches(text: string, pattern: string): boolean {
+export function matches(text: string, pattern: string): boolean {
   return compile(pattern)?.test(text) === true;
 }
 

@@ -82,20 +82,27 @@ export function translateSiteDevice(
     createNaming(site),
     `device ${name}`,
   );
-  const [lan, pool] = [device.nic?.network, device.disk?.pool];
-  if (lan !== undefined && lan !== before?.nic?.network && site.networks?.has(lan) === false)
+  if (device.nic?.network !== before?.nic?.network) checkNetwork(name, device.nic?.network, given, site);
+  if (device.disk?.pool !== before?.disk?.pool) checkPool(name, device.disk?.pool, site);
+  return device;
+}
+
+function checkNetwork(name: string, lan: string | undefined, given: Values, site: Site): void {
+  if (lan !== undefined && site.networks?.has(lan) === false)
     reportMissing(
       site,
       ['network'],
       `device ${name}: the network "${lan}" does not exist; ${suggestNetwork(lan, given, site)}`,
     );
-  if (pool !== undefined && pool !== before?.disk?.pool && site.pools?.includes(pool) === false)
+}
+
+function checkPool(name: string, pool: string | undefined, site: Site): void {
+  if (pool !== undefined && site.pools?.includes(pool) === false)
     reportMissing(
       site,
       ['pool'],
       `device ${name}: the pool "${pool}" does not exist; create it, or use one of ${site.pools.join(', ')}`,
     );
-  return device;
 }
 
 function suggestNetwork(name: string, nic: Values, { networks }: Site): string {

@@ -119,6 +119,7 @@ describe("cli: LXD's forms", function () {
     });
     assert.equal((await run(`$muster list -c n -o csv 'w.*[0-9]$' 'user.team=gr.*'`)).stdout, 'web1\n');
     assert.match((await shell('$muster list web1/snap0')).stderr, /names a snapshot/);
+    assert.match((await shell('$muster list status=runing')).stderr, /did you mean running/);
     assert.match(
       (await shell('$muster volume list remote:')).stderr,
       /storage pool "remote:" does not exist/,

@@ -16,6 +16,7 @@ import { copyImage, fingerprintOf, getImage } from '../../images/image-access.ts
 import { listIfAllowed, requireExisting } from '../../instances/require-existing.ts';
 import { formatObjects, formatWhole, type Column } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
+import { matches } from '../../instances/parse-filter.ts';
 import { UsageError } from '../../usage-error.ts';
 
 interface ForceFlags {
@@ -62,7 +63,11 @@ export async function listImages(
   const { clusterApi, namespace, signal } = connection;
   const { items } = await clusterApi.list(images, { namespace }, signal);
   const chosen = items.filter((image) =>
-    words.every((word) => isAbout(word, [image.metadata.name, describe(image)], image.status?.properties)),
+    words.every(
+      (word) =>
+        fingerprintOf(image).startsWith(word) ||
+        isAbout(word, [image.metadata.name, describe(image)], image.status?.properties),
+    ),
   );
   process.stdout.write(formatObjects(chosen, columns, output));
 }
@@ -106,7 +111,10 @@ export function isAbout(
   properties: Readonly<Record<string, string>> = {},
 ): boolean {
   const [key = '', value] = word.toLowerCase().split('=', 2);
-  if (value !== undefined) return properties[key]?.toLowerCase() === value;
+  if (value !== undefined) {
+    const found = properties[key]?.toLowerCase();
+    return found === value || (found !== undefined && matches(found, value));
+  }
   return texts.some((text) => text.toLowerCase().includes(key));
 }
 

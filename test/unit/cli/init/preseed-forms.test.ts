@@ -88,6 +88,27 @@ describe('cli/init: preseeds as LXD and Incus print them', function () {
     assert.deepEqual(patch, { ...created, spec: { type: 'bridge', ipv4 } });
   });
 
+  it('grants what its profiles and networks need of the host', () => {
+    const text = `
+networks: [{name: br, config: {raw.dnsmasq: no-resolv}}]
+profiles:
+- name: k8s
+  config: {security.nesting: true, linux.kernel_modules: overlay, raw.lxc: lxc.cap.drop=}
+  devices: {kmsg: {type: unix-char, path: /dev/kmsg}, src: {type: disk, source: /usr/src/, path: /src}}
+- {name: plain}`;
+    assert.deepEqual(plan(text, { validate: validateOffline }).grants, [
+      { networks: ['br'], rawDnsmasq: true },
+      {
+        instances: ['default/*'],
+        nodes: ['/dev/kmsg'],
+        paths: ['/usr/src'],
+        nesting: true,
+        kernelModules: ['overlay'],
+        rawLxc: true,
+      },
+    ]);
+  });
+
   it('keeps a password of digits as it is typed', () => {
     assert.equal(plan('config: {core.trust_password: 0123456789}').trustPassword, '0123456789');
   });

@@ -1,0 +1,29 @@
+import type { Network } from '../../api/generated/network.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import { networks, profiles } from '../../api/generated/resources.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import {
+  findHostAccess,
+  listDenied,
+  listNetworkGrants,
+  type HostGrant,
+} from '../../api/instance/host-access.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+
+/** Returns the `hostAccess` grants that an object of a preseed needs. Only the host's root applies one, so that is consent enough. */
+export function planGrants(object: KubernetesObject): readonly HostGrant[] {
+  if (object.kind === networks.kind) return listNetworkGrants(object as Network); // by its kind
+  if (object.kind !== profiles.kind) return [];
+  const { name, namespace = '' } = object.metadata;
+  const asked = expandPresent({ spec: { profiles: [name] } }, () => object as Profile); // by its kind
+  const fields = Map.groupBy(
+    listDenied(asked, findHostAccess(undefined, object.metadata)),
+    ({ field }) => field,
+  );
+  const granted = [...fields].map(([field, denials]) => {
+    const entries = denials.flatMap(({ entry }) => entry ?? []);
+    return [field, entries.length === 0 ? true : [...new Set(entries)]] as const;
+  });
+  // Every instance of the namespace can use the profile.
+  return granted.length === 0 ? [] : [{ instances: [`${namespace}/*`], ...Object.fromEntries(granted) }];
+}
