@@ -1,11 +1,9 @@
-import { load } from 'js-yaml';
 import { findLxcfsDirectory } from '../base/lxcfs.ts';
 import { createHost, type DriverFamily, type Host, type HostDeps } from '../hostagent/host.ts';
 
-export async function openHost(drivers: DriverFamily, given: Omit<HostDeps, 'parseYaml'>): Promise<Host> {
+export async function openHost(drivers: DriverFamily, given: HostDeps): Promise<Host> {
   const deps: HostDeps = {
     ...given,
-    parseYaml: (text) => load(text),
     lxcfsDirectory: findLxcfsDirectory(process.env),
   };
   if (drivers === 'real') return createHost(deps);

@@ -55,7 +55,6 @@ export interface HostDeps {
   readonly commands: CommandRunner;
   readonly clock: Clock;
   readonly dataDir: string;
-  readonly parseYaml: (text: string) => unknown;
   readonly lxcfsDirectory?: string;
 }
 
@@ -93,10 +92,10 @@ export interface Host {
 
 /** The real host, for production. Fails where the host lacks what containers need, with a sentence about it. */
 export async function createHost(deps: HostDeps): Promise<Host> {
-  const { commands, clock, dataDir, parseYaml, lxcfsDirectory = findLxcfsDirectory() } = deps;
+  const { commands, clock, dataDir, lxcfsDirectory = findLxcfsDirectory() } = deps;
   const lxcHost = await readInstanceHost();
   const places = await makePlaces(dataDir);
-  const imageStore = createImageStore({ commands, directory: places.images, parseYaml });
+  const imageStore = createImageStore({ commands, directory: places.images });
   await imageStore.removeLeftovers();
   // One that stays does no harm, and is no reason to go without a host.
   await Promise.allSettled([places.networks, places.ports, places.records].map(removeDrafts));

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { load } from 'js-yaml';
 import { systemClock as clock } from '../../src/base/clock.ts';
 import { createHost, type Host } from '../../src/hostagent/host.ts';
 import type { PoolRef, StorageStep } from '../../src/hostagent/storage/driver.ts';
@@ -45,7 +44,6 @@ describe('ceph with the module rbd', function () {
       commands: guest.host.commands,
       clock,
       dataDir: '/tmp/other',
-      parseYaml: (text) => load(text),
     });
     runIn(name, 'echo synced | dd of=letter conv=fsync status=none');
     const there: PoolRef = {

@@ -12,7 +12,6 @@ import { HostError } from '../../src/hostagent/exec/host-error.ts';
 import { createHost } from '../../src/hostagent/host.ts';
 import { createImageStore } from '../../src/hostagent/image/image-store.ts';
 import type { PoolRef, StorageStep } from '../../src/hostagent/storage/driver.ts';
-import { parseYaml } from '../../src/cli/yaml.ts';
 import { damage, damageBytes, type Damage } from './damage.ts';
 import { applyChanges, change, printJson, type Change } from './document.ts';
 
@@ -116,8 +115,8 @@ export async function createImageHost(): Promise<ImageHost> {
   await chmod(root, 0o755); // containers' users have to pass
   const dataDir = path.join(root, 'data');
   const commands = createCommandBroker(silentLogger);
-  const { storage } = await createHost({ commands, clock: systemClock, dataDir, parseYaml });
-  const store = createImageStore({ commands, directory: path.join(dataDir, 'images'), parseYaml });
+  const { storage } = await createHost({ commands, clock: systemClock, dataDir });
+  const store = createImageStore({ commands, directory: path.join(dataDir, 'images') });
   const source = path.join(root, 'pool');
   const pool: PoolRef = { name: 'hostile', uid: 'p1', source };
   const signal = new AbortController().signal;

@@ -1,4 +1,3 @@
-import { load } from 'js-yaml';
 import { systemClock } from '../../src/base/clock.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../src/hostagent/exec/command-broker.ts';
@@ -15,7 +14,7 @@ describe('long: storage drivers that are cut off', function () {
   let broker: CommandBroker;
   let host: Host;
   const openHost = (commands: CommandRunner): Promise<Host> =>
-    createHost({ commands, clock: systemClock, dataDir: test.dataDir, parseYaml: (text) => load(text) });
+    createHost({ commands, clock: systemClock, dataDir: test.dataDir });
 
   before(async () => {
     broker = createCommandBroker(silentLogger);

@@ -20,7 +20,6 @@ describe('long: the last pass of a transfer', () => {
       commands,
       clock: systemClock,
       dataDir: test.dataDir,
-      parseYaml: () => undefined,
     });
     const end = { driver: storage.dir, pool: { name: 'old', uid: 'old', source: `${places.pools}/old` } };
     await end.driver.apply(end.pool, { action: 'createPool' }, neverAborted);

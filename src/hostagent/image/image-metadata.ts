@@ -1,6 +1,8 @@
 import { toKernelArchitecture } from '../../api/image/architecture.ts';
 import { requirementPrefix } from '../../api/image/requirements.ts';
 import { isJsonObject, asObject } from '../../base/json-object.ts';
+import { parseDocument } from '../../documents/parse-yaml.ts';
+import { toJson, type Schema } from '../../documents/to-json.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { limitMemory } from '../exec/limit-memory.ts';
@@ -28,10 +30,12 @@ export interface ImageTemplate {
   readonly text: string;
 }
 
-interface MetadataDeps {
-  readonly commands: CommandRunner;
-  readonly parseYaml: (text: string) => unknown;
-}
+const textMap: Schema = { additionalProperties: { type: 'string' } };
+const templateSchema: Schema = { properties: { create_only: { type: 'boolean' }, properties: textMap } };
+/** Keeps `release: 22.10` as it is written. */
+const schema: Schema = {
+  properties: { properties: textMap, templates: { additionalProperties: templateSchema } },
+};
 
 const metadataLimitBytes = 1024 * 1024;
 const readTimeoutMs = 5 * 60_000;
@@ -47,7 +51,7 @@ const latestSeconds = 253_402_300_800;
 
 /** Reads `metadata.yaml` and the templates out of a tarball: one that has the root file system as well, or only this. */
 export async function readImageMetadata(
-  { commands, parseYaml }: MetadataDeps,
+  commands: CommandRunner,
   path: string,
   signal: AbortSignal,
 ): Promise<ImageMetadata> {
@@ -67,7 +71,7 @@ export async function readImageMetadata(
       if (!isHostError(error, 'CommandFailed')) throw error;
       return read(how, ...names.map((name) => `./${name}`));
     });
-  const metadata = parseImageMetadata(await readNamed('--to-stdout', ['metadata.yaml']), parseYaml);
+  const metadata = parseImageMetadata(await readNamed('--to-stdout', ['metadata.yaml']));
   if (metadata.templates === undefined) return metadata;
   const names = new Set(metadata.templates.map(({ file }) => `templates/${file}`));
   const lines = (await readNamed(printFile, [...names])).split('\n');
@@ -86,8 +90,8 @@ function withText(template: ImageTemplate, lines: readonly string[]): ImageTempl
 }
 
 /** Takes over what is text; anything else in it is for other programs. Templates are without their text yet. */
-export function parseImageMetadata(text: string, parseYaml: (text: string) => unknown): ImageMetadata {
-  const document = readYaml(text, parseYaml);
+export function parseImageMetadata(text: string): ImageMetadata {
+  const document = readYaml(text);
   const { architecture, creation_date: created, properties, templates } = document;
   if (typeof architecture !== 'string' || architecture === '' || architecture.length > longestName) {
     throw new HostError('NotSupported', 'reading metadata.yaml: it has no architecture');
@@ -127,9 +131,9 @@ function toTemplates(described: unknown): Pick<ImageMetadata, 'templates'> {
   return templates.length === 0 ? {} : { templates };
 }
 
-function readYaml(text: string, parseYaml: (text: string) => unknown): Readonly<Record<string, unknown>> {
+function readYaml(text: string): Readonly<Record<string, unknown>> {
   try {
-    const document = parseYaml(text);
+    const document = toJson(parseDocument(text, 'metadata.yaml'), schema).value;
     if (isJsonObject(document)) return document;
   } catch (error) {
     throw new HostError('NotSupported', 'reading metadata.yaml: it is not YAML', { cause: error });
@@ -139,12 +143,11 @@ function readYaml(text: string, parseYaml: (text: string) => unknown): Readonly<
 
 function toProperties(properties: unknown): Readonly<Record<string, string>> {
   if (!isJsonObject(properties)) return {};
-  const texts = Object.entries(properties).flatMap(([key, value]) => {
-    const isPlain = typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
-    return isPlain && key.length <= longestName
-      ? [[key, String(value).slice(0, longestProperty)] as const]
-      : [];
-  });
+  const texts = Object.entries(properties).flatMap(([key, value]) =>
+    typeof value === 'string' && key.length <= longestName
+      ? [[key, value.slice(0, longestProperty)] as const]
+      : [],
+  );
   // The limit must not drop a requirement.
   const { true: required = [], false: others = [] } = Object.groupBy(texts, ([key]) =>
     String(key.startsWith(requirementPrefix)),

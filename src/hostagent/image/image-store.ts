@@ -68,7 +68,6 @@ export interface ContentSource {
 export interface ImageStoreDeps {
   readonly commands: CommandRunner;
   readonly directory: string;
-  readonly parseYaml: (text: string) => unknown;
 }
 
 /** Without the path: the data directory may be moved. */
@@ -186,7 +185,7 @@ async function receive(
     const metadata =
       compression === 'disk' && metadataBytes === undefined
         ? ofPlainDisk
-        : await readImageMetadata(deps, described, signal).catch((error: unknown) => {
+        : await readImageMetadata(deps.commands, described, signal).catch((error: unknown) => {
             if (!(error instanceof HostError) || error.failed?.exitCode === undefined) throw error;
             if (isHostTrouble(error.failed.stderrTail)) throw error;
             const [said = ''] = error.failed.stderrTail.split('\n');

@@ -14,9 +14,9 @@ import { openSimStore } from './sim-state.ts';
 import { BgpSpeaker } from '../bgp/bgp-speaker.ts';
 
 /** A host without instances, networks or disks of its own, for tests of scale: many fit on one machine. */
-export async function createSimHost({ commands, clock, dataDir, parseYaml }: HostDeps): Promise<Host> {
+export async function createSimHost({ commands, clock, dataDir }: HostDeps): Promise<Host> {
   const places = await makePlaces(dataDir);
-  const imageStore = createImageStore({ commands, directory: places.images, parseYaml });
+  const imageStore = createImageStore({ commands, directory: places.images });
   await imageStore.removeLeftovers();
   const store = openSimStore(path.join(dataDir, 'sim.json'));
   const instances = createSimInstanceDriver(store, clock);

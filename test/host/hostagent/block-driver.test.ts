@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { load } from 'js-yaml';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
@@ -51,7 +50,6 @@ describe('host: hostagent: volumes that are disks', function () {
       commands: broker,
       clock: systemClock,
       dataDir: test.dataDir,
-      parseYaml: (text) => load(text),
     });
     [loop, dir] = [await createLoopDriver(host), host.storage.dir];
     for (const one of [disks(), directories()]) await apply(one, { action: 'createPool' });

@@ -12,7 +12,6 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { load } from 'js-yaml';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
@@ -59,8 +58,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     broker = createCommandBroker(silentLogger);
     test = await createTestHost('btrfs');
     const { dataDir } = test;
-    const parseYaml = (text: string): unknown => load(text);
-    const host = await createHost({ commands: broker, clock: systemClock, dataDir, parseYaml });
+    const host = await createHost({ commands: broker, clock: systemClock, dataDir });
     driver = host.storage.btrfs;
     pools = host.places.pools;
   });

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { load } from 'js-yaml';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
@@ -31,7 +30,7 @@ describe('host: hostagent: the files of a volume on dir', function () {
     using stack = new DisposableStack();
     const test = stack.adopt(await createTestHost('emptied'), (one) => one.dispose());
     const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());
-    const { places, storage } = await createHost({ commands, clock, dataDir: test.dataDir, parseYaml: load });
+    const { places, storage } = await createHost({ commands, clock, dataDir: test.dataDir });
     const sources = [storage.dir.defaultSource(places.pools, 'own'), join(test.dataDir, 'named')];
     for (const source of sources) {
       mkdirSync(source, { recursive: true });
@@ -49,7 +48,6 @@ describe('host: hostagent: the files of a volume on dir', function () {
         commands,
         clock,
         dataDir: test.dataDir,
-        parseYaml: (text) => load(text),
       });
       // Whatever this machine has, the pool is where copies share no blocks.
       const disk = join(test.dataDir, 'disk');

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { load } from 'js-yaml';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
@@ -26,7 +25,7 @@ describe('host: hostagent: a power failure on dir', function () {
     const test = stack.adopt(await createTestHost('power'), (one) => one.dispose());
     const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());
     const { dataDir } = test;
-    const { storage } = await createHost({ commands, clock, dataDir, parseYaml: (text) => load(text) });
+    const { storage } = await createHost({ commands, clock, dataDir });
     const disk = join(dataDir, 'disk');
     mkdirSync(disk);
     test.run('sh', '-ec', 'mkfs.ext4 -q "$0.img" 16M; mount -o loop "$0.img" "$0"', disk);

@@ -15,7 +15,6 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
-import { load } from 'js-yaml';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
@@ -49,8 +48,7 @@ describe('host: hostagent drivers', function () {
   const openHost = (): Promise<Host> => {
     const { broker, test } = open();
     const commands = test.inside(broker);
-    const parseYaml = (text: string): unknown => load(text);
-    return createHost({ commands, clock: systemClock, dataDir: test.dataDir, parseYaml });
+    return createHost({ commands, clock: systemClock, dataDir: test.dataDir });
   };
   const volumeImage = () => ({ path: open().test.image, compression: 'xz' }) as const;
   const fromImage = () => ({ kind: 'image', digest, image: volumeImage() }) as const;

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { load } from 'js-yaml';
 import type { Network } from '../../../src/api/generated/network.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
@@ -47,7 +46,6 @@ describe('host: cards on a parent', function () {
       commands,
       clock,
       dataDir: test.dataDir,
-      parseYaml: (text) => load(text),
     });
     lab = await openParentLab(host, { path: test.image, compression: 'xz' }, (script) =>
       test.run('sh', '-ec', script),

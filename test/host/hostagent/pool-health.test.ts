@@ -27,7 +27,6 @@ describe('host: hostagent: the health of what a folder lies on', function () {
       commands: broker,
       clock: systemClock,
       dataDir: test.dataDir,
-      parseYaml: () => undefined,
     });
   });
   after(() => {

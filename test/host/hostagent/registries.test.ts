@@ -5,7 +5,6 @@ import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { load } from 'js-yaml';
 import type { Image } from '../../../src/api/generated/image.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
@@ -82,7 +81,7 @@ describe('host: images of a registry', () => {
     );
   }
   async function bring(alias: string, desired: DesiredAddress = {}): Promise<StoredImage> {
-    const store = createImageStore({ commands, directory: join(directory, 'images'), parseYaml: load });
+    const store = createImageStore({ commands, directory: join(directory, 'images') });
     return store.add(
       await find(alias, desired),
       desired.digest,

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { load } from 'js-yaml';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
@@ -35,9 +34,8 @@ describe('host: sessions in a container', function () {
   before(async () => {
     broker = createCommandBroker(silentLogger);
     test = await createTestHost('sessions');
-    const parseYaml = (yaml: string): unknown => load(yaml);
     host = await createHost({
-      ...{ commands: test.inside(broker), clock: systemClock, dataDir: test.dataDir, parseYaml },
+      ...{ commands: test.inside(broker), clock: systemClock, dataDir: test.dataDir },
     });
     const pool = { name: 'run', uid: 'p9', source: join(host.places.pools, 'run') };
     const image = { path: test.image, compression: 'xz' } as const;

@@ -12,7 +12,6 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { load } from 'js-yaml';
 import { apiError } from '../../../src/api/api-error.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
@@ -54,7 +53,6 @@ describe('host: hostagent: transfers', function () {
       commands: broker,
       clock: systemClock,
       dataDir: test.dataDir,
-      parseYaml: (text) => load(text),
     });
     const { places, storage } = host;
     for (const driver of drivers.map((name) => storage[name])) {

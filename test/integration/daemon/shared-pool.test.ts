@@ -206,7 +206,6 @@ describe('daemon: a pool that all members share', function () {
       commands,
       clock: systemClock,
       dataDir: sim.daemons.dataDir('n3'),
-      parseYaml: () => undefined,
     });
     await resetHost(
       { host, mayRemoveInstances: true, clock: systemClock, logger: silentLogger },

@@ -18,7 +18,6 @@ import { PassThrough, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { load } from 'js-yaml';
 import { apiError } from '../../../src/api/api-error.ts';
 import { resourceQuotas } from '../../../src/api/builtin.ts';
 import type { Image } from '../../../src/api/generated/image.ts';
@@ -73,8 +72,7 @@ describe('hostagent/image', () => {
 
   function openStore(member: string): ImageStore {
     mkdirSync(join(directory, member, 'import', 'default'), { recursive: true });
-    const parseYaml = (text: string): unknown => load(text);
-    return createImageStore({ commands: broker, directory: join(directory, member, 'images'), parseYaml });
+    return createImageStore({ commands: broker, directory: join(directory, member, 'images') });
   }
   const fromFile = (path = tarball) => ({
     description: path,

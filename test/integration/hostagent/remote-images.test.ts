@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { load } from 'js-yaml';
 import type { Image } from '../../../src/api/generated/image.ts';
 import type { ImageRemote } from '../../../src/api/generated/image-remote.ts';
 import { describeError } from '../../../src/base/describe-error.ts';
@@ -37,8 +36,7 @@ describe('hostagent/image: what comes over the network', () => {
     writeFileSync(join(tree, 'rootfs', 'etc', 'noise'), crypto.getRandomValues(new Uint8Array(60_000)));
     server = await startImageServer(tree);
     broker = createCommandBroker(silentLogger);
-    const parseYaml = (text: string): unknown => load(text);
-    store = createImageStore({ commands: broker, directory: join(directory, 'images'), parseYaml });
+    store = createImageStore({ commands: broker, directory: join(directory, 'images') });
     await store.removeLeftovers();
   });
   afterEach(() => {

@@ -26,7 +26,6 @@ describe('hostagent: simulated drivers', () => {
       commands: { run: () => Promise.reject(new Error('a simulated host runs no command')) },
       clock: systemClock,
       dataDir: directory,
-      parseYaml: () => undefined,
     });
 
   before(async () => {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { load } from 'js-yaml';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
@@ -19,8 +18,7 @@ const { signal } = new AbortController();
 const imageScript =
   'cd "$0"; mkdir -p rootfs/bin rootfs/etc; echo program >rootfs/bin/busybox; ln -s busybox rootfs/bin/sh; tar -cJf "$1" rootfs';
 
-const openHost = (commands: CommandRunner, dataDir: string) =>
-  createHost({ commands, clock, dataDir, parseYaml: (text) => load(text) });
+const openHost = (commands: CommandRunner, dataDir: string) => createHost({ commands, clock, dataDir });
 
 /** A Ceph, and the drivers of two members that use it, for the tests of one `describe`. */
 export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = driverName) {

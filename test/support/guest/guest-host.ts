@@ -3,7 +3,6 @@ import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { chmodSync, mkdtempSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { load } from 'js-yaml';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
@@ -41,7 +40,7 @@ export function useGuestHost(): GuestHost {
   chmodSync(dataDir, 0o711);
   const broker = createCommandBroker(silentLogger);
   const reopen = (commands: CommandRunner = broker): Promise<Host> =>
-    createHost({ commands, clock: systemClock, dataDir, parseYaml: (text) => load(text) });
+    createHost({ commands, clock: systemClock, dataDir });
   let host: Host | undefined;
   before(async () => {
     execFileSync('sh', [

@@ -2,7 +2,6 @@
 // file, so that the next process goes on with them. Commands come as JSON lines on standard input.
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { load } from 'js-yaml';
 import { findLxcfsDirectory } from '../../../src/base/lxcfs.ts';
 import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
@@ -76,7 +75,6 @@ const host = killAt(
     commands,
     clock,
     dataDir,
-    parseYaml: (text) => load(text),
     lxcfsDirectory: findLxcfsDirectory(process.env),
   }),
   killPoint,

@@ -33,7 +33,6 @@ export async function openEmptyMachine(hostName: string) {
     commands,
     clock,
     dataDir: host.dataDir,
-    parseYaml: JSON.parse,
   });
   const monitor = new Monitor({ clock, commands }, join(places.machines, name));
   const rootfs = join(host.dataDir, 'volume', 'rootfs');

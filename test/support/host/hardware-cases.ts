@@ -22,7 +22,6 @@ const { instances, storage } = await createHost({
   commands,
   clock,
   dataDir: '/run/data',
-  parseYaml: JSON.parse,
 });
 const name = 'default_web';
 const store = (pool: string, step: StorageStep) =>

@@ -14,7 +14,7 @@ import { eventually } from '../eventually.ts';
 
 const { signal } = new AbortController();
 const commands = createCommandBroker(createLogger({ level: 'silent', name: 'passthrough' }));
-const { instances } = await createHost({ commands, clock, dataDir: '/run/data', parseYaml: JSON.parse });
+const { instances } = await createHost({ commands, clock, dataDir: '/run/data' });
 const name = 'default_vm';
 const monitor = new Monitor({ clock, commands }, `/run/data/machines/${name}`);
 const ask = async (command: string) => JSON.stringify(await monitor.ask(command, {}, signal));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { parseImageMetadata } from '../../../../src/hostagent/image/image-metadata.ts';
 
-const parse = (fields: object) => parseImageMetadata('', () => ({ architecture: 'x86_64', ...fields }));
+const parse = (fields: object) => parseImageMetadata(JSON.stringify({ architecture: 'x86_64', ...fields }));
 
 describe('hostagent/image/image-metadata', () => {
   it('leaves out a date that no calendar has', () => {

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { load } from 'js-yaml';
 import type { Image, ImageStatus } from '../../../../src/api/generated/image.ts';
 import { detectCompression } from '../../../../src/hostagent/image/compression.ts';
 import { parseImageMetadata } from '../../../../src/hostagent/image/image-metadata.ts';
@@ -111,17 +110,17 @@ describe('hostagent/image/compression', () => {
 describe('hostagent/image/image-metadata', () => {
   it('takes over what is text', () => {
     const text =
-      'architecture: x86_64\ncreation_date: 1700000000\nproperties:\n  os: BusyBox\n  release: 1.35\n  nested: {}\n';
-    assert.deepEqual(parseImageMetadata(text, load), {
+      'architecture: x86_64\ncreation_date: 1700000000\nproperties:\n  os: BusyBox\n  release: 22.10\n  nested: {}\n';
+    assert.deepEqual(parseImageMetadata(text), {
       architecture: 'x86_64',
       createdAt: '2023-11-14T22:13:20Z',
-      properties: { os: 'BusyBox', release: '1.35' },
+      properties: { os: 'BusyBox', release: '22.10' },
     });
   });
 
   for (const text of ['properties: {}\n', '- a list\n', 'a: [unclosed\n']) {
     it(`refuses ${JSON.stringify(text)}`, () => {
-      assert.throws(() => parseImageMetadata(text, load), /metadata\.yaml/);
+      assert.throws(() => parseImageMetadata(text), /metadata\.yaml/);
     });
   }
 });
