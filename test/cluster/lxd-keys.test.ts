@@ -118,11 +118,16 @@ describe('cluster: the keys that LXD profiles use', function () {
     await run('muster delete --force plain; muster storage delete plain');
   });
 
-  it('names a line of raw.lxc that is wrong, and starts once it is fixed', async () => {
+  it('names a wrong line of raw.lxc and a missing module, and starts once they are fixed', async () => {
     await refuse("muster config set low 'raw.lxc=no key'", /spec\.raw\.lxc.*is not of the form/);
     await run("muster config set low 'raw.lxc=lxc.aa_profile = unconfined'; muster stop --force low");
     await refuse('muster start low', /does not accept the key lxc\.aa_profile/);
-    await run('muster config unset low raw.lxc');
+    await run('muster config unset low raw.lxc; muster cluster grant default/low kernelModules=no_such');
+    await refuse(
+      'muster config set low linux.kernel_modules=no_such; muster stop --force low; muster start low',
+      /loading the kernel module no_such/,
+    );
+    await run('muster config unset low linux.kernel_modules');
     await untilPrints(stateOf('low'), /Running/);
     assert.equal(await run('muster exec low -- stat -c %u:%g /tmp/kept /root/own'), '1000:1000\n0:0');
     await run('muster delete --force low');
@@ -188,6 +193,29 @@ describe('cluster: the keys that LXD profiles use', function () {
     await refuse('muster network set musterbr0 raw.dnsmasq=no-such-option', /bad option/);
     assert.match(await run(ask), /192\.0\.2\.7/);
     await run('muster network unset musterbr0 raw.dnsmasq; muster delete --force asker');
+  });
+
+  it('reserves memory in percent on the member', async () => {
+    await run('muster launch busybox half -c limits.memory=60% --no-start');
+    await refuse(
+      'muster launch busybox other -c limits.memory=60%',
+      /not have enough memory \(needs 60% of it\)/,
+    );
+    await run('muster config set half limits.memory=10%');
+    await untilPrints(stateOf('other'), /Running/);
+    await refuse('muster config set half limits.memory=60%', /of memory/);
+    await run('muster delete --force half other');
+  });
+
+  it('takes snapshots by the schedule of a profile', async () => {
+    await refuse('muster profile create often snapshots.schedule=often', /spec\.snapshots\.schedule/);
+    await run(
+      `muster profile create often 'snapshots.schedule=* * * * *'; muster launch busybox often -p default -p often`,
+    );
+    await eventually('a snapshot', 150_000, async () => {
+      assert.match(await run('kubectl get snapshots -o name'), /often\.auto-/);
+    });
+    await run('muster delete --force often');
   });
 
   it('gives cloud-init user.user-data from spec.config', async () => {

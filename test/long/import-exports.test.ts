@@ -43,7 +43,7 @@ describe('long: what LXD and Incus export', function () {
         await old(`storage create tree btrfs source=${onDisk('pool')}`);
         await old('storage volume create tree data');
         await old(
-          'init busybox Web --storage tree -c limits.memory=200MiB -c user.team=blue -c linux.sysctl.net.ipv4.ip_forward=1',
+          'init busybox Web --storage tree -c limits.memory=200MiB -c user.team=blue -c limits.kernel.nofile=4096',
         );
         await old('storage volume attach tree data Web /srv');
         const volume = onDisk('pool/custom/default_data');
@@ -78,7 +78,7 @@ describe('long: what LXD and Incus export', function () {
         leavesNothing(async (env) => {
           const { stdout, stderr } = await attempt('import ~/web.tar --dry-run', '', env);
           assert.match(stdout, /kind: Instance\nmetadata:\n {2}name: web\n.*memory: 200Mi.*pool: local/s);
-          assert.match(stderr, /Not supported: linux.sysctl.net.ipv4.ip_forward\n/);
+          assert.match(stderr, /Not supported: limits.kernel.nofile\n/);
           assert.match(stderr, /NIC eth0 was on \w+br0, and is now on musterbr0/);
           await refused(
             'import ~/web.tar --no-profiles',

@@ -111,6 +111,8 @@ export const instanceLayout: Layout = {
     spec('snapshots.whenStopped', 'Snapshot while stopped', false, ''),
   ],
   'Boot and readiness': [
+    spec('boot.autostart', 'Start with the host', 'If it was running', ''),
+    spec('ephemeral', 'Ephemeral', false, 'Deletes the instance when it stops.'),
     spec('boot.priority', 'Boot priority', boot.priority, 'Higher priorities start first and stop last.'),
     spec(
       'boot.delaySeconds',
@@ -155,7 +157,17 @@ export const instanceLayout: Layout = {
         'Number of UIDs and GIDs. Fixed when the root disk is created.',
       ),
     ),
+    container(spec('security.interceptMknod', 'Intercept mknod', false, 'Allows harmless device nodes.')),
+    container(
+      spec('security.interceptSetxattr', 'Intercept setxattr', false, 'Allows opaque overlay directories.'),
+    ),
     vm(spec('security.secureBoot', 'Secure Boot', false, '')),
+  ],
+  Kernel: [
+    container(spec('linux.sysctl', 'Sysctls')),
+    container(spec('linux.kernelModules', 'Kernel modules', undefined, needsHostAccess)),
+    container(spec('raw.idmap', 'Host IDs', undefined, `Such as “both 1000 1000”. ${needsHostAccess}`)),
+    container(spec('raw.lxc', 'LXC configuration', undefined, needsHostAccess)),
   ],
   'Cloud-init': [
     spec('cloudInit.userData', 'User data', undefined, 'Usually starts with #cloud-config.'),

@@ -1,7 +1,7 @@
 import { instanceProfiles } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
-import { asObject } from '../../base/json-object.ts';
+import { asObject, valueAt } from '../../base/json-object.ts';
 import type { Origin } from './evaluate-plan.ts';
 
 // No schema has judged what another cluster answers. To lay profiles over one another takes the product of these numbers,
@@ -13,10 +13,13 @@ const layered = [
   'cloudInit',
   'config',
   'devices',
+  'linux',
   'migration',
+  'raw',
   'readiness',
   'resources',
   'security',
+  'snapshots',
 ] as const;
 
 /** Where a map is copied, each letter of a text would become an entry: gigabytes, for one answer. */
@@ -24,7 +27,9 @@ export function evaluateShape(object: unknown): string | undefined {
   const { metadata, spec } = asObject(object);
   const { labels, annotations } = asObject(metadata);
   const parts = [...layered, 'standby'].map((key) => asObject(spec)[key]);
-  return [object, metadata, labels, annotations, spec, ...parts].some((one) => typeof one === 'string')
+  return [object, metadata, labels, annotations, spec, ...parts, valueAt(spec, ['linux', 'sysctl'])].some(
+    (one) => typeof one === 'string',
+  )
     ? 'an object has a string where a map is expected'
     : undefined;
 }
@@ -54,5 +59,6 @@ export function evaluateOriginWeight({ instances, getProfile }: Origin): string 
 
 function countSettings(profile: Profile | undefined): number {
   const spec = profile?.spec ?? {};
-  return layered.reduce((sum, key) => sum + Object.keys(spec[key] ?? {}).length, 0);
+  const maps = [...layered.map((key) => spec[key]), spec.linux?.sysctl];
+  return maps.reduce((sum: number, map) => sum + Object.keys(map ?? {}).length, 0);
 }

@@ -85,6 +85,18 @@ describe('apiserver: what members of an earlier release would ignore', () => {
   for (const [field, write] of Object.entries({
     'spec.proxy': () => patchCluster({ proxy: { https: 'http://proxy.example:3128' } }),
     'spec.oidc.clientSecretName': () => patchCluster({ oidc }),
+    'spec.linux': () => changeWeb({ linux: { sysctl: { 'net.ipv4.ip_forward': '1' } } }),
+    'this value of spec.resources.memory': () => changeWeb({ resources: { memory: '50%' } }),
+    'spec.devices.*.config': () =>
+      changeWeb({ devices: { eth0: { type: 'none', config: { 'user.a': 'b' } } } }),
+    'spec.snapshots': () => create('Profile', 'daily', { snapshots: { schedule: '@daily' } }),
+    'spec.template.spec.ephemeral': () =>
+      create('InstanceSet', 'jobs', {
+        replicas: 1,
+        template: { spec: { image: 'busybox', ephemeral: true } },
+      }),
+    'spec.hostAccess.*.networks': () =>
+      patchCluster({ hostAccess: [{ networks: ['lan'], rawDnsmasq: true }] }),
     'a BackupRestore': () =>
       send('POST', `${root}/backuprestores`, {
         ...{ apiVersion, kind: 'BackupRestore', metadata: { name: 'all' } },

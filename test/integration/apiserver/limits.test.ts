@@ -122,6 +122,17 @@ describe('apiserver: a tenant at its limits', function () {
       const promise = await controller.send('PATCH', `${path('Instance')}/shop/status`, { status }, merge);
       assert.match(promise.text, /which would exceed quota team; delete some first/);
     });
+    for (const [kind, spec] of [
+      ['ResourceQuota', { hard: { memory: '1Gi' } }],
+      ['LimitRange', { limits: [{ type: 'Container', max: { memory: '1Gi' } }] }],
+    ] as const) {
+      it(`refuses memory in percent under a ${kind}`, async () => {
+        const { create } = await openNamespace();
+        succeed(await create(admin, kind, 'team', spec));
+        const share = { image: 'i', resources: { memory: '1%' } };
+        refuse(await create(tenant, 'Instance', 'one', share), 'memory must be a size, not a percentage');
+      });
+    }
     it('has a case for each resource', () => {
       const names = cases.map(([name]) => name.replace(/^count\/.*/, 'count/PLURAL.GROUP'));
       // No tenant writes the size of an image: quota.test.ts has that case.

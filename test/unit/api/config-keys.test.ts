@@ -18,7 +18,7 @@ describe('api/config-keys', () => {
       keys: ['user.', 'environment.1ST'],
       prefixes: instanceConfigPrefixes,
       want: [
-        'the config key "environment.1ST" is not a valid environment variable name: use letters, digits and underscores, no digit first',
+        'the config key "environment.1ST" is not a valid environment variable name: use letters, digits, underscores, dots and dashes, and begin with a letter or an underscore',
         'the config key "user." is not supported by this release; keys begin with "environment." or "user."',
       ],
     },

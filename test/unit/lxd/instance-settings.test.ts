@@ -17,7 +17,7 @@ describe('cli/instances/instance-config', () => {
     ['limits.nosuch', /no setting "limits.nosuch"; available: limits.cpu, .*, environment\.\*, user\.\*$/],
     ['limits.memroy', /no setting "limits.memroy"; did you mean limits.memory\? Available: limits.cpu, /],
     ['limits.mem', /did you mean limits.memory\?/],
-    ['boot.autostart', /is not supported; use the field spec.running$/],
+    ['placement.group', /is not supported; use the field spec.placement.placementGroup$/],
     ['environment.1ST', /is not a valid environment variable/],
   ];
   for (const [key, want] of refused) {

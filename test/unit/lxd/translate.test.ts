@@ -29,8 +29,9 @@ describe('cli: the objects of LXD', () => {
     const config = {
       ...{
         'limits.cpu': '2',
-        'limits.memory': '50%',
-        'raw.lxc': 'x',
+        'limits.memory': '150%',
+        'raw.lxc': 'lxc.cap.drop=',
+        'raw.seccomp': 'x',
         constructor: 'x',
         'image.os': 'Debian',
       },
@@ -48,10 +49,10 @@ describe('cli: the objects of LXD', () => {
     assert.deepEqual(translateInstance({ name: 'web', profiles: ['Small'], config, ...expanded }), {
       spec: {
         ...{ running: false, profiles: ['small'], resources: { cpus: 2 }, cloudInit: { userData: 'new' } },
-        ...{ config: { 'user.team': 'blue' }, snapshots: { schedule: '@daily' } },
+        ...{ config: { 'user.team': 'blue' }, raw: { lxc: 'lxc.cap.drop=' } },
         devices: { eth0: { type: 'nic', nic: { hwaddr: '00:16:3e:00:00:01', network: 'lan' } } },
       },
-      left: ['limits.memory=50%', 'raw.lxc', 'constructor'],
+      left: ['limits.memory=150%', 'raw.seccomp', 'constructor'],
     });
   });
 
@@ -106,7 +107,7 @@ describe('cli: the objects of LXD', () => {
     const bridge = {
       name: 'b',
       type: 'bridge',
-      config: { 'ipv4.address': '10.5.0.1/24', 'raw.dnsmasq': 'x' },
+      config: { 'ipv4.address': '10.5.0.1/24', 'ipv6.dhcp.ranges': 'x' },
       memberConfigs: {},
     };
     assert.deepEqual(translateNetwork(bridge, { nameOf: (_kind, name) => name }, 'lxd'), {
@@ -116,7 +117,7 @@ describe('cli: the objects of LXD', () => {
         ipv4: { address: '10.5.0.1/24', nat: false },
         ipv6: { address: 'none' },
       },
-      left: ['raw.dnsmasq'],
+      left: ['ipv6.dhcp.ranges'],
     });
   });
 

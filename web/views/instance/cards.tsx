@@ -90,7 +90,17 @@ function Placement({ instance: { status = {} } }: { readonly instance: Instance 
   );
 }
 
-const layeredParts = ['resources', 'boot', 'security', 'readiness', 'migration', 'config'];
+const layeredParts = [
+  'resources',
+  'boot',
+  'security',
+  'readiness',
+  'migration',
+  'linux',
+  'raw',
+  'snapshots',
+  'config',
+];
 
 /** Each limit and device that holds, where it comes from, and what it takes the place of. */
 function Settings({ instance }: { readonly instance: Instance }) {

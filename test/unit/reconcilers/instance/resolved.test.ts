@@ -89,10 +89,10 @@ describe('reconcilers/instance/resolved', () => {
     { name: 'needs no copy of the image once it is placed', status: { member: 'a' }, image: nowhere },
     {
       name: 'names config keys that nobody would act on',
-      spec: { config: { 'limits.cpu': '2', 'user.note': 'x', 'raw.lxc': 'x' } },
+      spec: { config: { 'limits.cpu': '2', 'user.note': 'x', 'raw.qemu': 'x' } },
       want:
         'ConfigNotServed: the config key "limits.cpu" is not supported; use the field spec.resources.cpus or ' +
-        'spec.resources.cpuSet; the config key "raw.lxc" is not supported by this release; keys ' +
+        'spec.resources.cpuSet; the config key "raw.qemu" is not supported by this release; keys ' +
         'begin with "environment." or "user."',
     },
     {
@@ -100,7 +100,7 @@ describe('reconcilers/instance/resolved', () => {
       profiles: [buildProfile('default', { spec: { devices: { root }, config: { 'environment.1A': 'x' } } })],
       want:
         'ConfigNotServed: the config key "environment.1A" is not a valid environment variable name: use ' +
-        'letters, digits and underscores, no digit first',
+        'letters, digits, underscores, dots and dashes, and begin with a letter or an underscore',
     },
     {
       name: 'refuses two root disks',
