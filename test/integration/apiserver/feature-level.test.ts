@@ -89,7 +89,7 @@ describe('apiserver: what members of an earlier release would ignore', () => {
     'this value of spec.resources.memory': () => changeWeb({ resources: { memory: '50%' } }),
     'spec.devices.*.config': () =>
       changeWeb({ devices: { eth0: { type: 'none', config: { 'user.a': 'b' } } } }),
-    'spec.snapshots': () => create('Profile', 'daily', { snapshots: { schedule: '@daily' } }),
+    'spec.snapshots': () => create('Profile', 'daily', { snapshots: { expiry: '1d' } }),
     'spec.template.spec.ephemeral': () =>
       create('InstanceSet', 'jobs', {
         replicas: 1,

@@ -201,6 +201,12 @@ describe('apiserver: a tenant at its limits', function () {
     ],
     [{ security: { nesting: true } }, 'spec.security.nesting (requires nesting: true)', { nesting: true }],
     [
+      { security: { interceptMknod: true } },
+      'spec.security.interceptMknod (requires interception: true)',
+      { interception: true },
+    ],
+    [{ raw: { lxc: 'lxc.cap.drop=' } }, 'spec.raw.lxc (requires lowLevel: true)', { lowLevel: true }],
+    [
       { resources: { hugePages: true } },
       'spec.resources.hugePages (requires lowLevel: true)',
       { lowLevel: true },

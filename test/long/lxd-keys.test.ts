@@ -10,7 +10,7 @@ import { instances } from '../../src/api/generated/resources.ts';
 import { clusterTimeoutMs, kubectlPath, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 
-describe('cluster: the keys that LXD profiles use', function () {
+describe('long: the keys that LXD profiles use', function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'keys', subnet: 73, members: 1 });
 
@@ -64,6 +64,14 @@ describe('cluster: the keys that LXD profiles use', function () {
       new RegExp(`^(?!${before.pid}$)\\d+$`),
     );
     assert.equal(await run(read), '77\n4321\n2\nexample');
+  });
+
+  it('sets sysctls and intercepts calls for an application container', async () => {
+    const program = 'mknod /root/null c 1 3 && cat /proc/sys/net/core/somaxconn >/root/seen; exec sleep 600';
+    await run(`muster launch busybox app -c linux.sysctl.net.core.somaxconn=999 -c security.syscalls.intercept.mknod=true \\
+      -c "oci.entrypoint=sh -c '${program}'"`);
+    await untilPrints('muster exec app -- cat /root/seen', /^999$/);
+    await run('muster delete --force app');
   });
 
   it('reports a changed sysctl as needing a restart, and one that the kernel lacks by name', async () => {
@@ -252,5 +260,17 @@ describe('cluster: the keys that LXD profiles use', function () {
       await run(`muster start manual; muster stop always; ${stateOf('manual')}; ${stateOf('always')}`),
       'RunningStopped',
     );
+  });
+
+  it('keeps an ephemeral instance through a move and an evacuation', async () => {
+    await cluster().lab.up(2);
+    const parts = `kubectl get storagepool/local network/musterbr0 -o 'jsonpath={.items[*].status.members[*].state}'`;
+    await untilPrints(parts, /^(Created ?){4}$/);
+    await run(`muster launch busybox mover -e -c boot.host_shutdown_timeout=0 -c cluster.evacuate=stop --target n1
+      muster move mover --target n2; muster cluster evacuate n2 --yes`);
+    assert.equal(await run(stateOf('mover')), 'Stopped');
+    await run('muster cluster restore n2 --yes');
+    await untilPrints(stateOf('mover'), /Running/);
+    assert.equal(await run(`muster stop --force mover; ${stateOf('mover')}`), '');
   });
 });
