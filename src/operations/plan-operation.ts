@@ -54,6 +54,13 @@ function findDeadlineMs({ metadata, spec }: Operation): number {
 }
 
 function planAction({ target, ...rest }: AnyFacts): Step {
+  // A stop deletes an ephemeral instance.
+  if (
+    target === undefined &&
+    rest.operation.spec.action === 'ForceStop' &&
+    rest.operation.status?.applied === true
+  )
+    return succeed();
   if (target === undefined) return fail('Deleted', `${nameSource(rest.operation.spec.of)} was deleted`);
   const facts = { ...rest, target };
   const ofInstance = facts as Facts<Instance>; // admission allows no volume for these actions

@@ -12,6 +12,10 @@ export interface Kept {
 // Whoever may change an instance can write this key, also in a project that allows them little else.
 const changedKeys = /^(boot\.autostart|linux\.kernel_modules|raw\.qemu|ipv[46]\.[\w.]+)$/;
 
+const modulesKey = 'linux.kernel_modules';
+/** No such module exists, so an original that names it cannot start. */
+export const blockingModule = 'adopted-by-muster';
+
 export function readKept({ config }: Pick<Described, 'config'>): Kept | undefined {
   try {
     const kept: unknown = JSON.parse(config?.[keptKey] ?? '');
@@ -38,6 +42,9 @@ export function keepAndChange(
 }
 
 export function configAsItWas(object: Pick<Described, 'config'>): Values {
-  const config = { ...object.config, ...readKept(object)?.config };
+  const { [modulesKey]: modules, ...kept } = readKept(object)?.config ?? {};
+  // These modules get a grant. A user who cannot set the key itself must not be able to claim that it was set.
+  const isBlocked = object.config?.[modulesKey] === blockingModule && modules !== undefined;
+  const config = { ...object.config, ...kept, ...(isBlocked && { [modulesKey]: modules }) };
   return Object.fromEntries(Object.entries(config).filter(([key, value]) => key !== keptKey && value !== ''));
 }

@@ -3,7 +3,7 @@ import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Described, LxdInstance, Values } from '../../lxd/lxd-objects.ts';
 import { keptKey } from '../../lxd/translate-config.ts';
-import { keepAndChange, readKept } from './kept-config.ts';
+import { blockingModule, keepAndChange, readKept } from './kept-config.ts';
 import { LxdError } from './lxd-api.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk, type PlannedInstance } from './plan.ts';
@@ -60,7 +60,7 @@ export async function park(side: OldSide, instance: PlannedInstance, isForced: b
   const bolt =
     found.type === 'virtual-machine'
       ? { 'raw.qemu': '-adopted-by-muster' }
-      : { 'linux.kernel_modules': 'adopted-by-muster' };
+      : { 'linux.kernel_modules': blockingModule };
   await setConfig(side, instance, keepAndChange(stopped, bolt)).catch((error: unknown) => {
     if (!(error instanceof LxdError)) throw error;
     console.error(`cannot block the original of ${found.name} from starting: ${describeError(error)}`);

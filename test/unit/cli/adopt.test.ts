@@ -125,8 +125,29 @@ describe('cli: planning an adoption', () => {
     ]);
   });
 
+  it('plans the grants of kernel settings, also of an original that is parked', () => {
+    const config = {
+      'linux.kernel_modules': 'adopted-by-muster',
+      'user.muster.kept': JSON.stringify({ config: { 'linux.kernel_modules': 'overlay' } }),
+      ...{ 'linux.sysctl.vm.swappiness': '1', 'raw.idmap': 'uid 1000 1000', 'raw.lxc': 'lxc.cap.drop=' },
+    };
+    assert.deepEqual(plan({ instances: [{ ...instance('a', {}), config }] }).instances.map(planHostAccess), [
+      {
+        instances: ['default/a'],
+        kernelModules: ['overlay'],
+        sysctls: ['vm.swappiness'],
+        uids: ['1000'],
+        rawLxc: true,
+      },
+    ]);
+  });
+
   it('believes a tenant of the old side in nothing that it could not set there', () => {
-    const config = { 'user.muster.kept': JSON.stringify({ config: { 'security.privileged': 'true' } }) };
+    const config = {
+      'user.muster.kept': JSON.stringify({
+        config: { 'security.privileged': 'true', 'linux.kernel_modules': 'dummy' },
+      }),
+    };
     const own = { ...instance('a', { src: { type: 'disk', source: '/share/link', path: '/src' } }), config };
     const { instances } = plan({
       config: { 'restricted.devices.disk.paths': '/home, /share/' },

@@ -79,6 +79,12 @@ describe('operations/plan-operation', () => {
     ['times out', buildOperation({ timeoutSeconds: 1 }), build({ run }), 'end TimedOut'],
     ['fails without its instance', buildOperation({}), undefined, 'end Deleted'],
     [
+      'has stopped an ephemeral instance that is gone',
+      buildOperation({ action: 'ForceStop' }, { applied: true }),
+      undefined,
+      'end Succeeded',
+    ],
+    [
       'does not stop what was started again',
       buildOperation({ action: 'ForceStop' }, { applied: true }),
       build(),
