@@ -2,6 +2,7 @@ import type { InstanceDevice } from '../api/generated/instance.ts';
 import { translateDevice } from './translate-device.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { atKey, KeyError } from './key-error.ts';
+import { flag } from './key-tables.ts';
 import type { LxdDevices, Translation, Values } from './lxd-objects.ts';
 import { mapName } from './map-name.ts';
 
@@ -25,8 +26,7 @@ export const plainNaming: Naming = {
   },
 };
 
-const needless =
-  /^(user\..*|size\.state=.*|gputype=physical|security\.(mac|ipv4|ipv6)_filtering=.*|[^=]*=)$/s;
+const needless = /^(size\.state=.*|gputype=physical|security\.(mac|ipv4|ipv6)_filtering=.*|[^=]*=)$/s;
 const ownDrives = ['agent:config', 'cloud-init:config'];
 const filters = ['security.ipv4_filtering', 'security.ipv6_filtering'];
 const notOnBorrowed = [...filters, 'security.acls', 'ipv4.routes', 'ipv6.routes'];
@@ -52,6 +52,17 @@ export function readDevice(device: Values, naming: Naming, where: string): Insta
     ['source'],
     `${where}: a disk needs a pool, or a source that is a path on the host or a custom volume`,
   );
+}
+
+/** Describes the keys that `readDevice` leaves out although Muster may behave otherwise. */
+export function describeLeftOut(device: Values): readonly string[] {
+  return Object.entries(device).flatMap(([key, value]) => {
+    if (key === 'size.state' && value !== '') return [`${key} has no effect in Muster, and is left out`];
+    if (!key.endsWith('_filtering') || flag().read(value) !== false) return [];
+    return [
+      `${key}=${value} is left out: NICs are filtered unless their Network lists the instance in unfilteredInstances`,
+    ];
+  });
 }
 
 function withoutNeedless(device: Values): Values {

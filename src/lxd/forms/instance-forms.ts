@@ -5,7 +5,7 @@ import { instanceRules, profileRules } from '../instance-settings.ts';
 import { atKey, KeyError, type KeyPath } from '../key-error.ts';
 import type { Values } from '../lxd-objects.ts';
 import { patchSpec, type ConfigRules } from '../translate-config.ts';
-import { isOwnDrive, readDevice } from '../translate-devices.ts';
+import { describeLeftOut, isOwnDrive, readDevice } from '../translate-devices.ts';
 import { commonReadOnly, translateCommon, type LxdBody, type LxdForm, type Site } from './lxd-form.ts';
 import { createNaming, findManagedParent, fitName } from './site-naming.ts';
 
@@ -82,6 +82,7 @@ export function translateSiteDevice(
     createNaming(site),
     `device ${name}`,
   );
+  for (const text of describeLeftOut(given)) site.note(`device ${name}: ${text}`);
   if (device.nic?.network !== before?.nic?.network) checkNetwork(name, device.nic?.network, given, site);
   if (device.disk?.pool !== before?.disk?.pool) checkPool(name, device.disk?.pool, site);
   return device;
