@@ -112,11 +112,14 @@ describe('cli: slips of somebody who is new', function () {
     const spec = { image: 'small', description: 'x\u001b[2J\u009b2J\nState: Fake' };
     const instance = { apiVersion, kind: 'Instance', metadata: { name: 'sly' }, spec };
     assert.equal((await api.send('POST', `${inBlue}/instances`, instance)).code, 201);
-    for (const line of ['info sly', 'list -c nd', 'list -c nd -o csv', 'list -o json', 'config show sly']) {
+    for (const line of ['info sly', 'list -c nd', 'list -o json', 'config show sly']) {
       const { stdout } = await muster(`${line} -n blue`);
       assert.match(stdout, /Fake/, line);
       assert.doesNotMatch(stdout.replaceAll(/\n(?!State: Fake)/g, ''), /\p{Cc}/u, line);
     }
+    // In CSV the line break stays, inside quotes.
+    const { stdout } = await muster('list sly -c nd -o csv -n blue');
+    assert.equal(stdout, 'sly,"x\\u001b[2J\\u009b2J\nState: Fake"\n');
   });
 
   it('knows a namespace that is missing from one that is empty', async () => {
