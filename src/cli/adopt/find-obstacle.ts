@@ -2,6 +2,7 @@ import { isApplication } from '../../lxd/translate-instance.ts';
 import { describeDisk, type Group } from './choose-groups.ts';
 import { chooseWay } from './locate-original.ts';
 import type { Adoption } from './open-adoption.ts';
+import { listUnearnedSysctls } from './plan-host-access.ts';
 import type { PlannedInstance, PlannedVolume } from './plan.ts';
 import { defaultProject } from './read-inventory.ts';
 
@@ -19,6 +20,9 @@ export function findObstacle(sides: Sides, group: Group): string | undefined {
 function evaluateInstance(instance: PlannedInstance): string | undefined {
   if (instance.original.ephemeral === true)
     return `${describeDisk(instance)} is ephemeral, and a stop would delete it; change that with "lxc config edit"`;
+  const [sysctl] = listUnearnedSysctls(instance);
+  if (sysctl !== undefined)
+    return `${describeDisk(instance)} is unprivileged and has linux.sysctl.${sysctl}, which Muster would set for the whole host; unset it in the source first`;
   return isApplication(instance.original)
     ? `${describeDisk(instance)} runs an OCI image; detach its volumes, adopt them with --all, and run the image again with "muster launch"`
     : undefined;

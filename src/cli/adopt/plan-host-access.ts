@@ -1,7 +1,8 @@
 import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { networks, profiles } from '../../api/generated/resources.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandPresent, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
+import { listHostSysctls } from '../../api/instance/sysctl.ts';
 import type { Planned, PlannedInstance } from './plan.ts';
 import {
   findHostAccess,
@@ -12,18 +13,9 @@ import {
 } from '../../api/instance/host-access.ts';
 
 /** What the Cluster has to allow this one instance, so that it has of its host what it had. Undefined: nothing. */
-export function planHostAccess({ object, needs, allowedPaths }: PlannedInstance): HostGrant | undefined {
-  const own = needs
-    .filter(({ resource }) => resource.kind === profiles.kind)
-    .map((one) => one.object as Profile); // by its kind
-  const {
-    devices,
-    isMachine,
-    linux = {},
-    raw = {},
-    resources,
-    security,
-  } = expandPresent(object, (name) => own.find(({ metadata }) => metadata.name === name));
+export function planHostAccess(instance: PlannedInstance): HostGrant | undefined {
+  const { object, allowedPaths } = instance;
+  const { devices, isMachine, linux = {}, raw = {}, resources, security } = expandPlanned(instance);
   const lowLevel = listDenied(
     { devices: new Map(), linux, raw, resources: {}, security: {} },
     findHostAccess(undefined, object.metadata),
@@ -46,7 +38,7 @@ export function planHostAccess({ object, needs, allowedPaths }: PlannedInstance)
       return usb?.vendorId === undefined ? '*' : `${usb.vendorId}:${usb.productId ?? '*'}`;
     }),
     kernelModules: entriesOf('kernelModules'),
-    sysctls: entriesOf('sysctls'),
+    sysctls: security.privileged === true ? entriesOf('sysctls') : [],
     uids: entriesOf('uids'),
     gids: entriesOf('gids'),
   };
@@ -68,6 +60,19 @@ export function planHostAccess({ object, needs, allowedPaths }: PlannedInstance)
   return granted.length === 0
     ? undefined
     : { instances: [`${namespace}/${name}`], ...Object.fromEntries<unknown>(granted) };
+}
+
+/** LXD lets any tenant name these sysctls, and the kernel then refuses them. Here the host's root would set them. */
+export function listUnearnedSysctls(instance: PlannedInstance): readonly string[] {
+  const { linux, security } = expandPlanned(instance);
+  return security.privileged === true ? [] : listHostSysctls(linux);
+}
+
+function expandPlanned({ object, needs }: PlannedInstance): ExpandedInstance {
+  const own = needs
+    .filter(({ resource }) => resource.kind === profiles.kind)
+    .map((one) => one.object as Profile); // by its kind
+  return expandPresent(object, (name) => own.find(({ metadata }) => metadata.name === name));
 }
 
 /** The grants of the networks among these objects. */

@@ -4,7 +4,7 @@ import { configAsItWas, keepAndChange } from '../../../src/cli/adopt/kept-config
 import { locateOriginal, readIdBase } from '../../../src/cli/adopt/locate-original.ts';
 import { createNames, parseMapFlags } from '../../../src/cli/adopt/names.ts';
 import { planAdoption } from '../../../src/cli/adopt/plan-adoption.ts';
-import { planHostAccess } from '../../../src/cli/adopt/plan-host-access.ts';
+import { listUnearnedSysctls, planHostAccess } from '../../../src/cli/adopt/plan-host-access.ts';
 import type { Inventory, OldProject } from '../../../src/cli/adopt/read-inventory.ts';
 import { recallNames } from '../../../src/cli/adopt/recall-names.ts';
 import type { LxdDevices, LxdInstance } from '../../../src/lxd/lxd-objects.ts';
@@ -135,10 +135,24 @@ describe('cli: planning an adoption', () => {
       {
         instances: ['default/a'],
         kernelModules: ['overlay'],
-        sysctls: ['vm.swappiness'],
         uids: ['1000'],
         rawLxc: true,
       },
+    ]);
+  });
+
+  it('grants a sysctl of the whole host only to a privileged original', () => {
+    const sysctls = { 'linux.sysctl.vm.swappiness': '1', 'linux.sysctl.net.ipv4.ip_forward': '1' };
+    const { instances } = plan({
+      instances: [
+        { ...instance('a', {}), config: sysctls },
+        { ...instance('b', {}), config: { ...sysctls, 'security.privileged': 'true' } },
+      ],
+    });
+    assert.deepEqual(instances.map(listUnearnedSysctls), [['vm.swappiness'], []]);
+    assert.deepEqual(instances.map(planHostAccess), [
+      undefined,
+      { instances: ['default/b'], sysctls: ['vm.swappiness'], privileged: true },
     ]);
   });
 
