@@ -64,6 +64,7 @@ export function concernsNetworks({ before, after }: InformerChange<Instance>): b
     metadata.uid,
     spec.profiles,
     spec.devices,
+    spec.dnsAliases,
     isAddressRefused({ status }) && (status?.heldAddresses ?? []),
   ];
   return !isDeepStrictEqual(wiringOf(before), wiringOf(after));

@@ -21,6 +21,7 @@ describe('hostagent/instance/network-ports concernsNetworks', () => {
     ['a new one that stays stopped', { after: having({ running: false }) }, true],
     ['another device', { before, after: having({ devices }) }, true],
     ['another profile', { before, after: having({ profiles: ['other'] }) }, true],
+    ['another DNS alias', { before, after: having({ dnsAliases: ['db'] }) }, true],
     ['one that is gone', { before }, true],
   ] as const;
   for (const [name, change, want] of cases) {
