@@ -52,6 +52,15 @@ describe('looks at a container that others work on', () => {
     });
   }
 
+  for (const isConfirmed of [true, false]) {
+    it(`${isConfirmed ? 'reports an' : 'reports no'} exit after a start that ${isConfirmed ? 'liblxc confirmed' : 'was interrupted'}`, async () => {
+      assert(begun.start);
+      await states.save(name, { spec, start: { ...begun.start, isUnconfirmed: true } });
+      if (isConfirmed) await createObserver().noteStarted(name, begun, { state: 'STOPPED' });
+      assert.equal(hasEndedByItself(await createObserver().observe(name, signal)), isConfirmed);
+    });
+  }
+
   it('does not overwrite what was written during the look', async () => {
     const newer = { ...begun, spec: { ...spec, epoch: 2 } };
     await createObserver(() => states.save(name, newer)).observe(name, signal);

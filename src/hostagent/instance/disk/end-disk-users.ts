@@ -16,9 +16,12 @@ export async function endDiskUsers(
   signal: AbortSignal,
 ): Promise<void> {
   for (const name of await listVolumeUsers(driver, path, signal)) {
-    await driver.apply({ action: 'kill', name }, signal);
     const key = parseInstanceHostName(name);
     const stored = key && instances.get(formatKey(key));
+    // An exit without a request would delete it. The request counts even if the instance cannot answer.
+    if (stored?.spec.ephemeral === true)
+      await driver.apply({ action: 'requestStop', name }, signal).catch(() => undefined);
+    await driver.apply({ action: 'kill', name }, signal);
     if (stored !== undefined)
       events.record(
         stored,

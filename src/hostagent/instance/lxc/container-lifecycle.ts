@@ -76,7 +76,7 @@ export class ContainerLifecycle {
       isOpen: true,
     };
     using _ = this.#deps.observer.expectStart(name);
-    await this.#deps.states.save(name, { spec, start });
+    await this.#deps.states.save(name, { spec, start: { ...start, isUnconfirmed: true } });
     let started: LxcInfo;
     try {
       started = await this.#deps.cgroup.whileStarting(async () => {
@@ -95,7 +95,7 @@ export class ContainerLifecycle {
     // With the first of them the cgroup of all is recreated. What goes wrong here is told by who asks for it.
     await Promise.all([
       this.limitTogether(),
-      this.#deps.observer.noteRunning(name, { spec, start }, started),
+      this.#deps.observer.noteStarted(name, { spec, start }, started),
     ]);
   }
 

@@ -90,12 +90,20 @@ export class ContainerObserver {
     }
     const isThisBoot = start?.bootId === (await readBootId());
     const { startedAtMs: _before, runsWith: _spec, ...others } = known;
-    if (start !== undefined && isThisBoot) {
+    // A start that was interrupted is no exit, which would delete an ephemeral instance.
+    const hasRun = start?.isUnconfirmed !== true || state.init !== undefined;
+    if (start !== undefined && isThisBoot && hasRun) {
       await this.#deps.states.note(known.name, { ...rest, start: { ...start, isOpen: false } }, state);
       return { ...known, state: 'Stopped' };
     }
     await this.#deps.states.note(known.name, rest, state);
     return { ...others, state: 'Stopped' };
+  }
+
+  /** Records a start that liblxc has confirmed, even if the container has already exited. */
+  async noteStarted(name: string, state: LxcState, info: LxcInfo): Promise<void> {
+    if ((await this.noteRunning(name, state, info)) !== undefined) return;
+    await this.#deps.states.note(name, { ...(await this.#deps.states.load(name)), ...state });
   }
 
   /** It has begun, or has booted by itself since the last look. Undefined when it does not run. */

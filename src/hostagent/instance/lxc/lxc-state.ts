@@ -35,6 +35,8 @@ export interface LxcStart {
   readonly surroundings?: Pick<InstanceProgram, 'directory' | 'environment'>;
   /** True until the exit of this run has been observed. */
   readonly isOpen: boolean;
+  /** liblxc has not confirmed the start. Without `init`, the container may never have run. */
+  readonly isUnconfirmed?: true;
 }
 
 const fileName = 'state.json';
