@@ -1,10 +1,10 @@
 import { configMaps, type ConfigMap } from '../api/builtin.ts';
-import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Remark } from '../documents/document-error.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { isApplied, type AppliedObjects } from './applied-objects.ts';
 import { applyManifest, type ManifestPolicy } from './apply-manifest.ts';
+import { describeRefusal } from './describe-refusal.ts';
 import { explainRefusal } from './explain-keys.ts';
 import {
   inventoryName,
@@ -123,12 +123,6 @@ async function applyOne(
     return undefined;
   } catch (error) {
     signal.throwIfAborted();
-    return (
-      explainRefusal(desired, error) ?? {
-        file,
-        line,
-        problem: `${describeRef(ref)}: ${describeError(error)}`,
-      }
-    );
+    return explainRefusal(desired, error) ?? { file, line, problem: describeRefusal(object, error) };
   }
 }

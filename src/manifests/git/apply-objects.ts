@@ -2,11 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { withoutOwners } from '../../api/without-owners.ts';
-import { describeError } from '../../base/describe-error.ts';
 import type { Remark } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { describeRefusal } from '../describe-refusal.ts';
 import { explainRefusal } from '../explain-keys.ts';
-import { describeRef, refOf } from '../object-ref.ts';
 import { findDrift, gitFieldManager, type Drift } from './find-drift.ts';
 import type { FindOwner } from './find-owner.ts';
 import type { PlannedObject } from './plan-commit.ts';
@@ -116,11 +115,5 @@ export function toProblem(
   if (isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
   const explained = explainRefusal({ object, unknownKeys }, error);
   if (explained !== undefined) return explained;
-  const isQuoting = object.kind === 'Secret' && isApiError(error, 'Invalid', 'BadRequest');
-  const fields = isQuoting ? (error.status.details?.causes ?? []).map(({ field }) => field).join(', ') : '';
-  // More people may read the repository's status than its Secrets.
-  const said = isQuoting
-    ? `it is invalid${fields && ` in ${fields}`}; "kubectl apply --dry-run=server" shows why`
-    : describeError(error);
-  return { ...place, problem: `${describeRef(refOf(object))}: ${said}` };
+  return { ...place, problem: describeRefusal(object, error) };
 }

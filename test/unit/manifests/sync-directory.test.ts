@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { apiError } from '../../../src/api/api-error.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { ObjectName } from '../../../src/api/resource.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
@@ -48,5 +49,27 @@ describe('manifests: a seed', () => {
     await sync();
     await sync();
     assert(!stored.has('seed'));
+  });
+});
+
+describe('manifests: a refused Secret', () => {
+  it('is reported without its values', async () => {
+    const text = '{apiVersion: v1, kind: Secret, metadata: {name: db}, data: {password: hunter2!}}';
+    const clusterApi = {
+      list: () => Promise.resolve({ items: [] }),
+      get: () => Promise.resolve(undefined),
+      apply: (_resource: unknown, object: KubernetesObject) =>
+        object.kind === 'Secret'
+          ? Promise.reject(apiError('Invalid', 'data.password: Invalid value: "hunter2!"'))
+          : Promise.resolve(object),
+    } as unknown as ClusterApi;
+    const { problems } = await syncDirectory(
+      { clusterApi, logger: silentLogger },
+      { id: 'own', directory: '/own', policy: 'enforce', files: [{ file: 'a.yaml', text }] },
+      { parsed: new WeakMap(), applied: new Map() },
+      new AbortController().signal,
+    );
+    assert.match(problems[0]?.problem ?? '', /db: it is invalid/);
+    assert.doesNotMatch(JSON.stringify(problems), /hunter2/);
   });
 });
