@@ -88,11 +88,8 @@ export class ContainerObserver {
       if (isStarting || info.state !== 'STOPPED' || (monitor !== undefined && (await isAlive(monitor))))
         return { ...known, state: 'Changing' };
     }
-    const isThisBoot = start?.bootId === (await readBootId());
     const { startedAtMs: _before, runsWith: _spec, ...others } = known;
-    // A start that was interrupted is no exit, which would delete an ephemeral instance.
-    const hasRun = start?.isUnconfirmed !== true || state.init !== undefined;
-    if (start !== undefined && isThisBoot && hasRun) {
+    if (start !== undefined && (await hasRunInThisBoot(start, state))) {
       await this.#deps.states.note(known.name, { ...rest, start: { ...start, isOpen: false } }, state);
       return { ...known, state: 'Stopped' };
     }
@@ -149,4 +146,9 @@ export class ContainerObserver {
 /** It has booted by itself: liblxc has entered what it was told at the start. */
 function withLimitsOfBoot(start: LxcStart): LxcStart {
   return { ...start, spec: { ...start.spec, limits: start.bootLimits ?? start.spec.limits } };
+}
+
+/** A start that was interrupted must not count as an exit, which would delete an ephemeral instance. */
+async function hasRunInThisBoot({ bootId, isUnconfirmed }: LxcStart, { init }: LxcState): Promise<boolean> {
+  return (isUnconfirmed !== true || init !== undefined) && bootId === (await readBootId());
 }
