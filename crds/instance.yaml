@@ -440,6 +440,59 @@ spec:
                         instance's name. Compose: hostname.
                       type: string
                       pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$
+                    environment:
+                      description: >-
+                        Environment variables whose values have several lines, which config cannot hold. A variable in config takes
+                        precedence.
+                      type: object
+                      maxProperties: 100
+                      x-kubernetes-validations:
+                        - rule: self.all(name, name.matches('^[A-Za-z_][A-Za-z0-9_.-]*$'))
+                          message: a variable name has letters, digits, underscores, dots and dashes, and begins with a letter or an underscore
+                      additionalProperties:
+                        description: The value of the variable.
+                        type: string
+                        maxLength: 65536
+                    extraHosts:
+                      description: 'More entries for /etc/hosts. Compose: extra_hosts.'
+                      type: array
+                      maxItems: 100
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A name and its address.
+                        type: object
+                        required: [name, address]
+                        properties:
+                          name:
+                            description: The host name.
+                            type: string
+                            pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}$
+                          address:
+                            description: An IP address, or "gateway" for the router that DHCP names. On a bridge, that is the member.
+                            type: string
+                            maxLength: 45
+                            pattern: ^(gateway|[0-9]{1,3}(\.[0-9]{1,3}){3}|[0-9A-Fa-f]*:[0-9A-Fa-f:.]+)$
+                    nameServers:
+                      description: >-
+                        Replace the network's name servers in /etc/resolv.conf, so the names of instances may no longer resolve.
+                        Compose: dns.
+                      type: array
+                      maxItems: 3
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: An IP address.
+                        type: string
+                        maxLength: 45
+                        pattern: ^([0-9]{1,3}(\.[0-9]{1,3}){3}|[0-9A-Fa-f]*:[0-9A-Fa-f:.]+)$
+                    searchDomains:
+                      description: "More search domains for /etc/resolv.conf, after the network's. Compose: dns_search."
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A domain.
+                        type: string
+                        pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}$
                 restore:
                   description: >-
                     Restores a Snapshot of this instance, once for each change of this field: the instance is stopped, its root
@@ -978,6 +1031,13 @@ spec:
                         What happens when the instance's host boots. true: the instance starts, even if it was stopped. false: it stays
                         stopped until it is started. Default: it starts if running is true. LXD: boot.autostart.
                       type: boolean
+                    restartPolicy:
+                      description: >-
+                        What happens when the instance exits or powers off by itself. Always: it is restarted. Never: it stays stopped
+                        until it is started. OnFailure, only for containers: it stays stopped after the exit code 0 or a poweroff.
+                        Default Always. Incus: boot.autorestart.
+                      type: string
+                      enum: [Always, OnFailure, Never]
                     priority:
                       description: >-
                         When several instances start, move or stop together, those with a higher priority start first and stop
@@ -2082,6 +2142,21 @@ spec:
                     bootID:
                       description: Identifies that boot. The annotation muster.dev/ignore-autostart with this value ends the override.
                       type: string
+                exit:
+                  description: The exit after which boot.restartPolicy left the instance stopped. Absent once it runs again.
+                  type: object
+                  required: [id]
+                  properties:
+                    id:
+                      description: Identifies the exit. The annotation muster.dev/ignore-exit with this value starts the instance again.
+                      type: string
+                    code:
+                      description: The exit code of a container, or 128 plus the signal that killed it. Absent if it is not known.
+                      type: integer
+                      format: int32
+                    released:
+                      description: The exit no longer keeps the instance stopped, because it was started or stopped since.
+                      type: boolean
                 ephemeral:
                   description: 'Of an ephemeral instance. Started: its next stop deletes it. Ended: it has stopped, and is deleted next.'
                   type: string

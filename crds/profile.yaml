@@ -226,6 +226,13 @@ spec:
                         What happens when the instance's host boots. true: the instance starts, even if it was stopped. false: it stays
                         stopped until it is started. Default: it starts if running is true. LXD: boot.autostart.
                       type: boolean
+                    restartPolicy:
+                      description: >-
+                        What happens when the instance exits or powers off by itself. Always: it is restarted. Never: it stays stopped
+                        until it is started. OnFailure, only for containers: it stays stopped after the exit code 0 or a poweroff.
+                        Default Always. Incus: boot.autorestart.
+                      type: string
+                      enum: [Always, OnFailure, Never]
                     priority:
                       description: >-
                         When several instances start, move or stop together, those with a higher priority start first and stop

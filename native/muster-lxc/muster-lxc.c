@@ -3,6 +3,7 @@
  *
  *   muster-lxc state DIRECTORY NAME        prints the state as liblxc names it, and the id of the first process or -1
  *   muster-lxc start DIRECTORY NAME LOG    waits until the first process runs, then prints the same
+ *   muster-lxc watch DIRECTORY NAME LOG    as start, and its monitor writes DIRECTORY/NAME/exit-code at the end
  *   muster-lxc halt  DIRECTORY NAME        asks it to shut down, and does not wait
  *   muster-lxc kill  DIRECTORY NAME
  *   muster-lxc allow DIRECTORY NAME RULE   lets it use a device until its next boot
@@ -11,11 +12,16 @@
  * A process for each call: liblxc forks, and waits without a deadline for a container whose disk hangs. What `start` forks stays
  * as the container's monitor, and is as small as this program.
  */
+#include <fcntl.h>
+#include <limits.h>
 #include <lxc/lxccontainer.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 static bool print_state(struct lxc_container *container)
 {
@@ -23,7 +29,50 @@ static bool print_state(struct lxc_container *container)
 	return state != NULL && printf("%s %d\n", state, container->init_pid(container)) > 0;
 }
 
-static bool start(struct lxc_container *container, const char *file)
+/* liblxc reports a signal in the form of a stopped process. The kernel reports a poweroff as SIGINT. */
+static int to_exit_code(int status)
+{
+	if (WIFEXITED(status))
+		return WEXITSTATUS(status);
+	int number = WIFSIGNALED(status) ? WTERMSIG(status) : WSTOPSIG(status);
+	return number == SIGINT ? 0 : 128 + number;
+}
+
+static bool monitor(struct lxc_container *container)
+{
+	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+	if (null < 0 || setsid() < 0 || chdir("/") < 0 || dup2(null, 0) < 0 || dup2(null, 1) < 0 || dup2(null, 2) < 0)
+		return false;
+	close(null);
+	container->want_daemonize(container, false);
+	if (!container->start(container, 0, NULL))
+		return false;
+	char path[PATH_MAX];
+	snprintf(path, sizeof path, "%s/%s/exit-code", container->config_path, container->name);
+	/* On a full disk the code stays unknown. */
+	int file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (file >= 0)
+		dprintf(file, "%d\n", to_exit_code(container->error_num));
+	return true;
+}
+
+/* liblxc's own daemon discards the exit code. The caller has the deadline for this wait. */
+static bool start_watched(struct lxc_container *container)
+{
+	pid_t child = fork();
+	if (child == 0)
+		_exit(monitor(container) ? EXIT_SUCCESS : EXIT_FAILURE);
+	for (int status; child > 0; usleep(10000)) {
+		if (waitpid(child, &status, WNOHANG) == child)
+			return status == 0;
+		const char *state = container->state(container);
+		if (state != NULL && strcmp(state, "RUNNING") == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool start(struct lxc_container *container, const char *file, bool is_watched)
 {
 	/* No warnings: they are the same at each boot, and a container may boot for ever. */
 	struct lxc_log log = {
@@ -42,7 +91,9 @@ static bool start(struct lxc_container *container, const char *file)
 	setenv("PATH", "/usr/sbin:/sbin", 1);
 	container->want_daemonize(container, true);
 	container->want_close_all_fds(container, true);
-	return (container->is_running(container) || container->start(container, 0, NULL)) && print_state(container);
+	if (container->is_running(container))
+		return print_state(container);
+	return (is_watched ? start_watched(container) : container->start(container, 0, NULL)) && print_state(container);
 }
 
 static char *trim(char *text)
@@ -80,7 +131,9 @@ static bool run(struct lxc_container *container, const char *verb, const char *a
 	if (strcmp(verb, "state") == 0)
 		return print_state(container);
 	if (strcmp(verb, "start") == 0 && argument != NULL)
-		return start(container, argument);
+		return start(container, argument, false);
+	if (strcmp(verb, "watch") == 0 && argument != NULL)
+		return start(container, argument, true);
 	if (strcmp(verb, "check") == 0)
 		return check(container);
 	if (strcmp(verb, "halt") == 0)
@@ -95,7 +148,7 @@ static bool run(struct lxc_container *container, const char *verb, const char *a
 int main(int argc, char **argv)
 {
 	if (argc != 4 && argc != 5) {
-		fputs("usage: muster-lxc state|start|halt|kill|allow|check DIRECTORY NAME [ARGUMENT]\n", stderr);
+		fputs("usage: muster-lxc state|start|watch|halt|kill|allow|check DIRECTORY NAME [ARGUMENT]\n", stderr);
 		return 2;
 	}
 	struct lxc_container *container = lxc_container_new(argv[3], argv[2]);

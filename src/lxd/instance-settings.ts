@@ -5,8 +5,6 @@ import { findRule, instanceKeys, profileKeys } from './key-tables.ts';
 import { listPaths, patchConfig, type ConfigRules, type Setting } from './translate-config.ts';
 
 const needless = [
-  // An instance that should run is always restarted.
-  'boot\\.autorestart=.*',
   'security\\.idmap\\.isolated=.*',
   'security\\.idmap\\.size=auto',
   'security\\.(devlxd|guestapi|csm|syscalls\\.intercept\\.(?!mknod=|setxattr=)\\w+)=false',

@@ -72,6 +72,10 @@ const flags: ReadonlyMap<string, boolean> = new Map([
   ...['false', '0', 'no', 'off'].map((word) => [word, false] as const),
 ]);
 
+/** Incus also restarts an instance that powers off. */
+const toRestartPolicy = (value: string): string =>
+  flags.get(value.toLowerCase()) === true ? 'Always' : 'Never';
+
 export const clientSecretKey = 'oidc.client.secret';
 
 export const clusterKeys: KeyTable = {
@@ -228,6 +232,11 @@ export const profileKeys: KeyTable = {
     'cloud-init.user-data': text('cloudInit', 'userData'),
     'cloud-init.vendor-data': text('cloudInit', 'vendorData'),
     ...olderKeys,
+    'boot.autorestart': {
+      ...flag('boot', 'restartPolicy'),
+      read: (value) => (flags.has(value.toLowerCase()) ? toRestartPolicy(value) : undefined),
+      format: (policy) => String(policy !== 'Never'),
+    },
     'boot.autostart': flag('boot', 'autostart'),
     'boot.autostart.delay': integer('boot', 'delaySeconds'),
     'boot.autostart.priority': integer('boot', 'priority'),

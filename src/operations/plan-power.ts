@@ -3,12 +3,16 @@ import { isStopForced, nameRun } from '../api/instance/force-stop.ts';
 import { classifyProgress, evaluateRunning, findUnresolved } from '../api/instance/instance-progress.ts';
 import { buildRunPatch } from '../api/instance/run-patch.ts';
 import { fail, findHandedOver, follow, handOver, waitForMember, type Facts, type Step } from './step.ts';
-import { shouldRun } from '../api/instance/should-run.ts';
+import { hasExited, shouldRun } from '../api/instance/should-run.ts';
 
 /** The member ends the named run, and then starts the instance as usual: its spec says that it runs throughout. */
 export function planRestart(facts: Facts<Instance>): Step {
   const { operation, target } = facts;
   const { force = false } = operation.spec;
+  if (hasExited(target))
+    return operation.status?.applied === true || findHandedOver(facts) !== undefined
+      ? follow(evaluateRunning(target, true))
+      : fail('NotRunning', 'it has exited; start it instead');
   if (!shouldRun(target)) return fail('NotRunning', 'its spec.running is false');
   if (operation.status?.applied === true) return follow(evaluateRunning(target, true));
   const run = nameRun(target.status);

@@ -112,6 +112,7 @@ export const instanceLayout: Layout = {
   ],
   'Boot and readiness': [
     spec('boot.autostart', 'Start with the host', 'If it was running', ''),
+    spec('boot.restartPolicy', 'Restart policy', 'Always', 'Whether it is restarted after it exits.'),
     spec('ephemeral', 'Ephemeral', false, 'Deletes the instance when it stops.'),
     spec('boot.priority', 'Boot priority', boot.priority, 'Higher priorities start first and stop last.'),
     spec(

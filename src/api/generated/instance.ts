@@ -219,6 +219,32 @@ export interface InstanceApplication {
    * The host name that the application sees. It is not a DNS name, unless dnsAliases lists it too. Default: the instance's name. Compose: hostname.
    */
   hostname?: string | undefined;
+  /**
+   * Environment variables whose values have several lines, which config cannot hold. A variable in config takes precedence.
+   */
+  environment?:
+    | {
+        [k: string]: string;
+      }
+    | undefined;
+  /**
+   * More entries for /etc/hosts. Compose: extra_hosts.
+   *
+   * @maxItems 100
+   */
+  extraHosts?: InstanceApplicationExtraHost[] | undefined;
+  /**
+   * Replace the network's name servers in /etc/resolv.conf, so the names of instances may no longer resolve. Compose: dns.
+   *
+   * @maxItems 3
+   */
+  nameServers?: string[] | undefined;
+  /**
+   * More search domains for /etc/resolv.conf, after the network's. Compose: dns_search.
+   *
+   * @maxItems 16
+   */
+  searchDomains?: string[] | undefined;
 }
 /**
  * The Linux capabilities that the application can have. They apply within the container's user namespace, and a user other than root gets them only from a setuid program or file capabilities. Default: all that add accepts.
@@ -321,6 +347,19 @@ export interface InstanceApplicationCapabilities {
         | 'WAKE_ALARM'
       )[]
     | undefined;
+}
+/**
+ * A name and its address.
+ */
+export interface InstanceApplicationExtraHost {
+  /**
+   * The host name.
+   */
+  name: string;
+  /**
+   * An IP address, or "gateway" for the router that DHCP names. On a bridge, that is the member.
+   */
+  address: string;
 }
 /**
  * Restores a Snapshot of this instance, once for each change of this field: the instance is stopped, its root disk is replaced by the snapshot, and it is started again if it should run. Later changes to the disk are lost. Keeping or removing the field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc restore.
@@ -576,6 +615,10 @@ export interface InstanceBoot {
    * What happens when the instance's host boots. true: the instance starts, even if it was stopped. false: it stays stopped until it is started. Default: it starts if running is true. LXD: boot.autostart.
    */
   autostart?: boolean | undefined;
+  /**
+   * What happens when the instance exits or powers off by itself. Always: it is restarted. Never: it stays stopped until it is started. OnFailure, only for containers: it stays stopped after the exit code 0 or a poweroff. Default Always. Incus: boot.autorestart.
+   */
+  restartPolicy?: ('Always' | 'OnFailure' | 'Never') | undefined;
   /**
    * When several instances start, move or stop together, those with a higher priority start first and stop last; default 0. Instances with the same priority run in parallel. LXD: boot.autostart.priority.
    */
@@ -1083,6 +1126,7 @@ export interface InstanceStatus {
   runsWith?: InstanceStatusRunsWith | undefined;
   hostBoot?: InstanceStatusHostBoot | undefined;
   autostart?: InstanceStatusAutostart | undefined;
+  exit?: InstanceStatusExit | undefined;
   /**
    * Of an ephemeral instance. Started: its next stop deletes it. Ended: it has stopped, and is deleted next.
    */
@@ -1459,6 +1503,23 @@ export interface InstanceStatusAutostart {
    * Identifies that boot. The annotation muster.dev/ignore-autostart with this value ends the override.
    */
   bootID: string;
+}
+/**
+ * The exit after which boot.restartPolicy left the instance stopped. Absent once it runs again.
+ */
+export interface InstanceStatusExit {
+  /**
+   * Identifies the exit. The annotation muster.dev/ignore-exit with this value starts the instance again.
+   */
+  id: string;
+  /**
+   * The exit code of a container, or 128 plus the signal that killed it. Absent if it is not known.
+   */
+  code?: number | undefined;
+  /**
+   * The exit no longer keeps the instance stopped, because it was started or stopped since.
+   */
+  released?: boolean | undefined;
 }
 /**
  * One address.

@@ -45,6 +45,7 @@ export function explainConfig(
 
 /** What became a field of Instances and Profiles. */
 export const fieldOfConfigKey: ReadonlyMap<string, string> = new Map([
+  ['boot.autorestart', 'spec.boot.restartPolicy'],
   ['boot.autostart', 'spec.boot.autostart'],
   ['boot.autostart.delay', 'spec.boot.delaySeconds'],
   ['boot.autostart.priority', 'spec.boot.priority'],

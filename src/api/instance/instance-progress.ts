@@ -5,7 +5,7 @@ import { heldReason } from '../link/replica.ts';
 import type { Condition } from '../meta.ts';
 import { evacuatedReason } from '../placement/evacuation.ts';
 import { readyCondition } from '../report-condition.ts';
-import { hasEnded, isAutostartIgnored } from './should-run.ts';
+import { hasEnded, isAutostartIgnored, isExitIgnored } from './should-run.ts';
 
 export interface Waiting {
   readonly kind: 'waiting';
@@ -41,7 +41,7 @@ export function classifyProgress({ metadata, status }: Instance | StorageVolume)
 /** Whether it runs, or has stopped, as somebody has just asked for: what else is wrong with it was so before. */
 export function evaluateRunning(instance: Instance, running: boolean): Progress {
   // Such a start or stop may leave the spec as it is, and so the generation.
-  if (isAutostartIgnored(instance) && instance.status?.state !== 'Unknown')
+  if ((isAutostartIgnored(instance) || isExitIgnored(instance)) && instance.status?.state !== 'Unknown')
     return wait({ message: `waiting for member ${instance.status?.member ?? ''}` });
   if (hasEnded(instance)) return wait({ message: 'it is ephemeral, and is being deleted' });
   const said = findCurrent(instance, 'Running');

@@ -11,7 +11,7 @@ export const machineDefaults = { cpus: 1, memoryBytes: 1024 ** 3, diskBytes: 10 
 export const mostMachineNics = 8;
 const mostCpus = 255;
 
-interface Asked extends Pick<InstanceSpec, 'linux' | 'migration' | 'raw'> {
+interface Asked extends Pick<InstanceSpec, 'boot' | 'linux' | 'migration' | 'raw'> {
   readonly devices: ReadonlyMap<string, InstanceDevice>;
   readonly resources: InstanceResources;
   readonly security: InstanceSecurity;
@@ -24,6 +24,8 @@ export function findUnservedForMachine(asked: Asked): readonly string[] {
     [...devices.values()].filter((device) => device.type === type).length;
   return [
     ...listContainerSettings(asked),
+    // A VM has no exit code.
+    ...(asked.boot?.restartPolicy === 'OnFailure' ? ['boot.restartPolicy OnFailure'] : []),
     // The target of a live move would compute another size.
     ...(resources.memory?.endsWith('%') === true && migration?.stateful === true
       ? ['memory in percent together with migration.stateful']

@@ -1,6 +1,6 @@
 import type { Instance } from '../generated/instance.ts';
 import { forceStopAnnotations } from './force-stop.ts';
-import { autostartAnnotation } from './should-run.ts';
+import { autostartAnnotation, exitAnnotation } from './should-run.ts';
 
 /** The merge patch that starts or stops an instance. As LXD's start, it also lets go on what is paused. */
 export function buildRunPatch(
@@ -16,6 +16,7 @@ export function buildRunPatch(
   const annotations = {
     ...(force && !running && forceStopAnnotations(status)),
     ...(status?.autostart && { [autostartAnnotation]: status.autostart.bootID }),
+    ...(status?.exit && { [exitAnnotation]: status.exit.id }),
   };
   return Object.keys(annotations).length === 0 ? { spec } : { metadata: { annotations }, spec };
 }

@@ -7,12 +7,15 @@ import type { Instance } from '../generated/instance.ts';
  */
 export const autostartAnnotation = 'muster.dev/ignore-autostart';
 
+/** Holds `status.exit.id`, and does the same for an instance that `boot.restartPolicy` left stopped. */
+export const exitAnnotation = 'muster.dev/ignore-exit';
+
 type Known = Pick<Instance, 'metadata' | 'spec' | 'status'>;
 
-/** Whether the instance should run: by its spec, unless `boot.autostart` decided otherwise, or it is ephemeral and has ended. */
+/** Whether the instance should run: by its spec, unless `boot.autostart` or `boot.restartPolicy` decided otherwise, or it is ephemeral and has ended. */
 export function shouldRun(instance: Known): boolean {
   const { spec, status } = instance;
-  if (hasEnded(instance)) return false;
+  if (hasEnded(instance) || hasExited(instance)) return false;
   const running = isAutostartIgnored(instance) ? undefined : status?.autostart?.running;
   return wantsRunning({ ...spec, running: running ?? spec.running });
 }
@@ -27,4 +30,16 @@ export function isAutostartIgnored({ metadata, status }: Pick<Known, 'metadata' 
 /** Whether an ephemeral instance has stopped, and is about to be deleted. */
 export function hasEnded({ spec, status }: Pick<Known, 'spec' | 'status'>): boolean {
   return spec.ephemeral === true && status?.ephemeral === 'Ended';
+}
+
+/** Whether the instance has exited, and `boot.restartPolicy` keeps it stopped. */
+export function hasExited(instance: Pick<Known, 'metadata' | 'status'>): boolean {
+  const exit = instance.status?.exit;
+  return exit !== undefined && exit.released !== true && !isExitIgnored(instance);
+}
+
+/** Whether a start or stop has overruled `status.exit`, which its member has yet to release. */
+export function isExitIgnored({ metadata, status }: Pick<Known, 'metadata' | 'status'>): boolean {
+  const exit = status?.exit;
+  return exit !== undefined && exit.released !== true && metadata.annotations?.[exitAnnotation] === exit.id;
 }

@@ -39,6 +39,7 @@ type Novelty = readonly [level: number, Resource<KubernetesObject>, ...path: Pat
 /** Of level 4, below the spec of an instance or a profile. */
 const settings: readonly (readonly PathStep[])[] = [
   ['boot', 'autostart'],
+  ['boot', 'restartPolicy'],
   ['config', /^environment\..*[.-]/],
   ['devices', '*', 'config'],
   ...['gid', 'mode', 'uid'].map((field) => ['devices', '*', 'disk', field]),
@@ -49,7 +50,17 @@ const settings: readonly (readonly PathStep[])[] = [
   ['security', 'interceptMknod'],
   ['security', 'interceptSetxattr'],
 ];
-const ofApplication = ['additionalGroups', 'capabilities', 'hostname', 'noNewPrivileges', 'readOnlyRoot'];
+const ofApplication = [
+  'additionalGroups',
+  'capabilities',
+  'hostname',
+  'noNewPrivileges',
+  'readOnlyRoot',
+  'environment',
+  'extraHosts',
+  'nameServers',
+  'searchDomains',
+];
 const instanceSettings = [
   ...settings,
   ['dnsAliases'],

@@ -8,7 +8,7 @@ import { metadataOf } from '../registry/metadata-of.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { asObject, type JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRule } from './admission-rule.ts';
-import { autostartAnnotation } from '../../api/instance/should-run.ts';
+import { autostartAnnotation, exitAnnotation } from '../../api/instance/should-run.ts';
 
 const stateFields = ['running', 'frozen', 'statefulStop'];
 
@@ -41,7 +41,7 @@ function withoutState(object: JsonObject): object {
   const { annotations, labels, finalizers, ownerReferences } = metadataOf(object);
   return {
     ...{ labels, finalizers, ownerReferences },
-    annotations: omit(annotations ?? {}, [forceStopAnnotation, autostartAnnotation]),
+    annotations: omit(annotations ?? {}, [forceStopAnnotation, autostartAnnotation, exitAnnotation]),
     spec: omit(asObject(object['spec']), stateFields),
   };
 }

@@ -112,6 +112,12 @@ async function updateLifecycle({ readHostBoot }: LifecycleDeps, pass: Pass): Pro
     settings: expandPresent(stored, world.getProfile),
     bootId: await readHostBoot(),
     state: hasEndedByItself(observed) ? 'Exited' : state,
+    exit: hasEndedByItself(observed)
+      ? {
+          id: String(observed.startedAtMs),
+          ...(observed.exitCode !== undefined && { code: observed.exitCode }),
+        }
+      : undefined,
     isOnHold: hold !== undefined,
   });
 }

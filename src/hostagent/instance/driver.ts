@@ -147,6 +147,8 @@ export type InstanceStep =
       readonly attachments: Attachments;
       /** Of a container, in place of its `cloudInit`. Empty if its disk has a complete seed. */
       readonly cloudSeed?: CloudSeed;
+      /** Of a container: see `exitCode` of the observation. */
+      readonly recordsExit?: true;
     }
   /** Has what runs keep the limits that are written down. */
   | { readonly action: 'update'; readonly name: string }
@@ -281,6 +283,8 @@ export interface InstanceObservation {
   readonly runsWith?: InstanceSpec;
   /** A container was started with a cloud-init seed, whether or not its spec has `cloudInit`. */
   readonly hasCloudSeed?: true;
+  /** Of a stopped container that was started with `recordsExit`. 0 after a poweroff, and 128 plus the signal that killed it. */
+  readonly exitCode?: number;
   /** Set by `requestStop`, cleared by `start`. */
   readonly stopRequestedAtMs?: number;
   readonly isFrozen: boolean;

@@ -52,7 +52,8 @@ export function planWithRestarts(
       (isUp || resolution.kind === 'resolved'),
     isFrozen: wantsFrozen(stored.spec),
     stopGraceMs: isStopForced(stored) || restart?.force === true ? 0 : stopGraceOf(resolution),
-    startNotBeforeMs: noteExit({ clock, restarts }, observed)?.notBeforeMs ?? 0,
+    // A start after a final exit was requested, so it does not back off.
+    startNotBeforeMs: lifecycle?.exit ? 0 : (noteExit({ clock, restarts }, observed)?.notBeforeMs ?? 0),
   };
   return planInstance(desired, observed, clock.now());
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { uidOf } from '../agent-tools.ts';
 import { attachDevice, isTrouble, type DeviceDrivers } from '../device/attach-device.ts';
 import type { Attachment, DeviceTrouble } from '../device/driver.ts';
@@ -63,9 +64,15 @@ async function prepareStart(
     if (isTrouble(answer)) return answer;
     attachments[device.spec.id] = answer;
   }
-  const isRestart = hasEndedByItself(pass.observed);
+  const isRestart = hasEndedByItself(pass.observed) && pass.lifecycle?.exit === undefined;
   const obstacle = await findStartObstacle(deps, pass.stored, { isRestart }, signal);
   if (obstacle !== undefined) return obstacle;
   if (isRestart) deps.events.record(pass.stored, 'Warning', 'Exited', 'exited and is being restarted');
-  return { ...planned, attachments, ...(cloudSeed && { cloudSeed }) };
+  const { restartPolicy = 'Always' } = expandPresent(pass.stored, pass.world.getProfile).boot;
+  return {
+    ...planned,
+    attachments,
+    ...(cloudSeed && { cloudSeed }),
+    ...(restartPolicy !== 'Always' && { recordsExit: true }),
+  };
 }

@@ -34,7 +34,7 @@ import type { WaitFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
 import { readInput, type InputFlags } from '../../forms/read-input.ts';
 import { launchForm } from '../../../lxd/forms/instance-forms.ts';
-import { hasEnded } from '../../../api/instance/should-run.ts';
+import { hasEnded, hasExited } from '../../../api/instance/should-run.ts';
 
 /** Without a name, the first word of the command has taken its place. */
 export async function launchWithWords(
@@ -102,7 +102,9 @@ async function awaitLaunch(connection: ClusterConnection, created: Instance): Pr
   if (launched === undefined) throw new Error(`${name} was deleted while this command waited for it`);
   const { status } = launched;
   const address = status?.addresses?.[0]?.address;
-  console.error(`${name} ${done} on ${status?.member ?? ''}${address === undefined ? '' : ` at ${address}`}`);
+  console.error(
+    `${name} ${hasExited(launched) ? 'has run and exited' : done} on ${status?.member ?? ''}${address === undefined ? '' : ` at ${address}`}`,
+  );
 }
 
 async function findImage(

@@ -12,7 +12,7 @@ import { deferSignals, endingSignals } from '../../run-operation.ts';
 import { UsageError } from '../../usage-error.ts';
 import { findNameReferences } from '../../instances/find-name-references.ts';
 import { inBootOrder } from '../../instances/in-boot-order.ts';
-import { shouldRun } from '../../../api/instance/should-run.ts';
+import { hasExited, shouldRun } from '../../../api/instance/should-run.ts';
 
 interface ChoiceFlags extends StateFlags {
   readonly all?: boolean;
@@ -71,16 +71,16 @@ export async function restartInstances(
   flags: ChoiceFlags,
 ): Promise<void> {
   const found = await chooseInstances(connection, names, flags, (one) => shouldRun(one) && isUp(one));
-  refuseStopped(found);
+  refuseStopped(found.filter((one) => !hasExited(one)));
   using interrupt = deferSignals(endingSignals);
   const own = { ...connection, signal: AbortSignal.any([connection.signal, interrupt.signal]) };
-  await inBootOrder(own, found, { ...flags, direction: 'start' }, (one) => restart(own, one, flags)).catch(
-    (error: unknown) => {
-      throw interrupt.signal.aborted
-        ? new Error('interrupted; any instance that was stopped is started again by its member')
-        : error;
-    },
-  );
+  await inBootOrder(own, found, { ...flags, direction: 'start' }, (one) =>
+    hasExited(one) ? setRunning(own, one, true, flags) : restart(own, one, flags),
+  ).catch((error: unknown) => {
+    throw interrupt.signal.aborted
+      ? new Error('interrupted; any instance that was stopped is started again by its member')
+      : error;
+  });
 }
 
 const gone = { evaluate: classifyProgress, done: 'is deleted' };

@@ -13,7 +13,7 @@ import type { LxcInfo } from './lxc-output.ts';
 import type { CpuBalancer } from './cpus/cpu-balancer.ts';
 import { prepareBoot, type PrepareBootDeps, type StartStep } from './prepare-boot.ts';
 import { bootsFile } from './count-boots.ts';
-import { complaintsFile } from './lxc-tools.ts';
+import { complaintsFile, exitCodeFile } from './lxc-tools.ts';
 import type { ContainerObserver, ContainerObserverDeps } from './container-observer.ts';
 import { removeInterceptionSocket } from './kernel/prepare-kernel.ts';
 import { removeRemappedRoot } from './kernel/remap-root.ts';
@@ -65,7 +65,8 @@ export class ContainerLifecycle {
     using pinned = await this.#deps.cpus.reserve(spec);
     const withCpus = { ...spec, limits: pinned.limits };
     const boot = await prepareBoot(this.#deps, withCpus, { ...step, ids, isStoredAsInside }, signal);
-    for (const file of [bootsFile, complaintsFile]) await rm(join(directory, name, file), { force: true });
+    for (const file of [bootsFile, complaintsFile, exitCodeFile])
+      await rm(join(directory, name, file), { force: true });
     const bootId = await readBootId();
     const start = {
       atMs: clock.now(),
@@ -82,7 +83,7 @@ export class ContainerLifecycle {
       started = await this.#deps.cgroup.whileStarting(async () => {
         // Left behind when the monitor was killed; liblxc refuses to start into cgroups that exist.
         await this.#deps.cgroup.remove(name, state.cgroups ?? []);
-        return this.#deps.tools.start(name, signal);
+        return this.#deps.tools.start(name, signal, step.recordsExit);
       });
     } catch (error) {
       // An interface that an earlier try left behind would fail every later one.

@@ -1,4 +1,4 @@
-import { stat } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemCodeOf } from '../../../base/system-code-of.ts';
 import { hostErrorFrom } from '../../exec/host-error.ts';
@@ -10,7 +10,7 @@ import type { LxcStart, LxcState } from './lxc-state.ts';
 import type { LxcStates } from './lxc-states.ts';
 import type { LxcInfo } from './lxc-output.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
-import type { LxcTools } from './lxc-tools.ts';
+import { exitCodeFile, type LxcTools } from './lxc-tools.ts';
 import type { RunningContainers } from './running-containers.ts';
 
 export interface ContainerObserverDeps {
@@ -37,6 +37,13 @@ export class ContainerObserver {
   }
 
   async observe(name: string, signal: AbortSignal): Promise<InstanceObservation | undefined> {
+    const observed = await this.#observeState(name, signal);
+    if (observed?.state !== 'Stopped' || observed.startedAtMs === undefined) return observed;
+    const code = await readFile(join(this.#deps.directory, name, exitCodeFile), 'utf8').catch(() => '');
+    return /^\d+\n$/.test(code) ? { ...observed, exitCode: Number(code) } : observed;
+  }
+
+  async #observeState(name: string, signal: AbortSignal): Promise<InstanceObservation | undefined> {
     const state = await this.#deps.states.load(name);
     if (state === undefined) return this.#observeHalfMade(name, signal);
     const { spec, stopRequestedAtMs } = state;

@@ -9,7 +9,7 @@ import { parseLxcFailure, parseLxcInfo, type LxcInfo } from './lxc-output.ts';
 /** Calls liblxc through `native/muster-lxc/muster-lxc.c`, and runs the other commands that containers need. */
 export interface LxcTools {
   info(name: string, signal: AbortSignal): Promise<LxcInfo>;
-  start(name: string, signal: AbortSignal): Promise<LxcInfo>;
+  start(name: string, signal: AbortSignal, recordsExit?: boolean): Promise<LxcInfo>;
   /** Rejects if liblxc does not accept these lines of `raw.lxc`. */
   check(name: string, lines: string, signal: AbortSignal): Promise<void>;
   requestStop(name: string, signal: AbortSignal): Promise<void>;
@@ -29,6 +29,8 @@ const killTimeoutMs = 15_000;
 const logFileName = 'lxc.log';
 /** What `plugDevices` says when it fails. */
 export const complaintsFile = 'devices.log';
+/** Written by the monitor of a container that was started with `recordsExit`. */
+export const exitCodeFile = 'exit-code';
 
 export function createLxcTools(commands: CommandRunner, lxcPath: string): LxcTools {
   const call = (verb: string, words: readonly string[], signal: AbortSignal, timeoutMs = defaultTimeoutMs) =>
@@ -37,11 +39,11 @@ export function createLxcTools(commands: CommandRunner, lxcPath: string): LxcToo
   return {
     info: async (name, signal) => parseLxcInfo(await call('state', [name], signal)),
 
-    async start(name, signal) {
+    async start(name, signal, recordsExit = false) {
       const log = join(lxcPath, name, logFileName);
       await keepOneOlder(log);
       try {
-        return parseLxcInfo(await call('start', [name, log], signal, startTimeoutMs));
+        return parseLxcInfo(await call(recordsExit ? 'watch' : 'start', [name, log], signal, startTimeoutMs));
       } catch (error) {
         signal.throwIfAborted();
         throw await explainFailure(error, name, join(lxcPath, name));

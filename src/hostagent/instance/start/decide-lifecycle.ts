@@ -3,9 +3,10 @@ import { pausedAnnotation } from '../../../api/instance/adoption.ts';
 import type { ExpandedInstance } from '../../../api/instance/expand-instance.ts';
 import { isAutostartIgnored, shouldRun } from '../../../api/instance/should-run.ts';
 import { isHeld } from '../../../api/placement/evacuation.ts';
+import { decideExit, type ExitFacts } from './decide-exit.ts';
 
-/** The part of the status that `boot.autostart` and `ephemeral` need. An undefined field is removed. */
-export type Lifecycle = Pick<InstanceStatus, 'autostart' | 'ephemeral' | 'hostBoot'>;
+/** The part of the status that `boot.autostart`, `boot.restartPolicy` and `ephemeral` need. An undefined field is removed. */
+export type Lifecycle = Pick<InstanceStatus, 'autostart' | 'ephemeral' | 'exit' | 'hostBoot'>;
 
 export interface LifecycleFacts {
   readonly settings: Pick<ExpandedInstance, 'boot' | 'security'>;
@@ -13,6 +14,8 @@ export interface LifecycleFacts {
   readonly bootId: string;
   /** `Exited`: it has stopped in this boot without a request. */
   readonly state: 'Changing' | 'Exited' | 'Running' | 'Stopped';
+  /** Present with `Exited`. */
+  readonly exit?: ExitFacts['seen'];
   /** A transfer or a standby namespace keeps it stopped. */
   readonly isOnHold: boolean;
 }
@@ -29,6 +32,12 @@ export function decideLifecycle(instance: Instance, facts: LifecycleFacts): Life
     hostBoot: isTracked ? { id: bootId, epoch } : undefined,
     autostart: decideAutostart(instance, facts, hasRebooted),
     ephemeral: decideEphemeral(instance, facts, { hasRebooted, isKeptStopped }),
+    exit: decideExit(instance, {
+      policy: settings.boot.restartPolicy,
+      seen: facts.exit,
+      isRunning: facts.state === 'Running',
+      isAutostarted: hasRebooted && settings.boot.autostart === true,
+    }),
   };
 }
 

@@ -8,7 +8,7 @@ import { canonicalSubnet, containsSubnet } from '../../../base/net/subnets.ts';
 import type { ResolvedNic } from '../../device/driver.ts';
 import type { InstanceAddress, InstanceObservation } from '../driver.ts';
 import type { InstanceWait } from '../plan.ts';
-import { hasEnded, shouldRun } from '../../../api/instance/should-run.ts';
+import { hasEnded, hasExited, shouldRun } from '../../../api/instance/should-run.ts';
 
 /** The facts at the end of one reconcile. */
 export interface InstanceFacts {
@@ -60,7 +60,7 @@ export function explainHold(stored: Instance, report: InstanceReport): InstanceR
   return { ...report, running: held, ready: held };
 }
 
-/** Explains a state that differs from `spec.running` because of `boot.autostart` or `ephemeral`. */
+/** Explains a state that differs from `spec.running` because of `boot.autostart`, `boot.restartPolicy` or `ephemeral`. */
 export function explainLifecycle(instance: Instance, report: InstanceReport): InstanceReport {
   const { autostart } = instance.status ?? {};
   const { reason } = report.running;
@@ -71,6 +71,7 @@ export function explainLifecycle(instance: Instance, report: InstanceReport): In
   });
   if (reason === 'Stopped' && hasEnded(instance))
     return explain('it is ephemeral and has stopped, so it is being deleted');
+  if (reason === 'Stopped' && hasExited(instance)) return explainExit(instance, report);
   if (reason === 'Stopped' && autostart?.running === false)
     return explain(
       `not started after its host booted, because of boot.autostart; "muster start ${instance.metadata.name}" starts it`,
@@ -78,6 +79,24 @@ export function explainLifecycle(instance: Instance, report: InstanceReport): In
   return reason === 'Running' && autostart?.running === true
     ? explain('started when its host booted, because of boot.autostart')
     : report;
+}
+
+function explainExit(
+  { metadata, status }: Instance,
+  { state, running, ready }: InstanceReport,
+): InstanceReport {
+  const code = status?.exit?.code;
+  const how = code === undefined ? 'exited' : `exited with code ${code}`;
+  const message = `${how}, and is not restarted because of boot.restartPolicy; "muster start ${metadata.name}" starts it`;
+  const outcome: ConditionText =
+    (code ?? 0) === 0
+      ? { ...ready, message }
+      : { status: 'False', reason: 'Failed', message, isStalled: true };
+  return {
+    state,
+    running: { ...running, message },
+    ready: ready.reason === running.reason ? outcome : ready,
+  };
 }
 
 /** It may run as well as before a change, and still not be what its spec says now. */

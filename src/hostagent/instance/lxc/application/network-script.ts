@@ -7,6 +7,7 @@ export const lentDirectory = '/dev/.muster';
  */
 export const networkScript = `#!${lentDirectory}/busybox sh
 b=${lentDirectory}/busybox
+own_servers=$($b cat ${lentDirectory}/orders/servers)
 
 # In an image the file may be a link to anywhere.
 put() { $b cat >"/etc/.$1.new" && $b mv -f "/etc/.$1.new" "/etc/$1"; }
@@ -15,7 +16,19 @@ put_hosts() {
   {
     printf '127.0.0.1\\tlocalhost\\n::1\\tlocalhost ip6-localhost ip6-loopback\\n'
     printf '%s\\t%s\\n' "\${1:-127.0.1.1}" "$($b hostname)"
+    while read -r address name; do
+      [ "$address" != gateway ] || address=\${router%% *}
+      [ -z "$address" ] || printf '%s\\t%s\\n' "$address" "$name"
+    done <${lentDirectory}/orders/hosts
   } | put hosts
+}
+
+put_resolver() {
+  {
+    domains=$($b cat ${lentDirectory}/orders/domains)
+    [ -z "$1$domains" ] || echo "search $1\${1:+\${domains:+ }}$domains"
+    for server in \${own_servers:-$dns}; do echo "nameserver $server"; done
+  } | put resolv.conf
 }
 
 is_first() {
@@ -39,6 +52,7 @@ start)
   $b mkdir -p /etc
   $b hostname | put hostname
   put_hosts
+  [ -z "$own_servers" ] || put_resolver
   [ -e ${lentDirectory}/orders/own-port-start ] || echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start
   for card; do set_up "$card"; done
   ;;
@@ -59,10 +73,7 @@ bound | renew)
     $b ip route replace default via "\${router%% *}" dev "$interface" onlink
   fi
   if [ -n "$dns" ] && is_first resolved; then
-    {
-      [ -z "\${search:-$domain}" ] || echo "search \${search:-$domain}"
-      for server in $dns; do echo "nameserver $server"; done
-    } | put resolv.conf
+    put_resolver "\${search:-$domain}"
   fi
   ;;
 esac

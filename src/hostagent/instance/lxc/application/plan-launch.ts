@@ -43,6 +43,7 @@ export function planLaunch(
       PATH: usualPath,
       HOSTNAME: own.hostname ?? spec.hostname,
       ...image.environment,
+      ...own.environment,
       ...spec.environment,
     },
     directory: posix.resolve('/', workingDir),

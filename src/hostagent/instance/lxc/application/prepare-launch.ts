@@ -49,7 +49,7 @@ async function readApplication(
 export async function prepareLaunch(
   directory: string,
   launch: Launch,
-  { devices, sysctl = {} }: InstanceSpec,
+  { application, devices, sysctl = {} }: InstanceSpec,
   owner: number,
 ): Promise<Attachments> {
   const nics = devices.flatMap((device) => (device.type === 'nic' ? device.name : []));
@@ -64,6 +64,7 @@ export async function prepareLaunch(
   const files = {
     launch: formatOrders(launch, nics, volumes),
     network: networkScript,
+    ...formatNameFiles(application),
     // Unless the instance says otherwise, any user may listen on any port, as in Docker.
     ...('net.ipv4.ip_unprivileged_port_start' in sysctl && { 'own-port-start': '' }),
   };
@@ -81,4 +82,17 @@ export async function prepareLaunch(
     ...{ isReadOnly: true, isShifted: false },
   });
   return { application: [lend(launchProgram, 'launch'), lend(busybox, 'busybox'), lend(orders, 'orders')] };
+}
+
+/** What the network script adds to /etc/hosts and /etc/resolv.conf. */
+function formatNameFiles({
+  extraHosts = [],
+  nameServers = [],
+  searchDomains = [],
+}: InstanceSpec['application'] = {}): Record<string, string> {
+  return {
+    hosts: extraHosts.map(({ address, name }) => `${address} ${name}\n`).join(''),
+    servers: nameServers.join(' '),
+    domains: searchDomains.join(' '),
+  };
 }
