@@ -287,6 +287,87 @@ secrets: { key: { file: ./key.txt } }
     assert.equal(await readFile(join(directory, 'data/new'), 'utf8'), 'written\n');
   });
 
+  describe('a project with replicas, an internal network and a job', () => {
+    const read = async (name: string) => (await get(name)).status?.exit;
+    const assertRuns = (count: number) =>
+      eventually(`run ${count} of the job`, 90_000, async () => {
+        assert.partialDeepStrictEqual(await read('job'), { code: 0 });
+        assert.equal(await muster('file pull job/runs -'), 'run\n'.repeat(count));
+      });
+
+    before(async () => {
+      registry.push('library/web:latest', webServer('composed'));
+      const moved = JSON.stringify({ spec: { url: `${registry.url}/library` } });
+      await cluster().kubectl(['patch', 'imageremote', 'docker', '--type=merge', '-p', moved]);
+      const file = join(cluster().directory, 'jobs.yaml');
+      await writeFile(
+        file,
+        `
+name: jobs
+x-common: &common { image: web, user: '0', stop_signal: SIGKILL }
+services:
+  job: { <<: *common, entrypoint: "sh -c 'echo run >>/runs; [ -e /tried ] || { touch /tried; exit 3; }'" }
+  pool: { <<: *common, scale: 2, extra_hosts: ['member:host-gateway', 'far=192.0.2.7'], dns_search: far.test, environment: { TEXT: "a\\nb" } }
+  vault: { <<: *common, networks: [back], depends_on: { job: { condition: service_completed_successfully } } }
+networks: { back: { internal: true } }
+`,
+      );
+      await writeFile(file, await muster(`compose ${file}`));
+      await cluster().kubectl(['apply', '-f', file]);
+      await cluster().kubectl(['wait', '--for=condition=Ready', '--timeout=2m', 'instanceset/pool']);
+      await waitUntilReady(cluster(), ['vault']);
+    });
+
+    it('resolves the service to all replicas, and has the extra names', async () => {
+      const addresses = [addressOf(await get('pool-0')), addressOf(await get('pool-1'))];
+      await eventually('both addresses', 60_000, async () => {
+        const answer = await inside('vault', 'nslookup pool || true');
+        for (const address of addresses) assert(answer.split(/\s/).includes(address), answer);
+      });
+      assert.match(await inside('pool-0', 'cat /proc/1/environ'), /TEXT=a\nb\0/);
+      assert.match(await inside('pool-0', 'cat /etc/hosts'), /\.1\tmember\n192\.0\.2\.7\tfar\n$/);
+      assert.match(await inside('pool-0', 'cat /etc/resolv.conf'), /^search \S.* far\.test\nnameserver \d/);
+    });
+
+    it('lets an internal service reach only its project', async () => {
+      const { hostname, port } = new URL(registry.url);
+      const probe = `nc -w 3 ${hostname} ${port} </dev/null && echo open || echo closed`;
+      await eventually('the ACL', 60_000, async () => {
+        assert.equal(await inside('vault', 'wget -qO- http://pool/'), 'composed');
+        assert.equal(await inside('pool-0', 'wget -qO- http://vault/'), 'composed');
+        assert.deepEqual(
+          [await inside('pool-0', probe), await inside('vault', probe)],
+          ['open\n', 'closed\n'],
+        );
+      });
+    });
+
+    it('retries the job until it succeeds, and then runs it only on request', async () => {
+      await assertRuns(2);
+      const exit = await read('job');
+      const host = cluster().lab.member(Number((await get('job')).status?.member?.slice(1)));
+      await cluster().kill(host);
+      await cluster().lab.start(host);
+      await eventually('a shell', 90_000, () => inside('pool-1', 'true'));
+      await muster('restart pool-1');
+      assert.deepEqual(await read('job'), exit);
+      await assertRuns(2);
+      await muster('start job');
+      await assertRuns(3);
+      await muster('restart job');
+      await assertRuns(4);
+    });
+
+    it('leaves an instance stopped after any exit with Never', async () => {
+      await muster('config set vault boot.autorestart=false');
+      await muster('restart vault');
+      await tryMuster(cluster(), ['exec', 'vault', '--', 'sh', '-c', 'kill -QUIT 1']);
+      await eventually('its exit', 60_000, async () =>
+        assert.partialDeepStrictEqual((await get('vault')).status, { state: 'Stopped', exit: { code: 0 } }),
+      );
+    });
+  });
+
   it('resolves an alias on a network over all members', async () => {
     await cluster().kubectl([
       'patch',

@@ -2,7 +2,9 @@ import { existsSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, relative, resolve } from 'node:path';
 import type { Instance } from '../../api/generated/instance.ts';
-import { instances } from '../../api/generated/resources.ts';
+import type { InstanceSet } from '../../api/generated/instance-set.ts';
+import { instances, instanceSets } from '../../api/generated/resources.ts';
+import { buildReplica, nameReplica } from '../../api/instance/instance-set.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { parseDocument } from '../../documents/parse-yaml.ts';
 import { readTextFile } from '../../documents/read-text.ts';
@@ -34,12 +36,24 @@ export async function printCompose(
     placement: target === undefined ? undefined : readTarget(target),
   });
   process.stdout.write(objects.map(formatYaml).join('---\n'));
-  const created = objects.filter((object): object is Instance => object.kind === instances.kind);
+  const created = [
+    ...objects.filter((object): object is Instance => object.kind === instances.kind),
+    ...objects
+      .filter((object): object is InstanceSet => object.kind === instanceSets.kind)
+      .flatMap(listReplicas),
+  ];
   const missingPaths = listHostPaths(created).filter((path) => !existsSync(path));
   for (const line of [...notes, ...describeHostNeeds(created, missingPaths)]) console.error(plainLine(line));
   const override = file.replace(/\.ya?ml$/, '.override$&');
   if (override !== file && existsSync(override))
     console.error(`${override} is not read; merge both files with "docker compose config"`);
+}
+
+function listReplicas(set: InstanceSet): readonly Instance[] {
+  return Array.from({ length: set.spec.replicas }, (_, index) => ({
+    ...buildReplica(set, ''),
+    metadata: { ...set.metadata, name: nameReplica(set, index) },
+  }));
 }
 
 /** A directory counts as absent: `.env` is also a common name for a Python environment. */

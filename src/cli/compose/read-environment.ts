@@ -1,3 +1,4 @@
+import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { explainConfig, instanceConfigPrefixes } from '../../api/instance/config-keys.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { Fields } from '../../documents/fields.ts';
@@ -8,15 +9,17 @@ import { parseEnvFile, type EnvFile } from './parse-env-file.ts';
 import { listItems, listPairs, readText } from './setting.ts';
 import type { Scope } from './substitute.ts';
 
+const maxMultilineChars = 65_536;
+
 /** Takes the path as written in the Compose file. Returns undefined if there is no such file. */
 export type ReadEnvFile = (path: string) => Promise<EnvFile | undefined>;
 
-/** Returns the `config` of an instance: the variables of `env_file`, overridden by those of `environment`. */
+/** Returns the variables of `env_file`, overridden by those of `environment`. `config` takes only values of one line. */
 export async function readEnvironment(
   service: Fields,
   scope: Scope,
   readEnvFile: ReadEnvFile,
-): Promise<Record<string, string>> {
+): Promise<Pick<InstanceSpec, 'application' | 'config'>> {
   const own = readOwnVariables(service, scope);
   const variables = new Map<string, string>();
   const ofFiles = { ...scope, lookUp: (name: string) => scope.lookUp(name) ?? own.get(name) };
@@ -28,12 +31,23 @@ export async function readEnvironment(
       scope.note(service.pathOf('env_file'), `${path} cannot be read: there is no such file`);
   }
   const config: Record<string, string> = {};
+  const multiline: [string, string][] = [];
   for (const [name, value] of new Map([...variables, ...own])) {
     const note = (text: string): void =>
       scope.note(service.pathOf(own.has(name) ? 'environment' : 'env_file'), text);
-    if (value !== undefined) Object.assign(config, toConfig(name, value, note));
+    if (value === undefined) continue;
+    if (isMultiline(name, value)) multiline.push([name, value]);
+    else Object.assign(config, toConfig(name, value, note));
   }
-  return config;
+  return {
+    config,
+    ...(multiline.length > 0 && { application: { environment: Object.fromEntries(multiline) } }),
+  };
+}
+
+function isMultiline(name: string, value: string): boolean {
+  const isValid = explainConfig([`environment.${name}`, ''], instanceConfigPrefixes) === undefined;
+  return isValid && /\n./s.test(value) && !value.includes('\0') && value.length <= maxMultilineChars;
 }
 
 function toConfig(name: string, value: string, note: (text: string) => void): Record<string, string> {

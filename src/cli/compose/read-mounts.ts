@@ -28,6 +28,7 @@ interface Mount {
 const defaultTmpfsSize = '1GiB';
 /** Muster relabels nothing and copies nothing into a volume, and the caching options are for Docker Desktop. */
 const satisfiedOptions = /^(|r[ow]|[zZ]|cached|consistent|delegated|default|nocopy|r?private)$/;
+const propagations = /^r?(shared|slave)$/;
 /** The kernel cannot map the owners of most of these file systems. */
 const systemPaths = /^\/($|(dev|proc|sys|run|var\/run)(\/|$))/;
 
@@ -157,20 +158,38 @@ function addBind(
   // Unshifted, every file belongs to nobody: the application could neither write nor read a private one.
   const isShifted =
     [isPrivate, !isReadOnly, !given.startsWith('/')].includes(true) && !systemPaths.test(source);
-  const followsHost = !isReadOnly && !isShifted && options.includes('rslave');
   const disk: InstanceDeviceDisk = {
     ...{ source, ...(isReadOnly && { readOnly: true }), ...(isShifted && { shifted: true }) },
     ...(/^\/(|dev|sys|run|var\/run)$/.test(source) && { recursive: true }),
-    ...(followsHost && { propagation: 'rslave' }),
   };
-  addDisk(target, disk, setting);
+  addDisk(target, { ...disk, ...readPropagation(disk, { options, target }, setting) }, setting);
   noteOptions(
-    options.filter((option) => !(followsHost && option === 'rslave')),
+    options.filter((option) => !propagations.test(option)),
     target,
     setting,
   );
   if (source.endsWith('/docker.sock'))
     setting.note(`${source} is mounted, but Muster does not have Docker's API`);
+}
+
+/** A mount that arrives later would be neither read-only nor shifted, so such a disk cannot follow the member. */
+function readPropagation(
+  { readOnly, shifted }: InstanceDeviceDisk,
+  { options, target }: Pick<Mount, 'options' | 'target'>,
+  { note }: Setting,
+): InstanceDeviceDisk {
+  const option = options.findLast((one) => propagations.test(one));
+  if (option === undefined) return {};
+  if (shifted === true || readOnly === true) {
+    const kind = readOnly === true ? 'read-only' : 'shifted';
+    note(
+      `the option ${quote(option)} is not supported for a ${kind} disk; later mounts on the member do not appear in ${quote(target)}`,
+    );
+    return shifted === true ? {} : { recursive: true };
+  }
+  if (option.endsWith('shared'))
+    note(`the option ${quote(option)} becomes rslave; mounts below ${quote(target)} do not reach the member`);
+  return { propagation: 'rslave', recursive: true };
 }
 
 function addVolume({ source, target, options }: Mount, setting: Setting): void {

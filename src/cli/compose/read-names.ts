@@ -3,7 +3,7 @@ import { toName } from '../instances/docker-words.ts';
 import { quote } from './setting.ts';
 import type { Scope } from './substitute.ts';
 
-const maxAliases = 16;
+export const maxAliases = 16;
 
 export function nameInstance(service: string): string {
   return toName(

@@ -4,6 +4,7 @@ import { setByPath } from '../../lxd/key-tables.ts';
 import { checkValueLength, itemChars } from './limits.ts';
 import { readFileMounts, readShmSize, readTmpfs, readVolumes } from './read-mounts.ts';
 import { readPorts } from './read-ports.ts';
+import { readExtraHosts, readNameServers, readSearchDomains } from './read-resolver.ts';
 import { readCapabilities, readSecurityOptions, readSysctls } from './read-security.ts';
 import {
   listItems,
@@ -69,7 +70,6 @@ const processes = field(
   (text) => (/^[1-9]\d{0,8}$/.test(text) ? Number(text) : undefined),
   unlimited,
 );
-const replicas = differs('one instance is created; use an InstanceSet for more', /^1$/);
 const alwaysRestarted = 'an instance is always restarted when it exits';
 const probeTiming = differs(
   'is not supported; the check runs each second until it succeeds, and then twice a minute',
@@ -77,9 +77,16 @@ const probeTiming = differs(
 
 /** By their paths below a service, in the order in which they are applied. */
 const rules: ReadonlyMap<string, Rule> = new Map([
-  ...['image', 'profiles', 'env_file', 'environment', 'container_name', 'links'].map(
-    (key) => [key, elsewhere] as const,
-  ),
+  ...[
+    'image',
+    'profiles',
+    'env_file',
+    'environment',
+    'container_name',
+    'links',
+    'deploy.replicas',
+    'scale',
+  ].map((key) => [key, elsewhere] as const),
   ['entrypoint', readCommand('command')],
   ['command', readCommand('args')],
   ['working_dir', field('application.workingDir', matching(/^\//))],
@@ -113,8 +120,8 @@ const rules: ReadonlyMap<string, Rule> = new Map([
   ['deploy.resources.limits.memory', memory],
   ['deploy.resources.limits.cpus', cpus],
   ['deploy.resources.limits.pids', processes],
-  ['restart', differs(alwaysRestarted, /^(always|unless-stopped)$/)],
-  ['deploy.restart_policy.condition', differs(alwaysRestarted, /^any$/)],
+  ['restart', readRestart(/^(always|unless-stopped)$/)],
+  ['deploy.restart_policy.condition', readRestart(/^any$/)],
   ['expose', satisfied],
   ['tty', ifTrue(satisfied)],
   ['stdin_open', ifTrue(satisfied)],
@@ -124,13 +131,19 @@ const rules: ReadonlyMap<string, Rule> = new Map([
   ['network_mode', differs('is not supported; the instance has its own address', /^(|bridge|default)$/)],
   ['privileged', ifTrue(differs('is not supported; the container runs in a user namespace'))],
   ['init', ifTrue(differs('is not supported; the application is process 1'))],
-  ['deploy.replicas', replicas],
-  ['scale', replicas],
+  ['extra_hosts', readExtraHosts],
+  ['dns', readNameServers],
+  ['dns_search', readSearchDomains],
 ]);
 
 /** Translates the keys that need neither files nor other services, and reports those that have no rule. */
-export function translateService(service: Fields, project: Project, { note, charge }: Scope): InstanceSpec {
-  const spec: InstanceSpec = {};
+export function translateService(
+  service: Fields,
+  project: Project,
+  { note, charge }: Scope,
+  isOneShot: boolean,
+): InstanceSpec {
+  const spec: InstanceSpec = isOneShot ? { boot: { restartPolicy: 'OnFailure' } } : {};
   const given = new Map(flatten(service, ''));
   for (const [key, rule] of rules) {
     const [node, path] = [given.get(key), service.pathOf(key)];
@@ -153,6 +166,19 @@ function flatten(
     const hasRulesBelow = rules.keys().some((known) => known.startsWith(`${key}.`));
     return hasRulesBelow ? flatten(fields.map(name), `${key}.`) : [[key, fields.node(name)] as const];
   });
+}
+
+function readRestart(always: RegExp): Rule {
+  return (setting) => {
+    const isOneShot = setting.spec.boot?.restartPolicy === 'OnFailure';
+    const rule = isOneShot
+      ? differs(
+          'it is restarted until it succeeds, because it does not wait for its dependencies',
+          /^on-failure$/,
+        )
+      : differs(alwaysRestarted, always);
+    rule(setting);
+  };
 }
 
 function readCommand(name: 'args' | 'command'): Rule {
@@ -230,13 +256,17 @@ function readDevices(setting: Setting): void {
   }
 }
 
-function readDependencies({ node, path, note }: Setting): void {
+function readDependencies({ node, path, project, note }: Setting): void {
   note('all services start at once; one that exits because another is not ready is restarted');
   if (node.kind !== 'mapping') return;
   const services = new Fields(node, path);
   for (const name of services.names())
     if (services.map(name).text('condition') === 'service_completed_successfully')
-      note(`${name} is expected to run once, but ${alwaysRestarted}`);
+      note(
+        project.oneShots.has(name)
+          ? `${name} is expected to run once, and does, but this service does not wait for it`
+          : `${name} is expected to run once, but ${alwaysRestarted}`,
+      );
 }
 
 function readNetworks({ node, path, note }: Setting): void {

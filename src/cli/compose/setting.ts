@@ -12,6 +12,8 @@ export interface Project {
   readonly directory: string;
   /** What `~` stands for. */
   readonly home: string;
+  /** The services that are not restarted after they succeed. */
+  readonly oneShots: ReadonlySet<string>;
 }
 
 /** One key of a service that has a value. */

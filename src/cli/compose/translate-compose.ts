@@ -2,7 +2,16 @@ import { basename } from 'node:path';
 import type { ImageRemote } from '../../api/generated/image-remote.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance, InstancePlacement, InstanceSpec } from '../../api/generated/instance.ts';
-import { imageRemotes, images, instances, storageVolumes } from '../../api/generated/resources.ts';
+import type { InstanceSet } from '../../api/generated/instance-set.ts';
+import type { NetworkACL } from '../../api/generated/network-acl.ts';
+import {
+  imageRemotes,
+  images,
+  instances,
+  instanceSets,
+  networkACLs,
+  storageVolumes,
+} from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameRemoteImage } from '../../api/image/remote-word.ts';
 import { DocumentError } from '../../documents/document-error.ts';
@@ -10,13 +19,15 @@ import { Fields } from '../../documents/fields.ts';
 import { childOf, type YamlNode } from '../../documents/node.ts';
 import { toName } from '../instances/docker-words.ts';
 import { checkKeys } from './check-keys.ts';
+import { buildInternalAcl, internalLabels, isInternal } from './internal-networks.ts';
 import { interpolate } from './interpolate.ts';
-import { createCharge, maxServices } from './limits.ts';
+import { createCharge, itemChars, maxServices } from './limits.ts';
 import { createNotes } from './notes.ts';
 import { parseEnvFile } from './parse-env-file.ts';
 import { readEnvironment, type ReadEnvFile } from './read-environment.ts';
+import { listOneShots, readReplicas } from './read-lifecycle.ts';
 import { findLocalMount } from './read-mounts.ts';
-import { listLinkAliases, nameInstance, readDnsAliases } from './read-names.ts';
+import { listLinkAliases, maxAliases, nameInstance, readDnsAliases } from './read-names.ts';
 import { noBuilds, oneNetwork, translateService } from './service-keys.ts';
 import { listOtherKeys, quote, type Project } from './setting.ts';
 import { substitute, type Scope } from './substitute.ts';
@@ -31,7 +42,7 @@ export interface ComposeOptions extends Pick<Project, 'directory' | 'home'> {
   readonly placement?: InstancePlacement | undefined;
 }
 
-type ComposedObject = Image | ImageRemote | Instance | StorageVolume;
+type ComposedObject = Image | ImageRemote | Instance | InstanceSet | NetworkACL | StorageVolume;
 
 export interface Composition {
   /** In dependency order. */
@@ -49,6 +60,8 @@ interface Translation {
 }
 
 const projectLabel = 'app.kubernetes.io/part-of';
+/** A replica's name ends with up to `-999`. */
+const maxSetNameChars = 59;
 
 /** Returns the objects for a Compose file, and notes on what they lack. Throws a `DocumentError` for an invalid file. */
 export async function translateCompose(document: YamlNode, options: ComposeOptions): Promise<Composition> {
@@ -63,7 +76,12 @@ export async function translateCompose(document: YamlNode, options: ComposeOptio
     throw fields.problem('services', `has more than the limit of ${maxServices}`);
   noteTopLevel(fields, notes.add);
   const translation = {
-    ...{ project: { ...options, fields }, scope, options, linkAliases: listLinkAliases(services) },
+    ...{
+      project: { ...options, fields, oneShots: listOneShots(services) },
+      scope,
+      options,
+      linkAliases: listLinkAliases(services),
+    },
     labels: { [projectLabel]: toName(name.slice(0, 63)) || 'compose' },
   };
   const objects = new Map<string, ComposedObject>();
@@ -107,7 +125,7 @@ function noteTopLevel(fields: Fields, note: Scope['note']): void {
   if (fields.has('networks')) note('networks', oneNetwork);
   for (const section of ['configs', 'networks', 'secrets'].map((key) => fields.map(key))) {
     for (const entry of section.names().map((name) => section.map(name))) {
-      const handled = ['file', 'name', ...(entry.text('driver') === 'bridge' ? ['driver'] : [])];
+      const handled = ['file', 'internal', 'name', ...(entry.text('driver') === 'bridge' ? ['driver'] : [])];
       for (const key of listOtherKeys(entry, handled)) note(entry.pathOf(key), 'is not supported');
     }
   }
@@ -118,7 +136,7 @@ function putInNamespace(object: ComposedObject, { namespace }: ComposeOptions): 
   return { ...object, metadata: { ...object.metadata, namespace } };
 }
 
-/** Services may share an image or a remote, but no two names may become one. */
+/** Services may share an image, a remote or an ACL, but no two names may become one. */
 function addObjects(
   objects: Map<string, ComposedObject>,
   added: readonly ComposedObject[],
@@ -126,9 +144,10 @@ function addObjects(
   name: string,
 ): void {
   for (const object of added) {
-    const key = `${object.kind} ${object.metadata.name}`;
+    // The replicas of a set answer to its name, as an instance does.
+    const key = `${object.kind === instanceSets.kind ? instances.kind : object.kind} ${object.metadata.name}`;
     const other = objects.get(key);
-    const isShared = object.kind !== instances.kind && object.kind !== storageVolumes.kind;
+    const isShared = [images, imageRemotes, networkACLs].some(({ kind }) => kind === object.kind);
     if (other !== undefined && !(isShared && JSON.stringify(other) === JSON.stringify(object)))
       throw new DocumentError(parent.placeOf(name), `two names would both become ${key}; change one`);
     objects.set(key, object);
@@ -161,12 +180,59 @@ async function buildService(
   return [
     ...(host === undefined ? [] : [remote]),
     { ...headOf(images, image), spec: { source } },
-    {
-      ...headOf(instances, instance),
-      metadata: { name: instance, labels },
-      spec: { image, ...spec, placement: { ...options.placement, affinity } },
-    },
+    ...buildWorkload(
+      instance,
+      service,
+      { image, ...spec, placement: { ...options.placement, affinity } },
+      translation,
+    ),
   ];
+}
+
+/** Returns an Instance or an InstanceSet, after the ACL that it needs. */
+function buildWorkload(
+  name: string,
+  service: Fields,
+  given: InstanceSpec,
+  { labels: ofProject, project, scope }: Translation,
+): readonly ComposedObject[] {
+  const replicas = readReplicas(service, scope.note);
+  const isIsolated = isInternal(service, project.fields.map('networks'));
+  const labels = { ...ofProject, ...(isIsolated && internalLabels) };
+  const aclName = toName(`internal-${ofProject[projectLabel] ?? ''}`.slice(0, 63));
+  const acls = isIsolated ? [{ ...headOf(networkACLs, aclName), spec: buildInternalAcl(ofProject) }] : [];
+  const reason = isIsolated
+    ? 'as in Compose, a service with only internal networks publishes none'
+    : 'replicas cannot share a port of the member';
+  const spec =
+    isIsolated || replicas > 1
+      ? withoutPorts(given, () => scope.note(service.pathOf('ports'), `are ignored: ${reason}`))
+      : given;
+  if (replicas === 1) return [...acls, { ...headOf(instances, name), metadata: { name, labels }, spec }];
+  // Each replica needs its own grants.
+  scope.charge(
+    replicas * (itemChars + JSON.stringify([spec.devices, spec.linux]).length),
+    service.placeOf('image'),
+  );
+  const dnsAliases = [name, ...(spec.dnsAliases ?? [])];
+  if (name.length > maxSetNameChars || dnsAliases.length > maxAliases)
+    scope.note(
+      service.path,
+      `has replicas, and a name of more than ${maxSetNameChars} characters or more than ${maxAliases - 1} aliases, so the cluster will refuse it`,
+    );
+  const template = { metadata: { labels }, spec: { ...spec, dnsAliases } };
+  return [
+    ...acls,
+    { ...headOf(instanceSets, name), metadata: { name, labels }, spec: { replicas, template } },
+  ];
+}
+
+function withoutPorts(spec: InstanceSpec, note: () => void): InstanceSpec {
+  const all = Object.entries(spec.devices ?? {});
+  const kept = all.filter(([, { proxy }]) => proxy === undefined);
+  if (kept.length === all.length) return spec;
+  note();
+  return { ...spec, devices: Object.fromEntries(kept) };
 }
 
 function explainSkipping(service: Fields, { lookUp, note }: Scope): string | undefined {
@@ -187,11 +253,14 @@ async function buildSpec(
   service: Fields,
   { project, scope, options, linkAliases }: Translation,
 ): Promise<InstanceSpec> {
-  const spec = translateService(service, project, scope);
-  const config = { ...(await readEnvironment(service, scope, options.readEnvFile)), ...spec.config };
+  const spec = translateService(service, project, scope, project.oneShots.has(name));
+  const variables = await readEnvironment(service, scope, options.readEnvFile);
+  const config = { ...variables.config, ...spec.config };
+  if (variables.application) spec.application = { ...spec.application, ...variables.application };
   const dnsAliases = readDnsAliases(name, service, linkAliases.get(name) ?? [], scope.note);
   const counts = [
     ['variables and labels', config, 500],
+    ['variables with several lines', variables.application?.environment, 100],
     ['ports and mounts', spec.devices, 100],
     ['words in its entrypoint', spec.application?.command, 256],
     ['words in its command', spec.application?.args, 256],

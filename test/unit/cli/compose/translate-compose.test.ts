@@ -76,7 +76,32 @@ describe('cli/compose: translateCompose', () => {
       'volumes: [{type: bind, source: .., target: /in, bind: {selinux: Z}}]',
       at('at-in', { source: '/srv', path: '/in', shifted: true }),
     ],
-    ['volumes: ["/run/x:/in:rslave"]', at('at-in', { source: '/run/x', path: '/in', propagation: 'rslave' })],
+    [
+      'volumes: ["/run/x:/in:rslave"]',
+      at('at-in', { source: '/run/x', path: '/in', propagation: 'rslave', recursive: true }),
+    ],
+    [
+      'volumes: ["/run/x:/in:slave"]',
+      at('at-in', { source: '/run/x', path: '/in', propagation: 'rslave', recursive: true }),
+    ],
+    [
+      'extra_hosts: ["a:host-gateway", "b=[::1]", "c:::2"]',
+      {
+        application: {
+          extraHosts: [
+            { name: 'a', address: 'gateway' },
+            { name: 'b', address: '::1' },
+            { name: 'c', address: '::2' },
+          ],
+        },
+      },
+    ],
+    ['environment: {A: "a\\nb\\n"}', { application: { environment: { A: 'a\nb\n' } } }],
+    ['extra_hosts: {a: 192.0.2.1}', { application: { extraHosts: [{ name: 'a', address: '192.0.2.1' }] } }],
+    [
+      'dns: 192.0.2.1, dns_search: [a.test]',
+      { application: { nameServers: ['192.0.2.1'], searchDomains: ['a.test'] } },
+    ],
     ['volumes: ["there:/in"]', at('at-in', { source: '/srv/My Shop/there', path: '/in', shifted: true })],
     [
       'volumes: [{type: tmpfs, target: /in, tmpfs: {size: 2097152, mode: 0750}}]',
@@ -147,13 +172,19 @@ describe('cli/compose: translateCompose', () => {
       'volumes: [{type: volume, source: a, target: /b, volume: {subpath: c}}]',
       /^volumes: .*subpath is not supported/,
     ],
+    ['volumes: ["/:/host:ro,rslave"]', /^volumes: .*not supported for a read-only disk/],
+    ['volumes: ["/run/x:/in:rshared"]', /^volumes: .*becomes rslave/],
+    ['extra_hosts: [a]', /^extra_hosts: "a" is ignored/],
+    ['dns: nowhere', /^dns: "nowhere" is not valid/],
+    ['scale: 1001', /^scale: "1001" is not valid/],
+    ['scale: 2, ports: ["80:80"]', /^ports: are ignored: replicas cannot share/],
     ['secrets: [absent]', /^secrets: "absent" is ignored/],
     ['ports: ["1-300:1-300"]', /^ports: .* up to 256 ports/],
     ['ports: [{published: 1, target: 1, name: a}]', /^ports: name is not supported/],
     ['networks: {a: {ipv4_address: 10.0.0.2}}', /ipv4_address is not supported$/],
     ['command: a && b', /^command: as in Compose, the command ends before "&"/],
     ['environment: {A: 1.10}', /^environment: A stays as typed/],
-    ['environment: {A: "a\\nb"}', /^environment: .*must be a single line/],
+    ['environment: {A: "a\\rb"}', /^environment: .*must be a single line/],
     ['user: "1:$$(id -g)"', /^user: the group .* is not valid/],
     ['depends_on: {job: {condition: service_completed_successfully}}', /job is expected to run once/],
     ['labels: [traefik.enable=true]', /^labels: .*Traefik reads labels only from Docker/],
@@ -195,6 +226,46 @@ networks: { back: }`);
     assert.deepEqual(
       notes.map((note) => note.split(':')[0]),
       ['networks', 'volumes.db_data.driver', 'services.2_b', 'services.d.build', 'services.d'],
+    );
+  });
+
+  it('creates a set for replicas, which answer to the name of the service', async () => {
+    const { objects, notes } = await compose('services: {web: {image: x, deploy: {replicas: 3}}}');
+    assert.partialDeepStrictEqual(objects.at(-1), {
+      kind: 'InstanceSet',
+      spec: { replicas: 3, template: { spec: { dnsAliases: ['web'] } } },
+    });
+    assert.deepEqual(notes, []);
+  });
+
+  it('isolates a service only if all of its networks are internal', async () => {
+    const { objects } = await compose(`
+services:
+  a: { image: x, networks: [back], ports: ['80:80'] }
+  b: { image: x, networks: { back: } }
+  c: { image: x, networks: [back, default] }
+  d: { image: x }
+networks: { back: { internal: true } }`);
+    const isolated = objects.filter(({ metadata }) => metadata.labels?.['muster.dev/compose-network']);
+    assert.deepEqual(
+      isolated.map(({ metadata }) => metadata.name),
+      ['a', 'b'],
+    );
+    assert.equal(objects.filter(({ kind }) => kind === 'NetworkACL').length, 1);
+    assert.doesNotMatch(JSON.stringify(objects), /proxy/);
+  });
+
+  it('runs a service once only if another waits for its completion', async () => {
+    const { objects } = await compose(`
+x-done: &done { condition: service_completed_successfully }
+services:
+  job: { image: x, restart: 'no' }
+  loop: { image: x, restart: always }
+  web: { image: x, restart: on-failure, depends_on: { job: *done, loop: *done } }`);
+    const once = objects.filter(({ spec }) => JSON.stringify(spec).includes('OnFailure'));
+    assert.deepEqual(
+      once.map(({ metadata }) => metadata.name),
+      ['job'],
     );
   });
 

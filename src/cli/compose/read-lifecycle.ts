@@ -1,0 +1,35 @@
+import type { Fields } from '../../documents/fields.ts';
+import { quote } from './setting.ts';
+import type { Scope } from './substitute.ts';
+
+/** That of an InstanceSet. */
+const maxReplicas = 1_000;
+
+export function readReplicas(service: Fields, note: Scope['note']): number {
+  const deploy = service.map('deploy');
+  const [fields, key] = deploy.has('replicas') ? [deploy, 'replicas'] : [service, 'scale'];
+  const text = fields.text(key) ?? '1';
+  if ((service.text('scale') ?? text) !== text)
+    throw service.problem('scale', 'differs from deploy.replicas');
+  if (/^\d+$/.test(text) && Number(text) <= maxReplicas) return Number(text);
+  note(fields.pathOf(key), `${quote(text)} is not valid: write 0 to ${maxReplicas}; one instance is created`);
+  return 1;
+}
+
+/** Returns the services that another expects to complete, unless they ask to be restarted regardless. */
+export function listOneShots(services: Fields): ReadonlySet<string> {
+  const awaited = services.names().flatMap((name) => {
+    const service = services.map(name);
+    if (service.node('depends_on')?.kind !== 'mapping') return [];
+    const others = service.map('depends_on');
+    return others
+      .names()
+      .filter((other) => others.map(other).text('condition') === 'service_completed_successfully');
+  });
+  return new Set(awaited.filter((name) => services.hasKey(name) && !isAlwaysRestarted(services.map(name))));
+}
+
+function isAlwaysRestarted(service: Fields): boolean {
+  const policy = service.map('deploy').map('restart_policy').text('condition') ?? service.text('restart');
+  return ['always', 'any', 'unless-stopped'].includes(policy ?? '');
+}
