@@ -10,7 +10,7 @@ import { interfaceAddressOf } from '../discovery/interface-address.ts';
 import { carryOut, nameOf } from '../init/carry-out.ts';
 import { findDaemon, validateOffline } from '../init/daemon.ts';
 import type { Asker } from '../init/asker.ts';
-import { detectHost } from '../init/detect-host.ts';
+import { detectHost, detectResources } from '../init/detect-host.ts';
 import { findListeningProblem } from '../init/find-listening-problem.ts';
 import { formatPreseed } from '../init/format-preseed.ts';
 import { interview } from '../init/interview.ts';
@@ -48,8 +48,9 @@ export async function initHost(flags: InitFlags): Promise<void> {
   const report: (line: string) => void = console.error;
   const notes = new Set<string>();
   const note = (text: string): void => void notes.add(text);
-  const plan =
-    planHeldMember(flags) ?? planInit(await readPreseed(flags), host, { validate: validateOffline, note });
+  const isNew = flags.preseed !== undefined && readHeldMember(dataDir) === undefined;
+  const options = { validate: validateOffline, note, newHost: isNew ? detectResources() : undefined };
+  const plan = planHeldMember(flags) ?? planInit(await readPreseed(flags), host, options);
   if (flags.discover === true && flags.yes !== true && !process.stdin.isTTY) {
     throw new UsageError('stdin is not a terminal, so joining hosts cannot be confirmed: pass --yes');
   }

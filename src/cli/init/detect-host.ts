@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import type { HostDefaults } from './addresses.ts';
+import type { NewHost } from './require-resources.ts';
 
 /** What the questions suggest for this host. */
 export function detectHost(): HostDefaults {
@@ -9,6 +10,12 @@ export function detectHost(): HostDefaults {
     found.map(({ address }) => address),
   );
   return { name, address: findPrimaryAddress(), addresses, hasIpv6: hasIpv6() };
+}
+
+export function detectResources(): NewHost {
+  // `networkInterfaces` omits interfaces without an address.
+  const interfaces = readFileSync('/proc/net/dev', 'utf8').match(/[^\s:]+(?=:)/g) ?? [];
+  return { interfaces, hasPath: existsSync };
 }
 
 function hasIpv6(): boolean {

@@ -12,6 +12,7 @@ import type { Preseed, PreseedCluster, PreseedMemberConfig } from './preseed.ts'
 import { readAddresses, readClientAddresses, withPort, type HostDefaults } from './addresses.ts';
 import { replaceFanKeys } from './fan-keys.ts';
 import { planGrants } from './plan-grants.ts';
+import { requireResources, type NewHost } from './require-resources.ts';
 import { withDefaults, withoutDefaults } from './network-defaults.ts';
 import { atKey, inDocument, KeyError } from '../../lxd/key-error.ts';
 import { describeCause } from '../format-error.ts';
@@ -54,13 +55,15 @@ export interface PlanOptions {
   readonly validate?: (objects: readonly KubernetesObject[]) => readonly (readonly StatusCause[])[];
   /** Receives each difference from what LXD would do. */
   readonly note?: (text: string) => void;
+  /** Undefined for a member, whose cluster can have more than the preseed names. */
+  readonly newHost?: NewHost | undefined;
 }
 
 /** Throws for everything that is wrong with the preseed, so that nothing fails once the host has been changed. */
 export function planInit(
   preseed: Preseed,
   host: HostDefaults,
-  { validate, note = () => undefined }: PlanOptions = {},
+  { validate, newHost, note = () => undefined }: PlanOptions = {},
 ): InitPlan {
   const { cluster } = preseed;
   if (cluster !== undefined && isJoin(cluster)) {
@@ -94,6 +97,7 @@ export function planInit(
       ...readMaas(preseed.config),
     };
     const trustPassword = readTrustPassword(preseed.config, note);
+    if (newHost !== undefined) requireResources(translated, newHost);
     return trustPassword === undefined ? plan : { ...plan, trustPassword };
   });
 }

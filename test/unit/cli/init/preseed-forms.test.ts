@@ -125,6 +125,33 @@ profiles:
   for (const [text, want] of refused)
     it(`refuses ${JSON.stringify(text)}`, () => assert.throws(() => plan(text), want));
 
+  const newHost = { interfaces: ['eno1'], hasPath: (path: string) => path === '/dev/sdb' };
+  const missing: readonly (readonly [string, RegExp])[] = [
+    ['networks: [{name: lan, type: macvlan}]', /p.yaml:1: Network "lan": parent is missing/],
+    ['networks: [{name: lan, type: macvlan, config: {parent: eno2}}]', /interface "eno2" does not exist/],
+    ['storage_pools: [{name: p, driver: btrfs, config: {source: /dev/sdc}}]', /no disk \/dev\/sdc/],
+    ['storage_volumes: [{name: v, pool: fast}]', /pool "fast" does not exist; available: local/],
+    [
+      'profiles:\n- name: p\n  devices:\n    root: {type: disk, path: /, pool: fast}',
+      /p.yaml:4: .*pool "fast"/,
+    ],
+    ['profiles: [{name: p, devices: {eth0: {type: nic, network: lan}}}]', /network "lan" does not exist/],
+  ];
+  for (const [text, want] of missing)
+    it(`refuses ${JSON.stringify(text)} only on a new host`, () => {
+      assert.throws(() => plan(text, { newHost }), want);
+      plan(text);
+    });
+
+  it('takes what a new host or the preseed has, and any parent of a NIC', () => {
+    plan(dump, { newHost });
+    const text = `
+networks: [{name: lan, type: macvlan, config: {parent: eno1}}, {name: br}, {name: up, type: physical, config: {parent: br}}]
+storage_pools: [{name: p, driver: btrfs, config: {source: /dev/sdb}}]
+profiles: [{name: p, devices: {eth0: {type: nic, nictype: bridged, parent: br9}}}]`;
+    assert.equal(plan(text, { newHost }).objects.length, 7);
+  });
+
   const invalid: readonly (readonly [string, RegExp])[] = [
     [
       'profiles:\n- name: p\n  config:\n    limits.cpu.priority: 99',
