@@ -28,15 +28,17 @@ const keys: ReadonlyMap<string, Key> = new Map<string, Key>([
   ['source.take_over', ['takeOver', readSwitch]],
 ]);
 
+const userKey: Key = ['config', (value, key) => ({ [key]: value })];
+
 /** A part of a StoragePool's spec. */
 export function readPoolSettings(settings: Readonly<Record<string, string>>): object {
   const plain: Record<string, unknown> = {};
   const groups: Record<string, object> = {};
   for (const [key, text] of Object.entries(settings)) {
-    const [field, read] = keys.get(key) ?? [];
+    const [field, read] = key.startsWith('user.') ? userKey : (keys.get(key) ?? []);
     if (field === undefined)
       throw new UsageError(
-        `a storage pool has no setting "${key}"; ${nameKnown(key, [...keys.keys(), 'source'])}`,
+        `a storage pool has no setting "${key}"; ${nameKnown(key, [...keys.keys(), 'source', 'user.*'])}`,
       );
     const value = read === undefined ? text : read(text, key);
     const [outer = '', inner] = field.split('.');

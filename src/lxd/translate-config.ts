@@ -1,5 +1,5 @@
 import { isJsonObject, valueAt } from '../base/json-object.ts';
-import { nameKnown } from '../base/name-known.ts';
+import { findMeant, nameKnown } from '../base/name-known.ts';
 import { KeyError } from './key-error.ts';
 import { findRule, inKeyOrder, readKey, setByPath, type KeyTable } from './key-tables.ts';
 import type { Described, Translation, Values } from './lxd-objects.ts';
@@ -77,7 +77,24 @@ export function replaceConfig<Spec extends object>(
   for (const [key, value] of needless) note(`${key}=${value} has no effect in Muster, and is left out`);
   // As in LXD, an empty value is the same as no key.
   const given = entries.filter((entry) => !needless.includes(entry) && entry[1] !== '');
+  for (const text of describeUnused(rules, config)) note(text);
   return patchSpec(patchSpec(spec, cleared), patchConfig(rules, given));
+}
+
+/** Describes the keys that LXD also accepts without effect, and that may be mistakes. */
+function describeUnused({ keys, free }: ConfigRules, config: Values): readonly string[] {
+  return Object.entries(config).flatMap(([key, value]) => {
+    const isKnown = findRule(keys, key) !== undefined;
+    if (value === '' && !isKnown && !isState(key) && free?.test(key) !== true) {
+      const meant = findMeant(key, Object.keys(keys));
+      return [
+        `the unknown key "${key}" is empty, and is left out${meant === undefined ? '' : `; did you mean ${meant}?`}`,
+      ];
+    }
+    const newer = key.replace(/^user\./, 'cloud-init.');
+    const isOverridden = isKnown && value !== '' && !['', value].includes(config[newer] ?? '');
+    return isOverridden ? [`${key} is left out, because ${newer} takes precedence`] : [];
+  });
 }
 
 /** For `import` and `adopt`, which do not refuse what exists: a key that cannot be translated is named. */

@@ -1,5 +1,6 @@
 import type { InstanceDevice } from '../api/generated/instance.ts';
 import { translateDevice } from './translate-device.ts';
+import { findMeant } from '../base/name-known.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { atKey, KeyError } from './key-error.ts';
 import { flag } from './key-tables.ts';
@@ -40,6 +41,11 @@ export function isOwnDrive({ source = '' }: Values): boolean {
 export function readDevice(device: Values, naming: Naming, where: string): InstanceDevice {
   const said = withoutNeedless(device);
   const { type = '', network, nictype, parent } = said;
+  if (type === '') {
+    const typo = Object.keys(said).find((key) => key !== 'type' && findMeant(key, ['type']) !== undefined);
+    if (typo === undefined) throw new KeyError([], `${where}: type is missing`);
+    throw new KeyError([typo], `${where}: unknown key "${typo}"; did you mean "type"?`);
+  }
   atKey(['type'], () => translateDevice({ type }, where));
   if (type === 'nic' && network !== undefined && (nictype ?? parent) !== undefined)
     throw new KeyError(['network'], `${where}: network cannot be combined with nictype or parent`);

@@ -25,9 +25,7 @@ export const poolForm: LxdForm<StoragePoolSpec> = {
     const driver = given ?? stored.driver;
     const { source, settings } = splitSource(driver, config, site);
     const patches = Object.entries(settings).map(([key, value]) =>
-      key.startsWith('user.')
-        ? { config: { [key]: value } }
-        : atKey(['config', key], () => readPoolSettings({ [key]: value })),
+      atKey(['config', key], () => readPoolSettings({ [key]: value })),
     );
     const cleared = patchSpec(stored, { driver, description, config: null, volumeSize: null });
     const spec = patches.reduce<StoragePoolSpec>(patchSpec, cleared);

@@ -49,6 +49,21 @@ function read(name: keyof typeof forms, text: string, stored: object = {}, more:
 const nic = (network: string, more = {}) => ({ type: 'nic', nic: { network, ...more } });
 
 describe('lxd/forms', () => {
+  it('names a misspelt or missing type of a device', () => {
+    const text = 'devices:\n  eth0:\n    network: br\n';
+    assert.throws(() => read('profile', `${text}    tpye: nic`), /f:4: .*"tpye"; did you mean "type"/);
+    assert.throws(() => read('profile', text), /f:2: device eth0: type is missing/);
+  });
+
+  it('notes an unknown key that is empty, and cloud-init data that is overridden', () => {
+    const text =
+      'config: {limits.memroy: , limits.cpu: , user.a: , user.user-data: a, cloud-init.user-data: b}';
+    assert.deepEqual(read('profile', text).notes, [
+      'the unknown key "limits.memroy" is empty, and is left out; did you mean limits.memory?',
+      'user.user-data is left out, because cloud-init.user-data takes precedence',
+    ]);
+  });
+
   const whole =
     'apiVersion: muster.dev/v1alpha1\nkind: Profile\nmetadata: {name: p}\nspec: {resources: {cpus: 2}}';
   const readiness = { command: ['true'] };

@@ -13,6 +13,11 @@ describe('lxd/pool-settings', () => {
     );
   });
 
+  it('keeps user.* keys as they are', () => {
+    const config = { 'user.owner': 'ann', 'user.a.b': '1.10' };
+    assert.deepEqual(readPoolSettings(config), { config });
+  });
+
   it('finds the file of a Ceph cluster, and parts a file system from the path in it', () => {
     assert.deepEqual(
       readPoolSettings({ 'cephfs.cluster_name': 'east', 'cephfs.path': 'files/a/b', 'ceph.osd.pg_num': '8' }),
