@@ -5,7 +5,7 @@ import { incusTree } from '../../../scripts/lab/debian-tree.ts';
 
 export type OldKind = 'incus' | 'lxd';
 
-/** Debian's packages, which `scripts/setup long` and `bench` unpack and do not install: the machine gets no service. */
+/** Debian's packages, which `scripts/setup` unpacks and does not install: `lxc` for all tests, `lxd` for `long` and `bench`. */
 export const lxdPrograms = path.join(import.meta.dirname, '../../../build/lxd/usr/bin');
 
 export interface OldPrograms {
@@ -20,7 +20,8 @@ export interface OldPrograms {
 
 export function findOldPrograms(kind: OldKind): OldPrograms {
   const home = kind === 'lxd' ? lxdPrograms : incusTree;
-  if (!existsSync(home)) throw new Error(`${home} is missing: run "sh scripts/setup long"`);
+  const needed = kind === 'lxd' ? path.join(home, 'lxd') : home;
+  if (!existsSync(needed)) throw new Error(`${needed} is missing: run "sh scripts/setup long"`);
   if (kind === 'lxd') {
     const [daemon, client] = [path.join(home, 'lxd'), path.join(home, 'lxc')];
     return { tree: '', daemon, clientName: 'lxc', client: [client], variablePrefix: 'LXD' };
