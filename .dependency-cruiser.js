@@ -4,6 +4,7 @@ const table = {
   api: ['base'],
   documents: ['base'],
   lxd: ['api', 'base', 'documents'],
+  'lxd-api': ['api', 'base', 'documents', 'export', 'lxd', 'membership/client', 'operations', 'runtime'],
   consensus: ['base'],
   apiserver: ['api', 'base', 'consensus', 'documents', 'lxd'],
   runtime: ['api', 'base'],
@@ -22,7 +23,7 @@ const table = {
   cli: ['api', 'backup', 'base', 'documents', 'export', 'lxd', 'membership/client', 'operations', 'runtime'],
   daemon: [
     ...['api', 'apiserver', 'base', 'consensus', 'controllers', 'hostagent', 'manifests', 'membership'],
-    ...['backup', 'documents', 'lxd', 'reconcilers', 'runtime', 'subresources'],
+    ...['backup', 'documents', 'lxd', 'lxd-api', 'reconcilers', 'runtime', 'subresources'],
   ],
 };
 // Every mandatory package has one home, so that it can be replaced and its types do not spread.

@@ -32,9 +32,13 @@ export function findRule(keys: KeyTable['keys'], key: string): KeyRule | undefin
   return undefined;
 }
 
+export function isOlderKey(key: string): boolean {
+  return Object.hasOwn(olderKeys, key);
+}
+
 /** Puts LXD's older keys first, so that the newer key for the same field is applied later, and wins. */
 export function inKeyOrder<T extends readonly [string, unknown]>(entries: Iterable<T>): readonly T[] {
-  const isOlder = ([key]: T): number => Number(Object.hasOwn(olderKeys, key));
+  const isOlder = ([key]: T): number => Number(isOlderKey(key));
   return [...entries].toSorted((a, b) => isOlder(b) - isOlder(a));
 }
 

@@ -115,11 +115,11 @@ export function translateConfig(config: Values, rules: ConfigRules): Translation
 }
 
 /** Whether LXD writes the key for itself. */
-function isState(key: string): boolean {
+export function isState(key: string): boolean {
   return key === keptKey || /^(volatile|image)\./.test(key);
 }
 
-function isNeedless({ needless }: ConfigRules, [key, value]: readonly [string, string]): boolean {
+export function isNeedless({ needless }: ConfigRules, [key, value]: readonly [string, string]): boolean {
   return value !== '' && needless?.test(`${key}=${value}`) === true;
 }
 

@@ -33,6 +33,7 @@ import type { MemberContext } from './member-context.ts';
 import { openHostAgent, type HostAgentPart } from './open-host-agent.ts';
 import { readProxySettings } from './read-proxy-settings.ts';
 import { serveApi } from './serve-api.ts';
+import { serveLxd } from './serve-lxd.ts';
 import { openConsensus } from './start-consensus.ts';
 import { superviseAll, type Run } from './supervise.ts';
 
@@ -89,6 +90,7 @@ export async function startMember(context: MemberContext): Promise<RunningMember
   starting.defer(() => clusterApi.close());
   starting.defer(() => agentApi.close());
 
+  await serveLxd(context, apiServer, starting);
   const stopping = new AbortController();
   const kubeconfig = createKubeconfigEditor(context.dataDir.adminKubeconfig);
   const own = { context, apiServer, clusterApi, kubeconfig };

@@ -1,0 +1,107 @@
+import type { IncomingMessage } from 'node:http';
+import type { Clock } from '../base/clock.ts';
+import { isJsonObject, ownProperty, parseJson, type JsonObject } from '../base/json-object.ts';
+import { briefLine } from '../base/plain-line.ts';
+import { maxFileBytes } from '../documents/limits.ts';
+import type { LxdDevices, Values } from '../lxd/lxd-objects.ts';
+import { LxdError } from './reply.ts';
+
+const bodyMs = 30_000;
+
+/** A JSON object from a client. Go sends unset fields as null or as empty values, so a getter treats null as absent. */
+export class Body {
+  readonly json: JsonObject;
+  readonly #asked = new Set<string>();
+
+  constructor(json: JsonObject) {
+    this.json = json;
+  }
+
+  /** An empty string is absent too. */
+  text(name: string): string | undefined {
+    return this.#take(name, 'a string', (value) => typeof value === 'string') || undefined;
+  }
+
+  flag(name: string): boolean | undefined {
+    return this.#take(name, 'true or false', (value) => typeof value === 'boolean');
+  }
+
+  integer(name: string): number | undefined {
+    return this.#take(name, 'an integer', (value): value is number => Number.isSafeInteger(value));
+  }
+
+  texts(name: string): readonly string[] | undefined {
+    const isTexts = (value: unknown): value is string[] =>
+      Array.isArray(value) && value.every((item) => typeof item === 'string');
+    return this.#take(name, 'a list of strings', isTexts);
+  }
+
+  values(name: string): Values | undefined {
+    return this.#take(name, 'a map of strings', isValues);
+  }
+
+  devices(name: string): LxdDevices | undefined {
+    const isDevices = (value: unknown): value is LxdDevices =>
+      isJsonObject(value) && Object.values(value).every(isValues);
+    return this.#take(name, 'a map of maps of strings', isDevices);
+  }
+
+  object(name: string): Body {
+    return new Body(this.#take(name, 'an object', isJsonObject) ?? {});
+  }
+
+  objects(name: string): readonly Body[] | undefined {
+    const isObjects = (value: unknown): value is JsonObject[] =>
+      Array.isArray(value) && value.every(isJsonObject);
+    return this.#take(name, 'a list of objects', isObjects)?.map((one) => new Body(one));
+  }
+
+  /** Refuses each field that was not asked for, unless it is empty or `readOnly`: clients send back what they have read. */
+  finish(readOnly: readonly string[] = []): void {
+    for (const [name, value] of Object.entries(this.json)) {
+      const isEmpty = !value || (typeof value === 'object' && Object.keys(value).length === 0);
+      if (!isEmpty && !this.#asked.has(name) && !readOnly.includes(name))
+        throw new LxdError(400, `The field "${briefLine(name, 80)}" is not supported by Muster`);
+    }
+  }
+
+  #take<T>(name: string, expected: string, isRight: (value: unknown) => value is T): T | undefined {
+    this.#asked.add(name);
+    const value = ownProperty(this.json, name) ?? undefined;
+    if (value === undefined || isRight(value)) return value;
+    throw new LxdError(400, `The field "${name}" must be ${expected}`);
+  }
+}
+
+function isValues(value: unknown): value is Values {
+  return (
+    isJsonObject(value) &&
+    Object.entries(value).every(([key, one]) => typeof one === 'string' && key !== '__proto__')
+  );
+}
+
+export async function readBody(request: IncomingMessage, clock: Clock): Promise<Body> {
+  const { promise, resolve, reject } = Promise.withResolvers<undefined>();
+  const chunks: Buffer[] = [];
+  let size = 0;
+  const take = (chunk: Buffer): void => {
+    size += chunk.length;
+    if (size <= maxFileBytes) chunks.push(chunk);
+    else reject(new LxdError(413, `The request body is larger than ${maxFileBytes} bytes`));
+  };
+  const cancel = clock.after(bodyMs, () =>
+    reject(new LxdError(408, `The request body did not arrive within ${bodyMs / 1_000} s`)),
+  );
+  // Not an async iterator: giving one up destroys the connection, and with it the reply that says why.
+  request
+    .on('data', take)
+    .once('end', () => resolve(undefined))
+    .once('error', reject);
+  await promise.finally(() => {
+    cancel();
+    request.off('data', take);
+  });
+  const json = parseJson(Buffer.concat(chunks).toString());
+  if (isJsonObject(json)) return new Body(json);
+  throw new LxdError(400, 'The request body must be a JSON object');
+}

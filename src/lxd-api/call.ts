@@ -1,0 +1,74 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
+import type { Clock } from '../base/clock.ts';
+import type { Client } from '../export/client.ts';
+import type { Body } from './body.ts';
+import type { LxdOperation, OperationOrder, Operations } from './operations.ts';
+import type { Reply } from './reply.ts';
+
+/** Who sends a request. */
+export interface Caller {
+  readonly name: string;
+  readonly groups: readonly string[];
+  readonly protocol: 'tls' | 'unix';
+  /** Opens a connection to this member's Kubernetes API as this caller. */
+  readonly connect: () => Duplex;
+}
+
+/** What this member knows of itself without asking the API. */
+export interface ServerFacts {
+  readonly memberName: string;
+  readonly version: string;
+}
+
+/** One request. Its `clusterApi` and `endpoint` act as the caller, and its `namespace` is the project. */
+export interface Call extends Client {
+  readonly caller: Caller;
+  readonly server: ServerFacts;
+  readonly clock: Clock;
+  readonly request: IncomingMessage;
+  /** For a route that writes the response itself. */
+  readonly response: ServerResponse;
+  readonly query: URLSearchParams;
+  /** The decoded value of a `:name` in the route's path. */
+  readonly param: (name: string) => string;
+  /** A member, or a cluster group with a leading `@`. */
+  readonly target: string | undefined;
+  readonly recursion: number;
+  /** `instances`, or one of its older names, which select one type. */
+  readonly collection: 'containers' | 'instances' | 'virtual-machines';
+  readonly groups: readonly RouteGroup[];
+  readonly operations: Operations;
+  /** Reads the JSON body. */
+  readonly readBody: () => Promise<Body>;
+  /** Starts work that outlives the request. `run` gets a `Call` whose signal aborts if the operation is cancelled. */
+  readonly startOperation: (order: OperationOrder) => Reply;
+}
+
+export interface Route {
+  readonly method: 'DELETE' | 'GET' | 'HEAD' | 'PATCH' | 'POST' | 'PUT';
+  /** Below `/1.0`, such as `/instances/:name/state`. A last segment `*name` takes the rest, with its slashes. */
+  readonly path: string;
+  /** Open to untrusted clients, whose `caller` is anonymous. */
+  readonly isPublic?: true;
+  /** Returns undefined if it has written the response itself. */
+  readonly handle: (call: Call) => Promise<Reply | undefined>;
+}
+
+export interface RouteGroup {
+  /** The first match wins. */
+  readonly routes: readonly Route[];
+  /** LXD's API extensions whose behavior these routes provide. */
+  readonly extensions: readonly string[];
+  /** Operations of the class `token`, which are stored as objects and not in this member's memory. */
+  readonly tokens?: {
+    readonly list: (call: Call) => Promise<readonly LxdOperation[]>;
+    readonly revoke: (call: Call, id: string) => Promise<void>;
+  };
+}
+
+export const anonymousName = 'system:anonymous';
+
+export function isTrusted({ caller }: Pick<Call, 'caller'>): boolean {
+  return caller.name !== anonymousName;
+}

@@ -1,0 +1,29 @@
+import { defaultNamespace } from '../api/names.ts';
+import { parseFilter } from '../lxd/views/parse-filter.ts';
+import type { Call } from './call.ts';
+import { sync, type Reply } from './reply.ts';
+
+/** Returns `/1.0/SEGMENTS`, with `?project=` unless that is the default one. */
+export function pathOf(segments: readonly string[], project = defaultNamespace): string {
+  const query = project === defaultNamespace ? '' : `?project=${encodeURIComponent(project)}`;
+  return `/1.0/${segments.map(encodeURIComponent).join('/')}${query}`;
+}
+
+/** Replies with the objects that pass `?filter=`, or without `?recursion=` with their paths. */
+export function replyWithList<T extends object>(
+  { query, recursion }: Pick<Call, 'query' | 'recursion'>,
+  views: readonly T[],
+  locate: (view: T) => string,
+): Reply {
+  const chosen = views.filter(parseFilter(query.get('filter') ?? ''));
+  return sync(recursion === 0 ? chosen.map(locate) : chosen);
+}
+
+export function isSet({ query }: Pick<Call, 'query'>, name: string): boolean {
+  return /^(true|1|yes|on)$/i.test(query.get(name) ?? '');
+}
+
+/** With `?all-projects=true`, returns a call whose `listObjects` covers every project. */
+export function widenToAllProjects(call: Call): Call {
+  return isSet(call, 'all-projects') ? { ...call, namespace: '' } : call;
+}

@@ -1,0 +1,101 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { defaultNamespace } from '../api/names.ts';
+import type { Clock } from '../base/clock.ts';
+import { describeStack } from '../base/describe-error.ts';
+import type { Logger } from '../base/logger.ts';
+import { briefLine } from '../base/plain-line.ts';
+import { createClusterApi } from '../runtime/create-cluster-api.ts';
+import { readBody } from './body.ts';
+import { isTrusted, type Call, type Caller, type ServerFacts } from './call.ts';
+import { findRoute } from './find-route.ts';
+import { Operations } from './operations.ts';
+import { LxdError, notFound, sendError, sendReply, sync, toLxdError, type Reply } from './reply.ts';
+import { groups } from './routes.ts';
+
+export interface LxdApiDeps {
+  readonly server: ServerFacts;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Aborts when the member stops. */
+  readonly stopping: AbortSignal;
+}
+
+/** LXD's REST API, as a client of the Kubernetes API that acts as the caller. */
+export interface LxdApi {
+  /** Never rejects. An untrusted client's `caller` has the name `system:anonymous`. */
+  serve(request: IncomingMessage, response: ServerResponse, caller: Caller): Promise<void>;
+}
+
+type Exchange = Pick<Call, 'caller' | 'request' | 'response'>;
+
+const routes = groups.flatMap((group) => group.routes);
+
+export function createLxdApi(deps: LxdApiDeps): LxdApi {
+  const operations = new Operations(deps.clock, deps.server.memberName);
+  return {
+    async serve(request, response, caller) {
+      try {
+        const reply = await answer(deps, operations, { request, response, caller });
+        if (reply !== undefined) sendReply(response, reply);
+      } catch (error) {
+        const isOver = response.headersSent || response.statusCode === 101 || request.socket.destroyed;
+        const known = toLxdError(error);
+        if (isOver) response.destroy();
+        else sendError(response, known ?? new LxdError(500, "Internal error; see this member's log"));
+        if (known === undefined && !isOver)
+          deps.logger.error({ error: describeStack(error) }, 'an LXD request failed unexpectedly');
+      }
+    },
+  };
+}
+
+async function answer(
+  deps: LxdApiDeps,
+  operations: Operations,
+  exchange: Exchange,
+): Promise<Reply | undefined> {
+  const { request, response, caller } = exchange;
+  const { method = '', url = '' } = request;
+  const { pathname = '', searchParams: query = new URLSearchParams() } = URL.parse(`http://lxd${url}`) ?? {};
+  if (method === 'GET' && pathname === '/') return sync(['/1.0']);
+  const found = findRoute(routes, method, pathname);
+  if (!isTrusted(exchange) && found?.route.isPublic !== true) throw new LxdError(403, 'not authorized');
+  if (found === undefined)
+    throw new LxdError(501, `${method} ${briefLine(pathname, 200)} is not supported by Muster`);
+  const { server, clock, stopping } = deps;
+  const scope = readScope(query);
+  const gone = new AbortController();
+  response.once('close', () => gone.abort(new LxdError(499, 'The client disconnected')));
+  const endpoint = { server: `https://${server.memberName}`, caPem: '', connectInside: caller.connect };
+  const clusterApi = createClusterApi({
+    ...endpoint,
+    fieldValidation: 'Strict',
+    extraHeaders: { 'user-agent': 'lxd-api' },
+  });
+  const started: Promise<void>[] = [];
+  const call: Call = {
+    ...{ ...exchange, ...scope, server, clock, query, groups, operations, endpoint, clusterApi },
+    ...{ lasting: stopping, signal: gone.signal, collection: found.collection },
+    param: (name) => found.params.get(name) ?? '',
+    readBody: () => readBody(request, clock),
+    startOperation(order) {
+      const { shown, finished } = operations.start(call, order);
+      started.push(finished);
+      const location = `/1.0/operations/${shown.id}`;
+      return { code: 202, metadata: shown, operation: location, headers: { location } };
+    },
+  };
+  try {
+    return await found.route.handle(call);
+  } finally {
+    void Promise.all(started).then(() => clusterApi.close());
+  }
+}
+
+/** Clients send these parameters empty when they are not set. */
+function readScope(query: URLSearchParams): Pick<Call, 'namespace' | 'recursion' | 'target'> {
+  const namespace = query.get('project') || defaultNamespace;
+  if (!/^[a-z0-9-]{1,63}$/.test(namespace)) throw notFound('Project');
+  const recursion = Number(/^\d/.exec(query.get('recursion') ?? '')?.[0] ?? 0);
+  return { namespace, recursion, target: query.get('target') || undefined };
+}

@@ -1,0 +1,62 @@
+import { once } from 'node:events';
+import { isApiError } from '../api/api-error.ts';
+import { instances } from '../api/generated/resources.ts';
+import { createLifecycleReader } from '../lxd/views/lifecycle.ts';
+import { pause } from '../runtime/backoff.ts';
+import type { Call } from './call.ts';
+import { pathOf, widenToAllProjects } from './collection.ts';
+import { LxdError } from './reply.ts';
+import { acceptWebSocket } from './upgrade.ts';
+
+type Send = (type: string, project: string, metadata: object) => void;
+
+/** Nothing is sent for `logging`: the member's log is not the caller's to read. */
+const knownTypes = ['lifecycle', 'logging', 'operation'];
+/** A listener that reads this slowly is disconnected. */
+const maxBufferedBytes = 8 * 1024 * 1024;
+const retryMs = 1_000;
+
+/** A Go client opens this before it writes, and hangs without the last event of its operation. */
+export async function serveEvents(given: Call): Promise<undefined> {
+  const call = widenToAllProjects(given);
+  const types = call.query.get('type')?.split(',').filter(Boolean) ?? [];
+  const unknown = types.find((type) => !knownTypes.includes(type));
+  if (unknown !== undefined) throw new LxdError(400, `"${unknown}" isn't a supported event type`);
+  const wants = (type: string): boolean => types.length === 0 || types.includes(type);
+  const socket = await acceptWebSocket(call);
+  const send: Send = (type, project, metadata) => {
+    if (!wants(type) || (call.namespace !== '' && project !== call.namespace)) return;
+    const timestamp = new Date(call.clock.now()).toISOString();
+    socket.send(JSON.stringify({ type, timestamp, metadata, location: call.server.memberName, project }));
+    if (socket.bufferedAmount > maxBufferedBytes) socket.terminate();
+  };
+  const unsubscribe = call.operations.subscribe(call.caller, ({ project, shown }) =>
+    send('operation', project, shown),
+  );
+  const closed = once(socket, 'close').catch(() => undefined);
+  await Promise.all([closed, wants('lifecycle') && followInstances(call, send)]).finally(unsubscribe);
+}
+
+/** From a watch, so that changes by kubectl and by the cluster itself are reported too. */
+async function followInstances({ clusterApi, clock, namespace, signal }: Call, send: Send): Promise<void> {
+  const read = createLifecycleReader(clock.now());
+  const scope = namespace === '' ? {} : { namespace };
+  do {
+    try {
+      // No object has this name: only the list's version is needed.
+      const { resourceVersion } = await clusterApi.list(
+        instances,
+        { ...scope, fieldSelector: 'metadata.name=-' },
+        signal,
+      );
+      for await (const event of clusterApi.watch(instances, { ...scope, resourceVersion }, signal)) {
+        if (event.type === 'BOOKMARK') continue;
+        const { name, namespace: project = '' } = event.object.metadata;
+        for (const action of read(event.type, event.object))
+          send('lifecycle', project, { action, source: pathOf(['instances', name], project) });
+      }
+    } catch (error) {
+      if (!isApiError(error) || error.reason === 'Forbidden') return;
+    }
+  } while (await pause(clock, retryMs, signal));
+}

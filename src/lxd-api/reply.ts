@@ -1,0 +1,68 @@
+import type { ServerResponse } from 'node:http';
+import { isApiError } from '../api/api-error.ts';
+import { describeError } from '../base/describe-error.ts';
+import { UsageError } from '../base/usage-error.ts';
+
+export interface Reply {
+  readonly code: number;
+  readonly metadata: unknown;
+  /** The path of the operation that was started. */
+  readonly operation?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** A refusal with LXD's status code. Clients match some of the texts. */
+export class LxdError extends Error {
+  override readonly name = 'LxdError';
+  readonly code: number;
+
+  constructor(code: number, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+export function sync(metadata: unknown = {}, etag?: string): Reply {
+  return { code: 200, metadata, ...(etag !== undefined && { headers: { etag: `"${etag}"` } }) };
+}
+
+export function created(location: string): Reply {
+  return { code: 201, metadata: null, headers: { location } };
+}
+
+/** `what` is capitalized as in LXD: `Instance`, `Storage pool`. */
+export function notFound(what: string): LxdError {
+  return new LxdError(404, `${what} not found`);
+}
+
+export function notSupported(what: string): LxdError {
+  return new LxdError(501, `${what} is not supported by Muster`);
+}
+
+/** Returns undefined for an error that is a fault of this program. */
+export function toLxdError(error: unknown): LxdError | undefined {
+  if (error instanceof LxdError) return error;
+  if (error instanceof UsageError) return new LxdError(400, describeError(error));
+  if (!isApiError(error)) return undefined;
+  return new LxdError({ 401: 403, 422: 400 }[error.code] ?? error.code, error.message);
+}
+
+/** Always sends all seven fields: Ansible reads `error_code` of a success. */
+export function sendReply(response: ServerResponse, { code, metadata, operation, headers }: Reply): void {
+  const kind =
+    operation === undefined
+      ? { type: 'sync', status: 'Success', status_code: 200, operation: '' }
+      : { type: 'async', status: 'Operation created', status_code: 100, operation };
+  send(response, code, { ...kind, error_code: 0, error: '', metadata }, headers);
+}
+
+export function sendError(response: ServerResponse, { code, message }: LxdError): void {
+  const envelope = { type: 'error', status: '', status_code: 0, operation: '' };
+  send(response, code, { ...envelope, error_code: code, error: message, metadata: null });
+}
+
+function send(response: ServerResponse, code: number, envelope: object, headers = {}): void {
+  const body = Buffer.from(`${JSON.stringify(envelope)}\n`);
+  response.writeHead(code, { ...headers, 'content-type': 'application/json', 'content-length': body.length });
+  response.end(body);
+}

@@ -1,0 +1,13 @@
+import type { RouteGroup } from './call.ts';
+import { operationRoutes } from './operation-routes.ts';
+import { serverRoutes } from './server-routes.ts';
+
+export const groups: readonly RouteGroup[] = [
+  // The core.
+  serverRoutes,
+  operationRoutes,
+  // Instances and profiles.
+  // Streams.
+  // Other resources.
+  // Access.
+];

@@ -1,0 +1,79 @@
+import { machine, release } from 'node:os';
+import { ignoreReasons } from '../api/api-error.ts';
+import type { Cluster } from '../api/generated/cluster.ts';
+import { clusters } from '../api/generated/resources.ts';
+import { clusterName } from '../api/names.ts';
+import { clusterRules } from '../lxd/cluster-settings.ts';
+import type { Values } from '../lxd/lxd-objects.ts';
+import { showConfig, writeConfig } from '../lxd/views/config-view.ts';
+import { isTrusted, type Call, type RouteGroup } from './call.ts';
+import { checkEtag, etagOf } from './etag.ts';
+import { changeObject, findObject, getObject } from './objects.ts';
+import { sync, type Reply } from './reply.ts';
+
+/** The release whose behavior the routes follow. Terraform refuses a server below 5.0.0. */
+const lxdVersion = '5.0.2';
+const readOnly = [
+  'api_extensions',
+  'api_status',
+  'api_version',
+  'auth',
+  'auth_methods',
+  'auth_user_method',
+  'auth_user_name',
+  'environment',
+  'public',
+];
+
+export const serverRoutes: RouteGroup = {
+  extensions: ['etag', 'patch', 'api_filtering'],
+  routes: [
+    { method: 'GET', path: '', isPublic: true, handle: describeServer },
+    { method: 'PUT', path: '', handle: changeServer },
+    { method: 'PATCH', path: '', handle: changeServer },
+  ],
+};
+
+async function describeServer(call: Call): Promise<Reply> {
+  const common = {
+    api_extensions: [...new Set(call.groups.flatMap(({ extensions }) => extensions))],
+    ...{ api_status: 'stable', api_version: '1.0', public: false, auth_methods: ['tls'] },
+  };
+  if (!isTrusted(call)) return sync({ ...common, auth: 'untrusted' });
+  const config = showCluster(await findObject(call, clusters, clusterName).catch(ignoreReasons('Forbidden')));
+  const { caller, server, namespace } = call;
+  const environment = {
+    ...{ addresses: [], certificate: '', certificate_fingerprint: '' },
+    ...{
+      architectures: [machine()],
+      kernel: 'Linux',
+      kernel_architecture: machine(),
+      kernel_version: release(),
+    },
+    ...{ driver: 'lxc | qemu', firewall: 'nftables', project: namespace },
+    ...{ server: 'lxd', server_version: lxdVersion, server_name: server.memberName, server_pid: process.pid },
+    ...{ server_clustered: true, server_event_mode: 'full-mesh', muster_version: server.version },
+  };
+  const auth = { auth: 'trusted', auth_user_name: caller.name, auth_user_method: caller.protocol };
+  return sync({ config, ...common, ...auth, environment }, etagOf(config));
+}
+
+function showCluster(cluster: Cluster | undefined): Values {
+  return cluster === undefined ? {} : showConfig(clusterRules, cluster);
+}
+
+async function changeServer(call: Call): Promise<Reply> {
+  const body = await call.readBody();
+  const config = body.values('config') ?? {};
+  body.finish(readOnly);
+  await changeObject(call, clusters, await getObject(call, clusters, clusterName), (stored) => {
+    const shown = showCluster(stored);
+    checkEtag(call, etagOf(shown));
+    return writeConfig(
+      clusterRules,
+      stored,
+      call.request.method === 'PATCH' ? { ...shown, ...config } : config,
+    );
+  });
+  return sync();
+}

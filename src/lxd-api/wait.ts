@@ -1,0 +1,77 @@
+import { isApiError } from '../api/api-error.ts';
+import type { KubernetesObject } from '../api/meta.ts';
+import type { Resource } from '../api/resource.ts';
+import { createDeadline } from '../base/deadline.ts';
+import { outlastElection } from '../runtime/outlast-election.ts';
+import type { Call } from './call.ts';
+
+type Waiter = Pick<Call, 'clock' | 'clusterApi' | 'signal'>;
+
+/** Returns true when done, or else what is being waited for. Throws to give up. */
+export type Check<T> = (object: T) => string | true;
+
+const defaultPatienceMs = 120_000;
+const retryMs = 300;
+
+/**
+ * Follows an object from the version that the caller has. Returns undefined once it is deleted. Gives up when `check` has
+ * said the same for `patienceMs`.
+ */
+export async function waitFor<T extends KubernetesObject>(
+  waiter: Waiter,
+  resource: Resource<T>,
+  given: T,
+  check: Check<T>,
+  patienceMs = defaultPatienceMs,
+): Promise<T | undefined> {
+  let current = given as T | undefined;
+  while (current !== undefined) {
+    const state = check(current);
+    if (state === true) return current;
+    using deadline = createDeadline(waiter.clock, patienceMs, 'waiting', waiter.signal);
+    const until = { ...waiter, signal: deadline.signal };
+    current = await nextChange(until, resource, current, (next) => check(next) !== state).catch(
+      (error: unknown) => {
+        if (waiter.signal.aborted || !deadline.signal.aborted) throw error;
+        throw new Error(`Gave up after ${patienceMs / 1_000} s: ${state}`);
+      },
+    );
+  }
+  return undefined;
+}
+
+/** The same, for an object that must not be deleted meanwhile. */
+export async function waitUntil<T extends KubernetesObject>(
+  ...order: Parameters<typeof waitFor<T>>
+): Promise<T> {
+  const found = await waitFor(...order);
+  if (found !== undefined) return found;
+  throw new Error(`${order[1].kind} ${order[2].metadata.name} was deleted meanwhile`);
+}
+
+async function nextChange<T extends KubernetesObject>(
+  { clusterApi, clock, signal }: Waiter,
+  resource: Resource<T>,
+  from: T,
+  isNews: (object: T) => boolean,
+): Promise<T | undefined> {
+  const { name, namespace, uid } = from.metadata;
+  const scope = { ...(namespace !== undefined && { namespace }), fieldSelector: `metadata.name=${name}` };
+  for (let { resourceVersion = '' } = from.metadata; ;) {
+    try {
+      for await (const event of clusterApi.watch(resource, { ...scope, resourceVersion }, signal)) {
+        if (event.type === 'BOOKMARK') continue;
+        if (event.type === 'DELETED' || event.object.metadata.uid !== uid) return undefined;
+        if (isNews(event.object)) return event.object;
+      }
+    } catch (error) {
+      // Without the right to watch, or from a version that is too old, this polls.
+      if (!isApiError(error)) throw error;
+    }
+    await clock.sleep(retryMs, signal);
+    const found = await outlastElection(() => clusterApi.get(resource, from.metadata, signal));
+    if (found === undefined || found.metadata.uid !== uid) return undefined;
+    if (isNews(found)) return found;
+    resourceVersion = found.metadata.resourceVersion ?? '';
+  }
+}

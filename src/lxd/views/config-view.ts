@@ -1,0 +1,90 @@
+import type { KubernetesObject } from '../../api/meta.ts';
+import { asObject, valueAt } from '../../base/json-object.ts';
+import { findRule, isOlderKey } from '../key-tables.ts';
+import type { Values } from '../lxd-objects.ts';
+import { isNeedless, isState, patchConfig, patchSpec, type ConfigRules } from '../translate-config.ts';
+import { guardOf, readSpellings, withSpellings } from './spellings.ts';
+
+type Specified = Pick<KubernetesObject, 'metadata'> & { readonly spec?: object | undefined };
+
+/** Keys of the tables that are fields of their own in LXD. */
+const ownFields = ['description', 'ephemeral'];
+
+/** Returns the object's `config` as LXD shows it: each value as it was written, while its field has not changed since. */
+export function showConfig(rules: ConfigRules, object: Specified): Values {
+  const config = formatFields(rules, object.spec);
+  for (const [key, [guard, written]] of readSpellings(object, 'config')) {
+    const fields = readFields(rules, object.spec, key);
+    if (guard !== guardOf(fields)) continue;
+    const text = written === true ? fields[0] : written;
+    if (typeof text === 'string') config.set(key, text);
+    else config.delete(key);
+  }
+  return Object.fromEntries(config);
+}
+
+/** Like LXD's PUT, but changes only the fields of keys that differ from `showConfig`. Throws a `KeyError`. */
+export function writeConfig<T extends Specified>(rules: ConfigRules, object: T, config: Values): T {
+  const shown = showConfig(rules, object);
+  const given = Object.entries(config).filter(([key, text]) => text !== '' && !isState(key));
+  const wanted = new Map(given);
+  const changed = [...new Set([...Object.keys(shown), ...wanted.keys()])].filter(
+    (key) => shown[key] !== wanted.get(key),
+  );
+  if (changed.length === 0) return object;
+  const hasField = (key: string): boolean =>
+    findRule(rules.keys, key) !== undefined || rules.free?.test(key) === true;
+  const cleared = patchSpec(
+    object.spec ?? {},
+    patchConfig(
+      rules,
+      changed.filter(hasField).map((key) => [key, undefined]),
+    ),
+  );
+  // Two keys can share a field, as user.user-data and cloud-init.user-data do.
+  const touched = new Set(changed.map((key) => String(findRule(rules.keys, key)?.path ?? key)));
+  const settings = given.filter(
+    (one) => touched.has(String(findRule(rules.keys, one[0])?.path ?? one[0])) && !isNeedless(rules, one),
+  );
+  return rememberConfig(rules, { ...object, spec: patchSpec(cleared, patchConfig(rules, settings)) }, config);
+}
+
+/** Makes `showConfig` return exactly `config` for the spec as it is. A field that `config` lacks is hidden, such as a default. */
+export function rememberConfig<T extends Specified>(rules: ConfigRules, object: T, config: Values): T {
+  const plain = formatFields(rules, object.spec);
+  const wanted = new Map(Object.entries(config).filter(([key, text]) => text !== '' && !isState(key)));
+  const differing = [...new Set([...plain.keys(), ...wanted.keys()])].filter(
+    (key) => plain.get(key) !== wanted.get(key),
+  );
+  const spellings = differing.map((key) => {
+    const [fields, text] = [readFields(rules, object.spec, key), wanted.get(key) ?? null];
+    // `true` stands for the field's own text, which may be long.
+    return [key, [guardOf(fields), text === fields[0] ? true : text]] as const;
+  });
+  return withSpellings(object, 'config', new Map(spellings));
+}
+
+function readFields({ keys }: ConfigRules, spec: object | undefined, key: string): readonly unknown[] {
+  const rule = findRule(keys, key);
+  const paths = rule === undefined ? [['config', key]] : [rule.path, ...(rule.or ? [rule.or.path] : [])];
+  return paths.map((path) => valueAt(spec, path));
+}
+
+function formatFields({ keys }: ConfigRules, spec: object | undefined): Map<string, string> {
+  const config = new Map(
+    Object.entries(asObject(valueAt(spec, ['config']))).map(([key, text]) => [key, String(text)]),
+  );
+  for (const [key, { path, or, format = formatValue }] of Object.entries(keys)) {
+    const value = valueAt(spec, path) ?? (or && valueAt(spec, or.path));
+    if (value === undefined || isOlderKey(key) || ownFields.includes(key)) continue;
+    if (!key.endsWith('.*')) config.set(key, format(value));
+    else
+      for (const [name, one] of Object.entries(asObject(value)))
+        config.set(key.slice(0, -1) + name, format(one));
+  }
+  return config;
+}
+
+function formatValue(value: unknown): string {
+  return [value].flat().join(',');
+}

@@ -1,0 +1,41 @@
+import type { KubernetesObject } from '../../api/meta.ts';
+import { asObject, isJsonObject, parseJson } from '../../base/json-object.ts';
+import { hashValue } from './hash-value.ts';
+
+/**
+ * Terraform and Ansible compare text, so `256MiB` must not come back as `256Mi`. This holds each value that a client of LXD's
+ * API wrote in another way than its field shows, with a hash of that field: a change by kubectl makes the spelling void.
+ */
+const spellingsAnnotation = 'muster.dev/lxd-spellings';
+
+export type Spellings = ReadonlyMap<string, readonly [guard: string, written: unknown]>;
+
+export function guardOf(field: unknown): string {
+  return hashValue(field).slice(0, 12);
+}
+
+/** `section` is such as `config` or `devices`. An annotation is anybody's text, so `written` has any type. */
+export function readSpellings({ metadata }: Pick<KubernetesObject, 'metadata'>, section: string): Spellings {
+  const text = metadata.annotations?.[spellingsAnnotation];
+  const entries = text === undefined ? [] : Object.entries(asObject(asObject(parseJson(text))[section]));
+  return new Map(
+    entries.flatMap(([key, one]) => (Array.isArray(one) ? [[key, [String(one[0]), one[1]]] as const] : [])),
+  );
+}
+
+export function withSpellings<T extends Pick<KubernetesObject, 'metadata'>>(
+  object: T,
+  section: string,
+  spellings: Spellings,
+): T {
+  const { [spellingsAnnotation]: before, ...others } = object.metadata.annotations ?? {};
+  if (before === undefined && spellings.size === 0) return object;
+  const sections = Object.entries({
+    ...asObject(parseJson(before ?? '')),
+    [section]: Object.fromEntries(spellings),
+  });
+  const filled = sections.filter(([, one]) => isJsonObject(one) && Object.keys(one).length > 0);
+  const own =
+    filled.length === 0 ? {} : { [spellingsAnnotation]: JSON.stringify(Object.fromEntries(filled)) };
+  return { ...object, metadata: { ...object.metadata, annotations: { ...others, ...own } } };
+}
