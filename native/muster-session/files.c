@@ -123,6 +123,18 @@ static int get(const char *path)
 	return copy(fd, 1) ? 0 : errno;
 }
 
+static int look(const char *path)
+{
+	char target[PATH_MAX];
+	struct stat found;
+	if (lstat(path, &found) < 0)
+		return errno;
+	if (!S_ISLNK(found.st_mode))
+		return get(path);
+	found.st_size = readlink(path, target, sizeof target);
+	return found.st_size >= 0 && describe(&found, path) && write_all(1, target, (size_t)found.st_size) ? 0 : errno;
+}
+
 static void give_up_unfinished(int signal)
 {
 	unlink(unfinished);
@@ -194,6 +206,77 @@ static int put_where_it_is(char *path, char **words)
 	return put(real == NULL ? path : real, words[0], words[1], words[2]);
 }
 
+static int update(char *path, char **words)
+{
+	char mode[16], user[16], group[16];
+	struct stat found;
+	if (stat(path, &found) < 0)
+		return put_where_it_is(path, words);
+	snprintf(mode, sizeof mode, "%o", found.st_mode & 07777);
+	snprintf(user, sizeof user, "%u", found.st_uid);
+	snprintf(group, sizeof group, "%u", found.st_gid);
+	return put_where_it_is(path, (char *[]){mode, user, group, NULL});
+}
+
+static int append(const char *path)
+{
+	struct stat found;
+	int fd;
+	if (stat(path, &found) < 0)
+		return errno;
+	if (!S_ISREG(found.st_mode))
+		return S_ISDIR(found.st_mode) ? EISDIR : EINVAL;
+	fd = open(path, O_WRONLY | O_APPEND | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	return fd >= 0 && copy(0, fd) && close(fd) == 0 ? 0 : errno;
+}
+
+static int create_directory(const char *path, char **words)
+{
+	struct stat found;
+	int fd;
+	if (stat(path, &found) == 0)
+		return S_ISDIR(found.st_mode) ? 0 : EEXIST;
+	if (mkdir(path, 0700) < 0 || (fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)) < 0)
+		return errno;
+	return own(fd, words[1], words[2]) && fchmod(fd, (mode_t)strtoul(words[0], NULL, 8)) == 0 ? 0 : errno;
+}
+
+static int create_symlink(const char *path, const char *target)
+{
+	char present[PATH_MAX];
+	ssize_t length = readlink(path, present, sizeof present);
+	if (length == (ssize_t)strlen(target) && memcmp(present, target, (size_t)length) == 0)
+		return 0;
+	return symlink(target, path) == 0 ? 0 : errno;
+}
+
+int (*loaded_sftp_server)(char **words);
+
+int exec_sftp_server(char **words)
+{
+	static const char *const programs[] = {
+		"/usr/lib/openssh/sftp-server",
+		"/usr/libexec/openssh/sftp-server",
+		"/usr/lib/ssh/sftp-server",
+		"/usr/libexec/ssh/sftp-server",
+	};
+	for (size_t i = 0; i < sizeof programs / sizeof *programs; i++)
+		execv(programs[i], words);
+	return ENOSYS;
+}
+
+static int serve_sftp(bool is_read_only)
+{
+	char *words[] = {"sftp-server", "-e", "-u022", is_read_only ? "-R" : NULL, NULL};
+	if (loaded_sftp_server != NULL)
+		return loaded_sftp_server(words);
+#ifdef IN_GUEST
+	return exec_sftp_server(words);
+#else
+	return ENOSYS;
+#endif
+}
+
 static int remove_one(const char *path, const struct stat *found, int type, struct FTW *place)
 {
 	(void)found, (void)type, (void)place;
@@ -222,6 +305,20 @@ int serve_files(char **words)
 		int error = check_mapped(if_required(words[3]), if_required(words[4]));
 		return error != 0 ? error : put_where_it_is(words[1], words + 2);
 	}
+	if (n == 2 && strcmp(words[0], "look") == 0)
+		return look(words[1]);
+	if (n == 5 && (strcmp(words[0], "update") == 0 || strcmp(words[0], "mkdir") == 0)) {
+		int error = check_mapped(if_required(words[3]), if_required(words[4]));
+		if (error != 0)
+			return error;
+		return strcmp(words[0], "mkdir") == 0 ? create_directory(words[1], words + 2) : update(words[1], words + 2);
+	}
+	if (n == 2 && strcmp(words[0], "append") == 0)
+		return append(words[1]);
+	if (n == 3 && strcmp(words[0], "symlink") == 0)
+		return create_symlink(words[1], words[2]);
+	if ((n == 1 || n == 2) && strcmp(words[0], "sftp") == 0)
+		return serve_sftp(n == 2);
 	if (n == 2 && strcmp(words[0], "delete") == 0)
 		return remove(words[1]) == 0 ? 0 : errno;
 	if (n == 3 && strcmp(words[0], "delete") == 0) {

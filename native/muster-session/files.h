@@ -10,6 +10,12 @@
  *   put PATH MODE USER GROUP [parents]
  *                                 makes or replaces a file with what comes on standard input, as a whole or not at all;
  *                                 `parents`: with the directories above it. A `+` before USER or GROUP makes that ID required
+ *   look PATH                     like `get`, but a symlink is described itself, followed by its target
+ *   update PATH MODE USER GROUP   like `put`, but an existing file keeps its mode and owner
+ *   append PATH                   appends standard input to an existing file
+ *   mkdir PATH MODE USER GROUP    creates a directory, unless it exists
+ *   symlink PATH TARGET           creates a symlink, unless the same one exists
+ *   sftp [read]                   serves SFTP on standard input and output; ENOSYS without a server
  *   delete PATH [all]             `all`: a directory with everything in it
  *   pack PATH                     writes a tar archive of it, under the last part of its name
  *   unpack PATH [USER GROUP [MODE]]
@@ -20,6 +26,11 @@
  * A line is type, mode, user, group, size, seconds since 1970 and name, and ends with a NUL. Numbers are decimal, a mode is octal.
  */
 int serve_files(char **words);
+
+/* Set by muster-sftp: runs the OpenSSH server that is loaded in this process. */
+extern int (*loaded_sftp_server)(char **words);
+/* Returns only if OpenSSH's server is not installed. */
+int exec_sftp_server(char **words);
 
 int pack(const char *path);
 int unpack(const char *directory, const char *user, const char *group, const char *mode);

@@ -21,8 +21,10 @@
  * When musterd closes connection 3, or is gone, the program is killed with its process group.
  */
 #include "session.h"
+#include "files.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <getopt.h>
 #include <limits.h>
 #include <signal.h>
@@ -149,6 +151,28 @@ static void read_options(int count, char **words, struct request *request)
 	}
 }
 
+/*
+ * Starts again as the host's sftp-server with muster-sftp preloaded; returns if either is missing. Should the loader ignore the
+ * library, the server rejects our arguments, and no client is connected to it.
+ */
+static void load_sftp_server(char **words)
+{
+	char path[PATH_MAX], preload[32], *slash;
+	ssize_t length = readlink("/proc/self/exe", path, sizeof path - sizeof "muster-sftp");
+	int library;
+	if (length <= 0 || (slash = memrchr(path, '/', (size_t)length)) == NULL)
+		return;
+	strcpy(slash + 1, "muster-sftp");
+	/* By descriptor, because LD_PRELOAD cannot name a path with a space or a colon. */
+	if ((library = open(path, O_RDONLY)) < 0)
+		return;
+	snprintf(preload, sizeof preload, "/proc/self/fd/%d", library);
+	setenv("LD_PRELOAD", preload, 1);
+	exec_sftp_server(words);
+	unsetenv("LD_PRELOAD");
+	close(library);
+}
+
 int main(int count, char **words)
 {
 	struct request request = {0};
@@ -167,6 +191,9 @@ int main(int count, char **words)
 	request.arguments = words + optind + 2;
 	if (request.arguments[0] != NULL && strcmp(request.arguments[0], "--") == 0)
 		request.arguments++;
+	if (request.is_files && loaded_sftp_server == NULL && request.arguments[0] != NULL &&
+	    strcmp(request.arguments[0], "sftp") == 0)
+		load_sftp_server(words);
 
 	signal(SIGPIPE, SIG_IGN);
 	/* From now on it is `relay` that hears of it: the program has to end with us. */

@@ -14,6 +14,7 @@ import type { UsageReader } from './read-usage.ts';
 import { serveFiles } from './serve-files.ts';
 import { serveLog } from './serve-log.ts';
 import { SessionServer } from './serve-session.ts';
+import { serveSftp } from './serve-sftp.ts';
 import { SessionSlots } from './session-slots.ts';
 import { serveInstanceState, serveMemberState } from './serve-state.ts';
 
@@ -44,7 +45,8 @@ export function createInstanceSubresources(deps: InstanceSubresourcesDeps): read
   const ports = recorded(deps, 'PortForward', 'forward ports', (asked, driver) =>
     sessions.ports(asked, driver),
   );
-  const files = recorded(deps, 'FileAccess', 'access files', within(capacity, serveFiles));
+  const files = recorded(deps, 'FileAccess', 'access files', within(capacity, (asked, driver) =>
+    asked.query.has('sftp') ? serveSftp(asked, driver, deps.clock) : serveFiles(asked, driver)));
   const log = within(capacity, (asked, driver) => serveLog(asked, driver, deps.clock));
   const memberState: Serve = (asked) => serveMemberState(asked, deps.usage);
   const state: Serve = (asked) => serveInstanceState(asked, deps.usage);

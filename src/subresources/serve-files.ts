@@ -47,7 +47,7 @@ export async function serveFiles(asked: SubresourceRequest, driver: InstanceDriv
     const session = await openInstance(driver, instance, open, 'also stopped');
     session.ended.catch(() => undefined);
     session.stderr.resume();
-    if (work.action === 'get') await sendEntry(session, work, asked.response);
+    if (work.action === 'get' || work.action === 'look') await sendEntry(session, work, asked.response);
     else if (work.action === 'pack') await sendArchive(session, work, asked.response);
     else await receive(session, work, asked);
   } finally {
@@ -58,7 +58,7 @@ export async function serveFiles(asked: SubresourceRequest, driver: InstanceDriv
 function requireMounts(instance: Instance, { state, spec }: InstanceObservation, work: FileWork): void {
   if (state !== 'Stopped') return;
   const { name } = instance.metadata;
-  const unresolved = work.action === 'put' || work.action === 'unpack' ? findUnresolved(instance) : undefined;
+  const unresolved = ['delete', 'get', 'look', 'pack'].includes(work.action) ? undefined : findUnresolved(instance);
   if (unresolved !== undefined) {
     const message = `instance ${name} is stopped, and the mounts over ${work.path} are unknown: ${unresolved}`;
     throw apiError('Conflict', message);
@@ -70,10 +70,8 @@ function requireMounts(instance: Instance, { state, spec }: InstanceObservation,
 }
 
 function readWork({ verb, query }: SubresourceRequest): FileWork {
-  const path = query.get('path') ?? '';
-  if (!path.startsWith('/') || path.includes('\0')) {
-    throw apiError('BadRequest', `path must be an absolute path, not "${path}"`);
-  }
+  if (query.has('action')) return readAction(verb, query);
+  const path = readPath(query, 'path');
   const isArchive = isTrue(query.get('archive'));
   const [user, group] = [readId(query, 'user'), readId(query, 'group')];
   switch (verb) {
@@ -89,6 +87,28 @@ function readWork({ verb, query }: SubresourceRequest): FileWork {
         required: readRequired(query.get('require') ?? ''),
       };
   }
+}
+
+/** These name their path `at`, so that an older member, which ignores `action`, refuses them instead of replacing a file. */
+function readAction(verb: SubresourceRequest['verb'], query: URLSearchParams): FileWork {
+  const [action, path, target] = [query.get('action'), readPath(query, 'at'), query.get('target') ?? ''];
+  if (verb === 'get' && action === 'look') return { action, path };
+  if (verb === 'update' && action === 'append') return { action, path };
+  if (verb === 'update' && action === 'symlink') {
+    if (target === '' || target.includes('\0')) throw apiError('BadRequest', 'a symlink needs a target');
+    return { action, path, target };
+  }
+  if (verb !== 'update' || (action !== 'update' && action !== 'mkdir'))
+    throw apiError('BadRequest', 'action must be look for GET, or update, append, mkdir or symlink for PUT');
+  const mode = readMode(query.get('mode') ?? (action === 'mkdir' ? '755' : '644'));
+  const owner = { mode, user: readId(query, 'user'), group: readId(query, 'group') };
+  return { action, path, owner, required: ['user', 'group'], makesParents: false };
+}
+
+function readPath(query: URLSearchParams, name: string): string {
+  const path = query.get(name) ?? '';
+  if (path.startsWith('/') && !path.includes('\0')) return path;
+  throw apiError('BadRequest', `${name} must be an absolute path, not "${path}"`);
 }
 
 /** What replaces the owner and mode of an archive's entries. A user without a group gets group 0. */
@@ -235,8 +255,8 @@ function toApiError(errno: number, work: FileWork): Error {
 }
 
 function listRequiredIds(work: FileWork): readonly string[] {
-  if (work.action !== 'put' && work.action !== 'unpack') return [];
-  const ids = work.action === 'put' ? (work.required ?? []) : (['user', 'group'] as const);
+  if (!('owner' in work)) return [];
+  const ids = work.action === 'unpack' ? (['user', 'group'] as const) : (work.required ?? []);
   return ids.flatMap((id) => (work.owner?.[id] === undefined ? [] : [`${id} ${work.owner[id]}`]));
 }
 

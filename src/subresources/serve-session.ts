@@ -131,7 +131,7 @@ export class SessionServer {
   }
 }
 
-function requireUpgrade({ response }: SubresourceRequest): UpgradeResponse {
+export function requireUpgrade({ response }: SubresourceRequest): UpgradeResponse {
   const upgrade = asUpgrade(response);
   if (upgrade !== undefined) return upgrade;
   throw apiError('BadRequest', 'this endpoint requires a WebSocket upgrade');
@@ -146,8 +146,19 @@ function readProgram(query: URLSearchParams): InstanceProgram {
     group: readId(query, 'group'),
     environment: Object.fromEntries(query.getAll('env').map(readVariable)),
     ...(directory === null ? {} : { directory }),
-    ...(isTrue(query.get('tty')) ? { terminal: usualTerminal } : {}),
+    ...(isTrue(query.get('tty')) ? { terminal: readTerminal(query) } : {}),
   };
+}
+
+/** A resize arrives only after the program has started, and may have read the size. */
+function readTerminal(query: URLSearchParams): typeof usualTerminal {
+  const read = (name: keyof typeof usualTerminal): number => {
+    const text = query.get(name);
+    if (text === null) return usualTerminal[name];
+    if (/^[1-9]\d{0,4}$/.test(text) && Number(text) <= 0xffff) return Number(text);
+    throw apiError('BadRequest', `${name} must be a number from 1 to 65535, not "${text}"`);
+  };
+  return { columns: read('columns'), rows: read('rows') };
 }
 
 function readVariable(text: string): readonly [string, string] {

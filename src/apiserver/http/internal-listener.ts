@@ -5,8 +5,17 @@ import type { Certified } from '../../base/net/read-peer-certificate.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { User } from '../authn/user.ts';
 import { containFaults } from './contain-faults.ts';
+import { acceptUpgrades, upgradeOptions } from './upgrade.ts';
 
 const userKey = Symbol('user');
+
+/** What the handlers of an upgraded connection call on a socket. */
+const likeSocket = {
+  setKeepAlive: (): void => undefined,
+  destroySoon(this: Duplex): void {
+    this.end(() => this.destroy());
+  },
+};
 
 /** Returns the user for whom this process opened the connection. Nothing from the network can set that. */
 export function findInnerUser(connection: object | undefined): User | undefined {
@@ -24,7 +33,8 @@ export function createInternalListener(
   listen: (request: IncomingMessage, response: ServerResponse) => void,
   logger: Logger,
 ): InternalListener {
-  const server = createServer(listen);
+  const server = createServer(upgradeOptions, listen);
+  acceptUpgrades(server);
   containFaults(server, logger);
   const open = new Set<Duplex>();
   return {
@@ -41,7 +51,7 @@ export function createInternalListener(
         open.delete(served);
         client.destroy();
       });
-      server.emit('connection', Object.assign(served, shown));
+      server.emit('connection', Object.assign(served, shown, likeSocket));
       return client;
     },
     close() {

@@ -34,9 +34,16 @@ export function parseRequestInfo(method: string, url: URL): RequestInfo | undefi
   if (segments === undefined) return undefined;
   const place = locateResource(segments);
   if (place === undefined) return { isResource: false, verb: method.toLowerCase(), path: url.pathname };
-  const isConnect = method === 'GET' && isConnecting(place);
-  const verb = isConnect ? 'create' : verbOf(method, place.name !== undefined, url.searchParams);
+  const connectVerb = method === 'GET' ? findConnectVerb(place, url.searchParams) : undefined;
+  const verb = connectVerb ?? verbOf(method, place.name !== undefined, url.searchParams);
   return { isResource: true, verb, path: url.pathname, ...place };
+}
+
+/** The verb of a GET that opens a WebSocket through which the client changes something. */
+function findConnectVerb(place: Place, query: URLSearchParams): 'create' | 'update' | undefined {
+  if (isConnecting(place)) return 'create';
+  const mayReachFiles = place.subresource === 'files' || place.subresource === 'proxy';
+  return mayReachFiles && query.getAll('sftp').includes('write') ? 'update' : undefined;
 }
 
 /** Through a proxy, what lies behind it decides: who may only look at the other cluster gets no shell there. */

@@ -1,5 +1,5 @@
+import type { EventEmitter } from 'node:events';
 import { ServerResponse, type IncomingMessage } from 'node:http';
-import type { Http2SecureServer } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { AnyResponse } from './exchange.ts';
 
@@ -51,7 +51,7 @@ export const upgradeOptions = {
 };
 
 /** Requests for another protocol go the way of all: they are let in, limited and logged in the same place. */
-export function acceptUpgrades(server: Http2SecureServer): void {
+export function acceptUpgrades(server: EventEmitter): void {
   server.on('upgrade', (request: IncomingMessage, _connection: Socket, head: Buffer) => {
     server.emit('request', request, new UpgradeResponse(request, head));
   });

@@ -116,9 +116,15 @@ export interface LogOptions {
 export type FileWork =
   /** A `FileEntry` in the form that `parseFileEntry` reads, closed by a NUL; then the bytes or, of a directory, one for each entry. */
   | { readonly action: 'get'; readonly path: string }
-  /** Standard input becomes the file, as a whole or not at all. */
+  /** Like `get`, but a symlink is not followed, and its bytes are its target. */
+  | { readonly action: 'look'; readonly path: string }
+  | { readonly action: 'append'; readonly path: string }
+  | { readonly action: 'symlink'; readonly path: string; readonly target: string }
+  /** SFTP on standard input and output. */
+  | { readonly action: 'sftp'; readonly path: '/'; readonly isReadOnly: boolean }
+  /** Standard input becomes the file, as a whole or not at all. `update` and `mkdir` keep the owner and mode of what exists. */
   | {
-      readonly action: 'put';
+      readonly action: 'mkdir' | 'put' | 'update';
       readonly path: string;
       readonly owner: FileOwner;
       /** The IDs of `owner` that must be set. Any other is skipped if it cannot be. */

@@ -10,15 +10,23 @@ export interface FileEntry extends FileOwner {
 /** The words of `native/muster-session/files.h`. */
 export function describeFileWork(work: FileWork): readonly string[] {
   switch (work.action) {
+    case 'append':
     case 'get':
+    case 'look':
     case 'pack':
       return [work.action, work.path];
+    case 'symlink':
+      return ['symlink', work.path, work.target];
+    case 'sftp':
+      return ['sftp', ...(work.isReadOnly ? ['read'] : [])];
+    case 'mkdir':
+    case 'update':
     case 'put': {
       const describeId = (id: 'group' | 'user'): string =>
         `${work.required?.includes(id) === true ? '+' : ''}${work.owner[id]}`;
       const parents = work.makesParents ? ['parents'] : [];
       return [
-        'put',
+        work.action,
         work.path,
         work.owner.mode.toString(8),
         describeId('user'),

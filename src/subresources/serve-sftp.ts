@@ -1,0 +1,72 @@
+import { apiError } from '../api/api-error.ts';
+import { channelProtocols } from '../api/formats/channels.ts';
+import type { Instance } from '../api/generated/instance.ts';
+import { musterGroup } from '../api/meta.ts';
+import { isHeldStill } from '../api/placement/move.ts';
+import { serveChannels } from '../apiserver/channels/serve-channels.ts';
+import { chooseProtocol } from '../apiserver/channels/take-connection.ts';
+import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
+import type { Clock } from '../base/clock.ts';
+import { repeat } from '../base/repeat.ts';
+import type { InstanceDriver } from '../hostagent/instance/driver.ts';
+import { requestOnce } from '../runtime/request.ts';
+import { openInstance } from './open-instance.ts';
+import { requireUpgrade } from './serve-session.ts';
+
+const reviewMs = 10_000;
+const checkMs = 1_000;
+
+/** `files?sftp=read` and `files?sftp=write`: SFTP on the stdin and stdout channels of a WebSocket. */
+export async function serveSftp(asked: SubresourceRequest, driver: InstanceDriver, clock: Clock): Promise<void> {
+  const { files } = driver;
+  const { request, query, verb } = asked;
+  if (files === undefined) throw apiError('BadRequest', 'instances on this member have no files');
+  const response = requireUpgrade(asked);
+  const protocol = chooseProtocol(request, channelProtocols);
+  if (query.get('sftp') !== (verb === 'update' ? 'write' : 'read'))
+    throw apiError('BadRequest', 'sftp must be read or write');
+  if (verb === 'update') await Promise.all([requireVerb(asked, 'get'), requireVerb(asked, 'delete')]);
+  const instance = asked.object as unknown as Instance; // the API server has validated it
+  const over = new AbortController();
+  const signal = AbortSignal.any([asked.signal, over.signal]);
+  const end = (): void => over.abort(new Error('the SFTP session has ended'));
+  const stopChecking = repeat(clock, () => checkMs, () => {
+    asked.readAgain().then((now) => {
+      if (hasLeft(instance, now as unknown as Instance)) end(); // validated as above
+    }, end);
+  });
+  try {
+    const work = { action: 'sftp', path: '/', isReadOnly: verb !== 'update' } as const;
+    const session = await openInstance(driver, instance, (name) => files(name, work, signal), 'also stopped');
+    session.ended.catch(() => undefined); // reported to the client, if there still is one
+    await serveChannels({ request, response, query, clock }, protocol, session, signal);
+  } finally {
+    stopChecking();
+    end();
+  }
+}
+
+/** A session can last for days, and must neither keep a deleted disk busy nor write to one that has been copied away. */
+function hasLeft(before: Instance, now: Instance): boolean {
+  const isDeleted = now.metadata.uid !== before.metadata.uid || now.metadata.deletionTimestamp !== undefined;
+  return isDeleted || isHeldStill(now) || now.status?.epoch !== before.status?.epoch;
+}
+
+/** The request was authorized as `update`, but SFTP also reads and deletes. */
+async function requireVerb({ object, namespace, connectAsUser, user, signal }: SubresourceRequest, verb: string): Promise<void> {
+  const { name } = (object as unknown as Instance).metadata; // the API server has validated it
+  const resourceAttributes = { group: musterGroup, resource: 'instances', subresource: 'files', namespace, name, verb };
+  const apiVersion = 'authorization.k8s.io/v1';
+  const { status } = await requestOnce<{ readonly status: { readonly allowed: boolean } }>(
+    { server: 'https://localhost', caPem: '', connectInside: connectAsUser },
+    {
+      method: 'POST',
+      path: `/apis/${apiVersion}/selfsubjectaccessreviews`,
+      body: { apiVersion, kind: 'SelfSubjectAccessReview', spec: { resourceAttributes } },
+    },
+    reviewMs,
+    signal,
+  );
+  if (!status.allowed)
+    throw apiError('Forbidden', `user "${user.name}" cannot ${verb} instances/files, which writing by SFTP requires`);
+}
