@@ -290,6 +290,11 @@ spec:
                         Lets an unprivileged container set the attribute trusted.overlay.opaque, which marks a directory of an
                         overlay file system. Default false. LXD: security.syscalls.intercept.setxattr.
                       type: boolean
+                    guestSocket:
+                      description: >-
+                        Gives a container /dev/lxd/sock and /dev/incus/sock from its next start. Through them its root reads
+                        its own cloud-init data, user.* keys and devices. Default false. LXD: security.devlxd.
+                      type: boolean
                     secureBoot:
                       description: >-
                         Enables UEFI Secure Boot with Microsoft's keys, which sign the boot loaders of the major distributions.

@@ -7,7 +7,7 @@ import { listPaths, patchConfig, type ConfigRules, type Setting } from './transl
 const needless = [
   'security\\.idmap\\.isolated=.*',
   'security\\.idmap\\.size=auto',
-  'security\\.(devlxd|guestapi|csm|syscalls\\.intercept\\.(?!mknod=|setxattr=)\\w+)=false',
+  'security\\.(csm|syscalls\\.intercept\\.(?!mknod=|setxattr=)\\w+)=false',
   'limits\\.memory\\.enforce=hard',
 ];
 const free = /^(environment|user)\./;

@@ -257,6 +257,9 @@ export const profileKeys: KeyTable = {
     'migration.stateful': flag('migration', 'stateful'),
     'raw.idmap': text('raw', 'idmap'),
     'raw.lxc': text('raw', 'lxc'),
+    'security.devlxd': flag('security', 'guestSocket'),
+    // Incus' name for the same setting.
+    'security.guestapi': flag('security', 'guestSocket'),
     'security.idmap.size': integer('security', 'idmapSize'),
     'security.nesting': flag('security', 'nesting'),
     'security.privileged': flag('security', 'privileged'),

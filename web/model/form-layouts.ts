@@ -162,6 +162,7 @@ export const instanceLayout: Layout = {
     container(
       spec('security.interceptSetxattr', 'Intercept setxattr', false, 'Allows opaque overlay directories.'),
     ),
+    container(spec('security.guestSocket', 'Guest socket', false, 'Provides /dev/lxd/sock.')),
     vm(spec('security.secureBoot', 'Secure Boot', false, '')),
   ],
   Kernel: [

@@ -657,6 +657,10 @@ export interface InstanceSecurity {
    */
   interceptSetxattr?: boolean | undefined;
   /**
+   * Gives a container /dev/lxd/sock and /dev/incus/sock from its next start. Through them its root reads its own cloud-init data, user.* keys and devices. Default false. LXD: security.devlxd.
+   */
+  guestSocket?: boolean | undefined;
+  /**
    * Enables UEFI Secure Boot with Microsoft's keys, which sign the boot loaders of the major distributions. Default false; no effect on containers. LXD: security.secureboot.
    */
   secureBoot?: boolean | undefined;

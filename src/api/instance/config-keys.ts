@@ -71,6 +71,8 @@ export const fieldOfConfigKey: ReadonlyMap<string, string> = new Map([
   ['placement.group', 'spec.placement.placementGroup'],
   ['raw.idmap', 'spec.raw.idmap'],
   ['raw.lxc', 'spec.raw.lxc'],
+  ['security.devlxd', 'spec.security.guestSocket'],
+  ['security.guestapi', 'spec.security.guestSocket'],
   ['security.idmap.size', 'spec.security.idmapSize'],
   ['security.nesting', 'spec.security.nesting'],
   ['security.privileged', 'spec.security.privileged'],

@@ -3,7 +3,7 @@ import type { InstanceSpec } from '../generated/instance.ts';
 /** The settings that only a container has, by their part of the spec. */
 const containerFields = {
   resources: ['processes', 'softMemory', 'swap'],
-  security: ['nesting', 'privileged', 'idmapSize', 'interceptMknod', 'interceptSetxattr'],
+  security: ['nesting', 'privileged', 'idmapSize', 'interceptMknod', 'interceptSetxattr', 'guestSocket'],
   linux: ['kernelModules', 'sysctl'],
   raw: ['idmap', 'lxc'],
 } as const;

@@ -47,6 +47,7 @@ const settings: readonly (readonly PathStep[])[] = [
   ['raw'],
   ['resources', 'memory', /%$/],
   ['resources', 'swap', /^unlimited$/],
+  ['security', 'guestSocket'],
   ['security', 'interceptMknod'],
   ['security', 'interceptSetxattr'],
 ];

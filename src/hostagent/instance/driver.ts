@@ -224,6 +224,15 @@ export interface InstanceSpec extends KernelSpec {
   readonly application?: InstanceApplication;
   /** The cloud-init seed, by file name. */
   readonly cloudInit?: Readonly<Record<string, string>>;
+  /** Whether the container gets the guest socket, which serves `guestData`. */
+  readonly hasGuestSocket?: true;
+  readonly guestData?: GuestData;
+}
+
+/** In LXD's keys. */
+export interface GuestData {
+  readonly config: Readonly<Record<string, string>>;
+  readonly devices: Readonly<Record<string, Readonly<Record<string, string>>>>;
 }
 
 /** The low-level settings of a container. Each is absent unless it has an effect. */

@@ -167,6 +167,7 @@ export function buildSpec({ stored, hostName, rootfs, parts }: Described): Insta
     ...(parts.isPrivileged ? { isPrivileged: true } : {}),
     ...(parts.idCount === undefined ? {} : { idCount: parts.idCount }),
     ...parts.kernel,
+    ...(parts.guestData && { hasGuestSocket: true, guestData: parts.guestData }),
     ...(stored.spec.application && { application: stored.spec.application }),
     ...(parts.cloudInit === undefined ? {} : { cloudInit: parts.cloudInit }),
   };

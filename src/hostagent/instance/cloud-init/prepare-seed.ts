@@ -45,7 +45,7 @@ export async function assignCloudInitId(deps: SeedDeps, pass: Pass, signal: Abor
 export async function prepareSeed(
   deps: SeedDeps,
   pass: Pass,
-  { cloudInit, devices, olderSeed }: InstanceParts,
+  { cloudInit, devices, guestData, olderSeed }: InstanceParts,
   signal: AbortSignal,
 ): Promise<CloudSeed | undefined> {
   await assignCloudInitId(deps, pass, signal);
@@ -54,7 +54,7 @@ export async function prepareSeed(
   if (disk === undefined) return undefined;
   const found = (await disk.read(idPath, maxIdBytes))?.toString().trim();
   const id = found !== undefined && /^[\w.:-]{1,128}$/.test(found) ? found : undefined;
-  if (id === undefined && cloudInit === undefined) return undefined;
+  if (id === undefined && cloudInit === undefined && guestData === undefined) return undefined;
   const { name } = pass.stored.metadata;
   const uid = uidOf(pass.stored);
   // Otherwise removing `spec.cloudInit` would change the ID, and cloud-init would run again.
@@ -64,7 +64,8 @@ export async function prepareSeed(
   const formerId =
     id?.endsWith(defaultIdSuffix) === false ? { 'meta-data': base['meta-data'] ?? '' } : undefined;
   const requested = cloudInit ?? (olderSeed === undefined ? formerId : { ...olderSeed, ...formerId });
-  return planSeed({ requested, onDisk: await readSeed(disk), defaults: base });
+  // The guest socket serves the whole seed, also one that is complete on the disk.
+  return planSeed({ requested: requested ?? (guestData && {}), onDisk: await readSeed(disk), defaults: base });
 }
 
 function limit({ clock }: SeedDeps, signal: AbortSignal): Deadline {

@@ -11,6 +11,7 @@ import { limitTogether } from '../../cgroup/host-share.ts';
 import { attachmentsOf } from './lxc-state.ts';
 import type { LxcInfo } from './lxc-output.ts';
 import type { CpuBalancer } from './cpus/cpu-balancer.ts';
+import type { GuestSockets } from './guest-socket/guest-sockets.ts';
 import { prepareBoot, type PrepareBootDeps, type StartStep } from './prepare-boot.ts';
 import { bootsFile } from './count-boots.ts';
 import { complaintsFile, exitCodeFile } from './lxc-tools.ts';
@@ -21,6 +22,7 @@ import { removeRemappedRoot } from './kernel/remap-root.ts';
 export interface ContainerLifecycleDeps extends ContainerObserverDeps, PrepareBootDeps {
   readonly observer: ContainerObserver;
   readonly cpus: CpuBalancer;
+  readonly guests: GuestSockets;
   readonly clock: Clock;
 }
 
@@ -80,6 +82,8 @@ export class ContainerLifecycle {
     await this.#deps.states.save(name, { spec, start: { ...start, isUnconfirmed: true } });
     let started: LxcInfo;
     try {
+      // cloud-init looks for the socket early in the boot.
+      await this.#deps.guests.update(name);
       started = await this.#deps.cgroup.whileStarting(async () => {
         // Left behind when the monitor was killed; liblxc refuses to start into cgroups that exist.
         await this.#deps.cgroup.remove(name, state.cgroups ?? []);
@@ -148,6 +152,7 @@ export class ContainerLifecycle {
     ]);
     await rm(join(this.#deps.directory, name), { recursive: true, force: true });
     this.#deps.states.forget(name);
+    await this.#deps.guests.update(name);
   }
 
   async limitTogether(): Promise<readonly string[]> {

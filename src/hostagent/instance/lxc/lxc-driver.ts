@@ -33,6 +33,7 @@ import { describeLog } from '../backend/session-commands.ts';
 import { setUpNic } from './application/set-up-nic.ts';
 import { Confinement } from './apparmor/confinement.ts';
 import { CpuBalancer } from './cpus/cpu-balancer.ts';
+import { GuestSockets } from './guest-socket/guest-sockets.ts';
 import { ContainerLifecycle } from './container-lifecycle.ts';
 import { ContainerObserver } from './container-observer.ts';
 
@@ -71,6 +72,7 @@ class LxcDriver implements InstanceDriver {
   readonly #processes: ProcessWatch;
   readonly #running: RunningContainers;
   readonly #cpus: CpuBalancer;
+  readonly #guests: GuestSockets;
 
   constructor(deps: LxcDriverDeps) {
     this.#deps = deps;
@@ -82,9 +84,10 @@ class LxcDriver implements InstanceDriver {
     this.#running = new RunningContainers(parts);
     this.#observer = new ContainerObserver({ ...parts, running: this.#running });
     this.#cpus = new CpuBalancer({ ...parts, listCgroups: (name) => this.#running.listCgroups(name) });
+    this.#guests = new GuestSockets(parts);
     this.#lifecycle = new ContainerLifecycle({
       ...{ ...parts, running: this.#running, observer: this.#observer },
-      ...{ cpus: this.#cpus, confinement: new Confinement(deps) },
+      ...{ cpus: this.#cpus, guests: this.#guests, confinement: new Confinement(deps) },
     });
   }
 
@@ -206,6 +209,7 @@ class LxcDriver implements InstanceDriver {
   watchExits(onExit: (name: string) => void, signal: AbortSignal): void {
     watchContainers({ ...this.#deps, processes: this.#processes, states: this.#states }, onExit, signal);
     this.#cpus.follow(signal);
+    this.#guests.follow(signal);
   }
 
   async log(name: string, options: LogOptions, signal: AbortSignal): Promise<Session> {

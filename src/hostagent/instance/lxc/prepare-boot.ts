@@ -17,6 +17,7 @@ import type { LxcStart } from './lxc-state.ts';
 import type { LxcTools } from './lxc-tools.ts';
 import { bootScriptFile, type RunningContainers } from './running-containers.ts';
 import { writeCloudSeed } from './write-cloud-seed.ts';
+import { prepareGuestSocket } from './guest-socket/guest-files.ts';
 import { findRootId } from './kernel/container-ids.ts';
 import { prepareHost } from './kernel/prepare-host.ts';
 import { prepareKernel } from './kernel/prepare-kernel.ts';
@@ -69,6 +70,7 @@ export async function prepareBoot(
     ...attachments,
     ...listDefaultDevices(attachments),
     ...(await writeCloudSeed(directory, cloudSeed ?? spec.cloudInit, root)),
+    ...(spec.hasGuestSocket && (await prepareGuestSocket(directory, cloudSeed ?? spec.cloudInit ?? {}, root))),
     ...(needsGenerator && (await writeSystemdGenerator(directory))),
     ...(launch && (await prepareLaunch(directory, launch, spec, root))),
   };

@@ -30,13 +30,14 @@ import { resolveProxy } from '../../device/proxy.ts';
 import { withPort } from '../../device/with-port.ts';
 import { listTies } from '../backend/memory-ties.ts';
 import { readLimits } from './read-limits.ts';
-import type { InstanceLimits, KernelSpec, MachineSpec } from '../driver.ts';
+import type { GuestData, InstanceLimits, KernelSpec, MachineSpec } from '../driver.ts';
 import { followsHost } from '../../device/find-nodes.ts';
 import { resolveTpm } from '../../device/tpm.ts';
 import { describeUnserved } from '../../../api/instance/machines.ts';
 import { buildCloudSeed } from '../backend/build-cloud-seed.ts';
 import { resolveMachine } from './resolve-machine.ts';
 import { isParentType } from '../../../api/network/parent-network.ts';
+import { resolveGuestData } from './resolve-guest-data.ts';
 import { resolveKernel } from './resolve-kernel.ts';
 import { olderCloudInitKeys } from '../../../api/instance/config-keys.ts';
 
@@ -95,6 +96,7 @@ export interface InstanceParts {
   /** The seed files from LXD's older keys in `config`, for a container without `cloudInit`. They never change its instance ID. */
   readonly olderSeed?: Readonly<Record<string, string>>;
   readonly kernel?: KernelSpec;
+  readonly guestData?: GuestData;
   /** The readiness checks. */
   readonly readiness: InstanceReadiness;
 }
@@ -130,6 +132,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   const { devices, missing } = resolveDevices(instance, expanded, world);
   const imageDigest = image?.status?.digest;
   const kernel = resolveKernel(expanded);
+  const guestData = resolveGuestData(expanded);
   const followed = new Map([...expanded.devices].filter(([, device]) => followsHost(device)));
   const parts: InstanceParts = {
     pool,
@@ -145,6 +148,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
     ...(expanded.security.idmapSize === undefined ? {} : { idCount: expanded.security.idmapSize }),
     ...resolveSeed(instance, expanded),
     ...(Object.keys(kernel).length > 0 && { kernel }),
+    ...(guestData && { guestData }),
     readiness: expanded.readiness,
     ...readMobility(expanded, world),
     ...(imageDigest === undefined ? {} : { imageDigest }),

@@ -29,6 +29,8 @@ const effects: Readonly<Record<keyof InstanceSpec, Effect>> = {
   hostIds: 'atNextStart',
   rawLxc: 'atNextStart',
   intercepted: 'atNextStart',
+  hasGuestSocket: 'atNextStart',
+  guestData: 'never',
 };
 
 /** What people call a field, where that is not its name here. */
@@ -42,6 +44,7 @@ const apiNames: Partial<Record<keyof InstanceSpec, string>> = {
   hostIds: 'raw.idmap',
   rawLxc: 'raw.lxc',
   intercepted: 'security.syscalls.intercept',
+  hasGuestSocket: 'security.devlxd',
   cpuModel: "the cluster's cpuBaselines",
 };
 

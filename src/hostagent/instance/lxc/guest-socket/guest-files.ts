@@ -1,0 +1,32 @@
+import { chmod, mkdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Attachments } from '../../../device/driver.ts';
+import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
+import type { CloudSeed } from '../../driver.ts';
+
+/** What the socket needs of a run, also after a restart of musterd. */
+export interface GuestRun {
+  /** The host ID of the container's root. */
+  readonly owner: number;
+  readonly seed: Readonly<Record<string, string>>;
+}
+
+/** Below the container's directory. It belongs to the host's root, so the container cannot put anything in it. */
+export const socketDirectory = 'guest';
+const runFile = 'guest.json';
+
+/** Returns the mounts of the socket's directory. A directory, because the socket is replaced when musterd restarts. */
+export async function prepareGuestSocket(directory: string, seed: CloudSeed, owner: number): Promise<Attachments> {
+  const base = join(directory, socketDirectory);
+  await mkdir(base, { recursive: true });
+  await chmod(base, 0o755);
+  const texts = Object.entries(seed).map(([name, content]) => [name, content.toString()] as const);
+  const run: GuestRun = { owner, seed: Object.fromEntries(texts) };
+  await writeFileAtomic(join(directory, runFile), JSON.stringify(run), 0o600);
+  const mount = { kind: 'directory', base, source: '.', isReadOnly: true, isShifted: false } as const;
+  return { guestSocket: ['/dev/lxd', '/dev/incus'].map((target) => ({ ...mount, target })) };
+}
+
+export async function readGuestRun(directory: string): Promise<GuestRun> {
+  return JSON.parse(await readFile(join(directory, runFile), 'utf8')) as GuestRun; // written above
+}
