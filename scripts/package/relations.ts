@@ -18,7 +18,16 @@ export const memberPrograms = [
 
 /** What a member does without, until somebody asks for it: lxcfs, btrfs, Git, images of registries, VMs. */
 export function listRecommended(suite: string, architecture: string): readonly string[] {
-  const general = ['apparmor', 'lxcfs', 'btrfs-progs', 'git', 'skopeo', 'umoci', 'busybox-static', 'openssh-sftp-server'];
+  const general = [
+    'apparmor',
+    'lxcfs',
+    'btrfs-progs',
+    'git',
+    'skopeo',
+    'umoci',
+    'busybox-static',
+    'openssh-sftp-server',
+  ];
   if (architecture !== 'amd64') return general;
   // Debian 12 has virtiofsd within QEMU.
   const directories = suite === 'bookworm' ? [] : ['virtiofsd'];

@@ -1,6 +1,7 @@
 import type { RouteGroup } from './call.ts';
 import { operationRoutes } from './operation-routes.ts';
 import { serverRoutes } from './server-routes.ts';
+import { streamRoutes } from './streams/stream-routes.ts';
 
 export const groups: readonly RouteGroup[] = [
   // The core.
@@ -8,6 +9,7 @@ export const groups: readonly RouteGroup[] = [
   operationRoutes,
   // Instances and profiles.
   // Streams.
+  streamRoutes,
   // Other resources.
   // Access.
 ];

@@ -45,8 +45,14 @@ export function createInstanceSubresources(deps: InstanceSubresourcesDeps): read
   const ports = recorded(deps, 'PortForward', 'forward ports', (asked, driver) =>
     sessions.ports(asked, driver),
   );
-  const files = recorded(deps, 'FileAccess', 'access files', within(capacity, (asked, driver) =>
-    asked.query.has('sftp') ? serveSftp(asked, driver, deps.clock) : serveFiles(asked, driver)));
+  const files = recorded(
+    deps,
+    'FileAccess',
+    'access files',
+    within(capacity, (asked, driver) =>
+      asked.query.has('sftp') ? serveSftp(asked, driver, deps.clock) : serveFiles(asked, driver),
+    ),
+  );
   const log = within(capacity, (asked, driver) => serveLog(asked, driver, deps.clock));
   const memberState: Serve = (asked) => serveMemberState(asked, deps.usage);
   const state: Serve = (asked) => serveInstanceState(asked, deps.usage);

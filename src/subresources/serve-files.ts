@@ -58,7 +58,9 @@ export async function serveFiles(asked: SubresourceRequest, driver: InstanceDriv
 function requireMounts(instance: Instance, { state, spec }: InstanceObservation, work: FileWork): void {
   if (state !== 'Stopped') return;
   const { name } = instance.metadata;
-  const unresolved = ['delete', 'get', 'look', 'pack'].includes(work.action) ? undefined : findUnresolved(instance);
+  const unresolved = ['delete', 'get', 'look', 'pack'].includes(work.action)
+    ? undefined
+    : findUnresolved(instance);
   if (unresolved !== undefined) {
     const message = `instance ${name} is stopped, and the mounts over ${work.path} are unknown: ${unresolved}`;
     throw apiError('Conflict', message);

@@ -17,7 +17,11 @@ const reviewMs = 10_000;
 const checkMs = 1_000;
 
 /** `files?sftp=read` and `files?sftp=write`: SFTP on the stdin and stdout channels of a WebSocket. */
-export async function serveSftp(asked: SubresourceRequest, driver: InstanceDriver, clock: Clock): Promise<void> {
+export async function serveSftp(
+  asked: SubresourceRequest,
+  driver: InstanceDriver,
+  clock: Clock,
+): Promise<void> {
   const { files } = driver;
   const { request, query, verb } = asked;
   if (files === undefined) throw apiError('BadRequest', 'instances on this member have no files');
@@ -30,11 +34,15 @@ export async function serveSftp(asked: SubresourceRequest, driver: InstanceDrive
   const over = new AbortController();
   const signal = AbortSignal.any([asked.signal, over.signal]);
   const end = (): void => over.abort(new Error('the SFTP session has ended'));
-  const stopChecking = repeat(clock, () => checkMs, () => {
-    asked.readAgain().then((now) => {
-      if (hasLeft(instance, now as unknown as Instance)) end(); // validated as above
-    }, end);
-  });
+  const stopChecking = repeat(
+    clock,
+    () => checkMs,
+    () => {
+      asked.readAgain().then((now) => {
+        if (hasLeft(instance, now as unknown as Instance)) end(); // validated as above
+      }, end);
+    },
+  );
   try {
     const work = { action: 'sftp', path: '/', isReadOnly: verb !== 'update' } as const;
     const session = await openInstance(driver, instance, (name) => files(name, work, signal), 'also stopped');
@@ -53,9 +61,19 @@ function hasLeft(before: Instance, now: Instance): boolean {
 }
 
 /** The request was authorized as `update`, but SFTP also reads and deletes. */
-async function requireVerb({ object, namespace, connectAsUser, user, signal }: SubresourceRequest, verb: string): Promise<void> {
+async function requireVerb(
+  { object, namespace, connectAsUser, user, signal }: SubresourceRequest,
+  verb: string,
+): Promise<void> {
   const { name } = (object as unknown as Instance).metadata; // the API server has validated it
-  const resourceAttributes = { group: musterGroup, resource: 'instances', subresource: 'files', namespace, name, verb };
+  const resourceAttributes = {
+    group: musterGroup,
+    resource: 'instances',
+    subresource: 'files',
+    namespace,
+    name,
+    verb,
+  };
   const apiVersion = 'authorization.k8s.io/v1';
   const { status } = await requestOnce<{ readonly status: { readonly allowed: boolean } }>(
     { server: 'https://localhost', caPem: '', connectInside: connectAsUser },
@@ -68,5 +86,8 @@ async function requireVerb({ object, namespace, connectAsUser, user, signal }: S
     signal,
   );
   if (!status.allowed)
-    throw apiError('Forbidden', `user "${user.name}" cannot ${verb} instances/files, which writing by SFTP requires`);
+    throw apiError(
+      'Forbidden',
+      `user "${user.name}" cannot ${verb} instances/files, which writing by SFTP requires`,
+    );
 }

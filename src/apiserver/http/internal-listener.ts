@@ -8,6 +8,8 @@ import { containFaults } from './contain-faults.ts';
 import { acceptUpgrades, upgradeOptions } from './upgrade.ts';
 
 const userKey = Symbol('user');
+/** The URL of an exec request holds the whole command. */
+const maxHeaderSize = 128 * 1024;
 
 /** What the handlers of an upgraded connection call on a socket. */
 const likeSocket = {
@@ -33,7 +35,7 @@ export function createInternalListener(
   listen: (request: IncomingMessage, response: ServerResponse) => void,
   logger: Logger,
 ): InternalListener {
-  const server = createServer(upgradeOptions, listen);
+  const server = createServer({ ...upgradeOptions, maxHeaderSize }, listen);
   acceptUpgrades(server);
   containFaults(server, logger);
   const open = new Set<Duplex>();

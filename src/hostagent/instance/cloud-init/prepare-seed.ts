@@ -65,7 +65,11 @@ export async function prepareSeed(
     id?.endsWith(defaultIdSuffix) === false ? { 'meta-data': base['meta-data'] ?? '' } : undefined;
   const requested = cloudInit ?? (olderSeed === undefined ? formerId : { ...olderSeed, ...formerId });
   // The guest socket serves the whole seed, also one that is complete on the disk.
-  return planSeed({ requested: requested ?? (guestData && {}), onDisk: await readSeed(disk), defaults: base });
+  return planSeed({
+    requested: requested ?? (guestData && {}),
+    onDisk: await readSeed(disk),
+    defaults: base,
+  });
 }
 
 function limit({ clock }: SeedDeps, signal: AbortSignal): Deadline {

@@ -70,7 +70,8 @@ export async function prepareBoot(
     ...attachments,
     ...listDefaultDevices(attachments),
     ...(await writeCloudSeed(directory, cloudSeed ?? spec.cloudInit, root)),
-    ...(spec.hasGuestSocket && (await prepareGuestSocket(directory, cloudSeed ?? spec.cloudInit ?? {}, root))),
+    ...(spec.hasGuestSocket &&
+      (await prepareGuestSocket(directory, cloudSeed ?? spec.cloudInit ?? {}, root))),
     ...(needsGenerator && (await writeSystemdGenerator(directory))),
     ...(launch && (await prepareLaunch(directory, launch, spec, root))),
   };

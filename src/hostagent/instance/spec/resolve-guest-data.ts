@@ -5,21 +5,38 @@ import type { GuestData } from '../driver.ts';
 type Keys = Readonly<Record<string, string | undefined>>;
 
 /** What the socket inside a container shows of it; undefined if it has no socket. */
-export function resolveGuestData({ config, devices, isMachine, security }: ExpandedInstance): GuestData | undefined {
+export function resolveGuestData({
+  config,
+  devices,
+  isMachine,
+  security,
+}: ExpandedInstance): GuestData | undefined {
   if (security.guestSocket !== true || isMachine) return undefined;
   return {
     config: Object.fromEntries(Object.entries(config).filter(([key]) => key.startsWith('user.'))),
     devices: Object.fromEntries(
-      [...devices].map(([name, device]) => [name, withoutUnset({ ...device.config, ...describeDevice(device) })]),
+      [...devices].map(([name, device]) => [
+        name,
+        withoutUnset({ ...device.config, ...describeDevice(device) }),
+      ]),
     ),
   };
 }
 
 /** In LXD's keys. Paths and addresses of the host are left out. */
 function describeDevice({ type, disk, nic }: InstanceDevice): Keys {
-  return { type, path: disk?.path, pool: disk?.pool, name: nic?.name, network: nic?.network, hwaddr: nic?.hwaddr };
+  return {
+    type,
+    path: disk?.path,
+    pool: disk?.pool,
+    name: nic?.name,
+    network: nic?.network,
+    hwaddr: nic?.hwaddr,
+  };
 }
 
 function withoutUnset(keys: Keys): Readonly<Record<string, string>> {
-  return Object.fromEntries(Object.entries(keys).filter((entry): entry is [string, string] => entry[1] !== undefined));
+  return Object.fromEntries(
+    Object.entries(keys).filter((entry): entry is [string, string] => entry[1] !== undefined),
+  );
 }

@@ -16,7 +16,11 @@ export const socketDirectory = 'guest';
 const runFile = 'guest.json';
 
 /** Returns the mounts of the socket's directory. A directory, because the socket is replaced when musterd restarts. */
-export async function prepareGuestSocket(directory: string, seed: CloudSeed, owner: number): Promise<Attachments> {
+export async function prepareGuestSocket(
+  directory: string,
+  seed: CloudSeed,
+  owner: number,
+): Promise<Attachments> {
   const base = join(directory, socketDirectory);
   await mkdir(base, { recursive: true });
   await chmod(base, 0o755);

@@ -43,9 +43,11 @@ export async function serveGuest({ clock, directory, owner, view }: GuestListene
       }),
       clock.after(connectionMs, () => socket.destroy()),
     ];
-    socket.on('error', () => undefined).once('close', () => {
-      for (const cancel of timers) cancel();
-    });
+    socket
+      .on('error', () => undefined)
+      .once('close', () => {
+        for (const cancel of timers) cancel();
+      });
   });
   server.maxConnections = maxConnections;
   // A failed accept concerns only that client.

@@ -1,0 +1,81 @@
+import { pipeline } from 'node:stream/promises';
+import { isApiError } from '../../api/api-error.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { sendContent } from '../../runtime/send-content.ts';
+import type { Call } from '../call.ts';
+import { pathOf } from '../collection.ts';
+import { LxdError, notFound, sync, type Reply } from '../reply.ts';
+import { recordingsOf } from './recordings.ts';
+import { getInstance, subresourcePath } from './subresource.ts';
+
+const consoleFile = 'console.log';
+const contentType = { 'content-type': 'application/octet-stream' };
+
+export async function listLogs(call: Call): Promise<Reply> {
+  const instance = await getInstance(call);
+  const recorded = recordingsOf(call)
+    .list(call)
+    .map(({ file }) => file);
+  const files = [consoleFile, nameDriverLog(instance), ...recorded];
+  return sync(files.map((file) => pathOf(['instances', instance.metadata.name, 'logs', file])));
+}
+
+export async function listRecorded(call: Call): Promise<Reply> {
+  const { name } = (await getInstance(call)).metadata;
+  return sync(
+    recordingsOf(call)
+      .list(call)
+      .map(({ file }) => pathOf(['instances', name, 'logs', 'exec-output', file])),
+  );
+}
+
+export async function sendLog(call: Call): Promise<undefined> {
+  const file = call.param('file');
+  if (file === consoleFile) return sendConsoleLog(call);
+  const instance = await getInstance(call);
+  const recording = recordingsOf(call)
+    .list(call)
+    .find((one) => one.file === file);
+  const content =
+    file === nameDriverLog(instance)
+      ? formatConditions(instance)
+      : recording?.buffer.subarray(0, recording.size);
+  if (content === undefined) throw notFound('Log file');
+  call.response.writeHead(200, { ...contentType, 'content-length': content.length }).end(content);
+}
+
+export async function deleteLog(call: Call): Promise<Reply> {
+  const [instance, file, recordings] = [await getInstance(call), call.param('file'), recordingsOf(call)];
+  if (file === consoleFile || file === nameDriverLog(instance))
+    throw new LxdError(400, `${file} may not be deleted`);
+  const recording = recordings.list(call).find((one) => one.file === file);
+  if (recording === undefined) throw notFound('Log file');
+  recordings.remove(recording);
+  return sync();
+}
+
+export async function sendConsoleLog(call: Call): Promise<undefined> {
+  const { metadata } = await getInstance(call);
+  const path = subresourcePath(metadata, 'log');
+  const log = await sendContent(call.endpoint, { method: 'GET', path }, call.signal).catch(
+    (error: unknown) => {
+      // No member has created the instance yet, so it has logged nothing.
+      if (isApiError(error, 'Conflict')) return [];
+      throw error;
+    },
+  );
+  await pipeline(log, call.response.writeHead(200, contentType));
+}
+
+/** The file that `lxc info --show-log` asks for. */
+function nameDriverLog({ spec }: Instance): string {
+  return spec.type === 'virtual-machine' ? 'qemu.log' : 'lxc.log';
+}
+
+/** Muster reports the driver's errors in the conditions. */
+function formatConditions({ status }: Instance): Buffer {
+  const lines = (status?.conditions ?? [])
+    .filter(({ message }) => message)
+    .map((one) => `${one.lastTransitionTime} ${one.type}=${one.status} ${one.reason}: ${one.message}\n`);
+  return Buffer.from(lines.join(''));
+}
