@@ -40,6 +40,8 @@ export const contactAnnotation = 'muster.dev/contact';
 
 /** Says on an object of ours which manifest file it comes from. */
 export const manifestAnnotation = 'muster.dev/manifest';
+/** How a client of LXD's API wrote the values that have another spelling in the spec. */
+export const spellingsAnnotation = 'muster.dev/lxd-spellings';
 /** Says on an object by whom it is kept up to date; `managedByMuster` when it is us. */
 export const managedByLabel = 'app.kubernetes.io/managed-by';
 export const managedByMuster = 'muster';

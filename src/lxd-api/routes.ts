@@ -1,4 +1,6 @@
 import type { RouteGroup } from './call.ts';
+import { instanceRoutes } from './instances/instance-routes.ts';
+import { profileRoutes } from './instances/profile-routes.ts';
 import { operationRoutes } from './operation-routes.ts';
 import { serverRoutes } from './server-routes.ts';
 import { streamRoutes } from './streams/stream-routes.ts';
@@ -8,6 +10,8 @@ export const groups: readonly RouteGroup[] = [
   serverRoutes,
   operationRoutes,
   // Instances and profiles.
+  instanceRoutes,
+  profileRoutes,
   // Streams.
   streamRoutes,
   // Other resources.

@@ -1,3 +1,5 @@
+import type { InstanceDevice } from '../api/generated/instance.ts';
+import { asObject, valueAt } from '../base/json-object.ts';
 import { nameKnown } from '../base/name-known.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { flag, integer, list } from './key-tables.ts';
@@ -99,6 +101,28 @@ export function translateDevice(device: Values, where: string): object {
     ...translateSettings(settings, where),
     ...(notes.length > 0 && { config: Object.fromEntries(notes) }),
   };
+}
+
+/** The reverse of `translateDevice`. Fields that LXD has no key for are left out. */
+export function formatDevice(
+  device: InstanceDevice,
+  findPool: (volume: string) => string | undefined,
+): Values {
+  const fields = asObject(valueAt(device, [partOf(device.type)]));
+  const entries = Object.entries(fieldsOf.get(device.type) ?? {}).flatMap(([key, field]) =>
+    fields[field] === undefined ? [] : [[key, [fields[field]].flat().join(',')] as const],
+  );
+  const { volume, ...values } = Object.fromEntries(entries);
+  const ofVolume = volume === undefined ? {} : { source: volume, pool: findPool(volume) ?? '' };
+  return { ...device.config, ...values, ...ofVolume, type: device.type };
+}
+
+/** Returns `after` with the fields of `before` that LXD has no key for. */
+export function keepMusterFields(before: InstanceDevice | undefined, after: InstanceDevice): InstanceDevice {
+  const [part, known] = [partOf(after.type), Object.values(fieldsOf.get(after.type) ?? {})];
+  const own = Object.entries(asObject(valueAt(before, [part]))).filter(([field]) => !known.includes(field));
+  if (before?.type !== after.type || own.length === 0) return after;
+  return { ...after, [part]: { ...Object.fromEntries(own), ...asObject(valueAt(after, [part])) } };
 }
 
 function isUserKey(key: string): boolean {

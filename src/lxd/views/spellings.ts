@@ -1,13 +1,12 @@
 import type { KubernetesObject } from '../../api/meta.ts';
+import { spellingsAnnotation } from '../../api/names.ts';
 import { asObject, isJsonObject, parseJson } from '../../base/json-object.ts';
 import { hashValue } from './hash-value.ts';
 
 /**
- * Terraform and Ansible compare text, so `256MiB` must not come back as `256Mi`. This holds each value that a client of LXD's
- * API wrote in another way than its field shows, with a hash of that field: a change by kubectl makes the spelling void.
+ * Terraform and Ansible compare text, so `256MiB` must not come back as `256Mi`. These are the values that a client of LXD's API
+ * wrote in another way than their fields show, each with a hash of its field: a change by kubectl makes the spelling void.
  */
-const spellingsAnnotation = 'muster.dev/lxd-spellings';
-
 export type Spellings = ReadonlyMap<string, readonly [guard: string, written: unknown]>;
 
 export function guardOf(field: unknown): string {
@@ -20,6 +19,13 @@ export function readSpellings({ metadata }: Pick<KubernetesObject, 'metadata'>, 
   const entries = text === undefined ? [] : Object.entries(asObject(asObject(parseJson(text))[section]));
   return new Map(
     entries.flatMap(([key, one]) => (Array.isArray(one) ? [[key, [String(one[0]), one[1]]] as const] : [])),
+  );
+}
+
+/** Returns the annotations that a copy of the object takes over. */
+export function pickSpellings({ metadata }: Pick<KubernetesObject, 'metadata'>): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(metadata.annotations ?? {}).filter(([key]) => key === spellingsAnnotation),
   );
 }
 

@@ -1,18 +1,17 @@
 import { images, instances } from '../../../api/generated/resources.ts';
-import { gitRepositoryLabel } from '../../../api/cluster/git.ts';
+import { buildRenamed } from '../../../api/instance/build-renamed.ts';
 import { parseRemoteWord } from '../../../api/image/remote-word.ts';
 import { parseSnapshotWord } from '../../../api/storage/snapshot-names.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { requireRemoteImage } from '../../images/fetch-image.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
 import { reportVolumes } from '../../instances/attached-volumes.ts';
-import { findDueRequests } from '../../../api/storage/disk-requests.ts';
 import { findNameReferences } from '../../instances/find-name-references.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import { requireExisting } from '../../instances/require-existing.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
-import { withoutHistory, withoutIdentity } from '../../../api/instance/without-history.ts';
+import { withoutIdentity } from '../../../api/instance/without-history.ts';
 import type { WaitFlags } from '../../program/flags.ts';
 import {
   namesLink,
@@ -95,25 +94,10 @@ export async function renameInstance(
   const { clusterApi, namespace, signal } = connection;
   if (parseSnapshotWord(from) !== undefined) throw new UsageError('a snapshot cannot be renamed');
   const former = await getInstance(connection, from);
-  const { labels: allLabels = {}, annotations: all = {}, ownerReferences: [owner] = [] } = former.metadata;
-  if (owner !== undefined)
-    throw new UsageError(`${from} belongs to ${owner.kind} ${owner.name}, which tracks it by name`);
-  const [due] = former.status?.imageDigest === undefined ? [] : Object.keys(findDueRequests(former));
-  if (due !== undefined)
-    throw new UsageError(
-      `a ${due} of ${from} is pending and would be lost; wait for it, or remove spec.${due}`,
-    );
-  // That one describes the object under its former name.
-  const { 'kubectl.kubernetes.io/last-applied-configuration': _applied, ...annotations } = all;
-  const { [gitRepositoryLabel]: _repository, ...labels } = allLabels;
+  const wanted = buildRenamed(former, name);
   warnOfGit(former, 'gone');
   const references = await findNameReferences(connection, from, name);
-  const spec = { ...withoutHistory(former.spec), renamedFrom: from };
-  const created = await clusterApi.create(
-    instances,
-    { apiVersion, kind, metadata: { namespace, name, labels, annotations }, spec },
-    signal,
-  );
+  const created = await clusterApi.create(instances, wanted, signal);
   for (const line of references) console.error(line);
   if (wait === false) return;
   const renamed = await waitForInstance(connection, created, {

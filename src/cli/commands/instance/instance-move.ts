@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { findCondition } from '../../../api/conditions.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances, members } from '../../../api/generated/resources.ts';
 import { describeMove, buildCancelPatch, isHandedOver } from '../../../api/placement/move.ts';
+import { findMoveHindrance, isAtTarget } from '../../../api/placement/move-target.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
 import { getInstance } from '../../instances/instance-access.ts';
@@ -112,14 +112,10 @@ function readDesiredTarget({ spec }: Instance): string | undefined {
   return member ?? (clusterGroup && `@${clusterGroup}`);
 }
 
-function isAt({ status }: Instance, target: string): boolean {
-  return target.startsWith('@') ? status?.clusterGroup === target.slice(1) : status?.member === target;
-}
-
 /** False while its spec or the end of an evacuation would take it elsewhere: naming its member then makes it stay. */
 function isSettledAt(instance: Instance, target: string): boolean {
   const { move, evacuation } = instance.status ?? {};
-  if (!isAt(instance, target) || move !== undefined) return false;
+  if (!isAtTarget(instance, target) || move !== undefined) return false;
   return target.startsWith('@') || (instance.spec.placement?.member ?? evacuation?.from ?? target) === target;
 }
 
@@ -134,7 +130,8 @@ async function cancelMove(connection: ClusterConnection, instance: Instance): Pr
       `${name} has already been handed over; "muster move ${name} --target ${move?.from ?? ''}" moves it back`,
     );
   const desired = readDesiredTarget(instance);
-  if (desired === undefined || isAt(instance, desired)) throw new UsageError(`${name} is not being moved`);
+  if (desired === undefined || isAtTarget(instance, desired))
+    throw new UsageError(`${name} is not being moved`);
   await clusterApi.mergePatch(instances, { namespace, name }, buildCancelPatch(instance), {}, signal);
   await waitForInstance(connection, instance, { evaluate: classifyProgress, done: 'stays' });
   console.error(`${name} stays on member ${member ?? ''}, which spec.placement.member now names`);
@@ -147,8 +144,8 @@ async function waitForHandOver(connection: ClusterConnection, name: string, targ
     const instance = await getInstance(connection, name);
     const { member = '', move } = instance.status ?? {};
     if (readDesiredTarget(instance) !== target) throw new Error(`the move of ${name} was cancelled`);
-    if (isAt(instance, target)) return member;
-    const hindrance = findHindrance(instance);
+    if (isAtTarget(instance, target)) return member;
+    const hindrance = findMoveHindrance(instance);
     if (hindrance !== undefined)
       throw new Error(
         `${name}: ${hindrance}; it moves once that is fixed, or cancel with "muster move ${name} --cancel"`,
@@ -156,11 +153,4 @@ async function waitForHandOver(connection: ClusterConnection, name: string, targ
     if (move !== undefined) line.show(`${name}: ${describeMove(move)}`);
     await sleep(lookEveryMs, undefined, { signal: connection.signal });
   }
-}
-
-function findHindrance({ metadata, status }: Instance): string | undefined {
-  if (status?.move !== undefined) return status.move.phase === 'Pending' ? status.move.message : undefined;
-  const resolved = findCondition(status, 'Resolved');
-  const said = resolved?.status === 'False' ? resolved : findCondition(status, 'Placed');
-  return said?.observedGeneration === metadata.generation ? said?.message : undefined;
 }

@@ -1,0 +1,126 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances } from '../../api/generated/resources.ts';
+import { classifyProgress, evaluateChange, findUnresolved } from '../../api/instance/instance-progress.ts';
+import { mergeDiff } from '../../runtime/commit.ts';
+import { applyMergePatch } from '../../base/merge-patch.ts';
+import { showInstance, showStatus, showWritable } from '../../lxd/views/instance-view.ts';
+import type { Body } from '../body.ts';
+import type { Call } from '../call.ts';
+import { checkEtag, etagOf } from '../etag.ts';
+import { changeObject } from '../objects.ts';
+import { LxdError, notSupported, sync, type Reply } from '../reply.ts';
+import { resolveImage } from '../resources/resolve-image.ts';
+import { createOperation, followInstance, followOperation, resourcesOf } from './follow.ts';
+import { getInstance, readSurroundings } from './read-surroundings.ts';
+import { getSnapshot } from './snapshot-routes.ts';
+import { readLayer, readOnlyFields, refuseVolatileHwaddr, writeInstance } from './write-layer.ts';
+
+/** A PUT replies with an operation, and a PATCH when it is done. */
+export async function changeInstance(call: Call): Promise<Reply> {
+  const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
+  const restore = body.text('restore');
+  if (restore !== undefined) return restoreInstance(call, instance, restore);
+  const isPatch = call.request.method === 'PATCH';
+  let before = instance;
+  const changed = await changeObject(call, instances, instance, (stored) =>
+    applyBody(call, (before = stored), body, isPatch),
+  );
+  const run = (waiting: Call): Promise<void> => followChange(waiting, before, changed);
+  if (!isPatch)
+    return call.startOperation({
+      description: 'Updating instance',
+      resources: resourcesOf(call, instance.metadata.name),
+      run,
+    });
+  await run(call).catch((error: unknown) => {
+    throw error instanceof Error && error.name === 'Error' ? new LxdError(500, error.message) : error;
+  });
+  return sync();
+}
+
+async function applyBody(call: Call, stored: Instance, body: Body, isPatch: boolean): Promise<Instance> {
+  const around = await readSurroundings(call, [stored]);
+  const shown = showWritable(stored, around);
+  checkEtag(call, etagOf(shown));
+  const kept = isPatch ? shown : undefined;
+  const ephemeral = body.flag('ephemeral') ?? kept?.ephemeral ?? false;
+  const wanted = {
+    ...readLayer(body, kept),
+    ephemeral,
+    profiles: body.texts('profiles') ?? kept?.profiles ?? [],
+  };
+  if ((body.text('architecture') ?? shown.architecture) !== shown.architecture)
+    throw notSupported('A change of the architecture');
+  body.finish(readOnlyFields);
+  refuseVolatileHwaddr(wanted.config, showInstance(stored, around).config);
+  return writeInstance(call, stored, wanted, { around, shown });
+}
+
+/** In LXD a change that fails is not stored, so one that the cluster cannot resolve is taken back. */
+async function followChange(call: Call, before: Instance, changed: Instance): Promise<void> {
+  if (changed.metadata.generation === before.metadata.generation) return;
+  const after = await followInstance(call, changed, evaluateChange);
+  const problem = after && findUnresolved(after);
+  if (after === undefined || problem === undefined || problem === findUnresolved(before)) return;
+  const undo = mergeDiff(changed.spec, before.spec) ?? {};
+  await changeObject(call, instances, after, (stored) =>
+    stored.metadata.generation === changed.metadata.generation
+      ? { ...stored, spec: applyMergePatch(stored.spec, undo) as Instance['spec'] }
+      : stored,
+  );
+  throw new Error(problem);
+}
+
+async function restoreInstance(call: Call, instance: Instance, name: string): Promise<Reply> {
+  const snapshot = await getSnapshot(call, instance, name.replace(`${instance.metadata.name}/`, ''));
+  const operation = await createOperation(call, instance, {
+    action: 'Restore',
+    snapshot: snapshot.metadata.name,
+  });
+  const resources = resourcesOf(call, instance.metadata.name);
+  return call.startOperation({
+    description: 'Restoring snapshot',
+    resources,
+    run: (lasting) => followOperation(lasting, operation),
+  });
+}
+
+export async function rebuildInstance(call: Call): Promise<Reply> {
+  const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
+  const source = body.object('source');
+  body.finish();
+  if (source.text('type') !== 'image') throw notSupported('A rebuild without an image');
+  if (isUp(instance)) throw new LxdError(400, 'Instance must be stopped to be rebuilt');
+  return call.startOperation({
+    description: 'Rebuilding instance',
+    resources: resourcesOf(call, instance.metadata.name),
+    async run(lasting, report) {
+      const image = await resolveImage(lasting, source, instance.spec.type ?? 'container', (text) =>
+        report({ download_progress: text }),
+      );
+      await followOperation(
+        lasting,
+        await createOperation(lasting, instance, { action: 'Rebuild', image: image.metadata.name }),
+      );
+    },
+  });
+}
+
+export async function deleteInstance(call: Call): Promise<Reply> {
+  const instance = await getInstance(call);
+  if (isUp(instance)) throw new LxdError(400, 'Instance is running');
+  const { name, uid = '' } = instance.metadata;
+  await call.clusterApi.delete(instances, instance.metadata, { uid }, call.signal);
+  // The version that was read does not show the deletion yet.
+  const evaluate = (current: Instance) =>
+    classifyProgress({ ...current, metadata: { deletionTimestamp: '', ...current.metadata } });
+  return call.startOperation({
+    description: 'Deleting instance',
+    resources: resourcesOf(call, name),
+    run: async (lasting) => void (await followInstance(lasting, instance, evaluate)),
+  });
+}
+
+export function isUp(instance: Instance): boolean {
+  return !['Error', 'Stopped'].includes(showStatus(instance).status);
+}

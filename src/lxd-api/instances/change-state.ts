@@ -1,0 +1,166 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances } from '../../api/generated/resources.ts';
+import {
+  evaluateFrozen,
+  evaluateRunning,
+  findUnresolved,
+  type Progress,
+} from '../../api/instance/instance-progress.ts';
+import { buildRunPatch } from '../../api/instance/run-patch.ts';
+import { hasExited, shouldRun } from '../../api/instance/should-run.ts';
+import { findCondition } from '../../api/conditions.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { showStatus } from '../../lxd/views/instance-view.ts';
+import type { Body } from '../body.ts';
+import type { Call } from '../call.ts';
+import { listObjects } from '../objects.ts';
+import { LxdError, type Reply } from '../reply.ts';
+import { waitFor } from '../wait.ts';
+import { createOperation, followInstance, followOperation, resourcesOf } from './follow.ts';
+import { getInstance } from './read-surroundings.ts';
+
+interface StateChange {
+  readonly action: keyof typeof actions;
+  readonly force: boolean;
+  readonly stateful: boolean;
+  readonly timeoutMs: number | undefined;
+}
+
+/** `from` lists the statuses in which the action has something to do. Clients match the refusals. */
+const actions = {
+  start: {
+    description: 'Starting instance',
+    from: ['Error', 'Frozen', 'Stopped'],
+    refusal: 'The instance is already running',
+  },
+  stop: {
+    description: 'Stopping instance',
+    from: ['Error', 'Frozen', 'Running', 'Starting', 'Stopping'],
+    refusal: 'The instance is already stopped',
+  },
+  restart: {
+    description: 'Restarting instance',
+    from: ['Frozen', 'Running'],
+    refusal: 'The instance is already stopped',
+  },
+  freeze: { description: 'Freezing instance', from: ['Running'], refusal: "The instance isn't running" },
+  unfreeze: { description: 'Unfreezing instance', from: ['Frozen'], refusal: "The container isn't running" },
+} as const;
+const changesAtOnce = 16;
+
+export async function changeState(call: Call): Promise<Reply> {
+  const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
+  const change = readChange(body);
+  const { description } = actions[change.action];
+  return call.startOperation({
+    description,
+    resources: resourcesOf(call, instance.metadata.name),
+    run: (lasting) => carryOut(lasting, instance, change),
+  });
+}
+
+/** `PUT /instances`, for `lxc stop --all`. */
+export async function changeAllStates(call: Call): Promise<Reply> {
+  const body = await call.readBody();
+  const change = readChange(body.object('state'));
+  body.finish();
+  const waiting = (await listObjects(call, instances)).filter((one) => isConcerned(one, change)).values();
+  const failures: string[] = [];
+  async function lane(lasting: Call): Promise<void> {
+    for (const one of waiting)
+      await carryOut(lasting, one, change).catch((error: unknown) =>
+        failures.push(` - Instance: ${one.metadata.name}: ${describeError(error)}`),
+      );
+  }
+  return call.startOperation({
+    description: actions[change.action].description,
+    async run(lasting) {
+      await Promise.all(Array.from({ length: changesAtOnce }, () => lane(lasting)));
+      if (failures.length > 0)
+        throw new Error(['The following instances failed to update state:', ...failures].join('\n'));
+    },
+  });
+}
+
+function readChange(body: Body): StateChange {
+  const [action = '', timeout = -1] = [body.text('action'), body.integer('timeout')];
+  if (!Object.hasOwn(actions, action)) throw new LxdError(400, `Unknown action: "${action}"`);
+  const [force = false, stateful = false] = [body.flag('force'), body.flag('stateful')];
+  body.finish();
+  const timeoutMs = timeout > 0 && !force ? Math.min(timeout, 86_400) * 1_000 : undefined;
+  // An explicit timeout of 0 kills, as in LXD.
+  return { action: action as StateChange['action'], force: force || timeout === 0, stateful, timeoutMs };
+}
+
+function isConcerned(instance: Instance, { action }: StateChange): boolean {
+  const { status } = showStatus(instance);
+  // One that keeps failing to start is stopped, but must still be told to stop trying.
+  return (
+    (actions[action].from as readonly string[]).includes(status) || (action === 'stop' && shouldRun(instance))
+  );
+}
+
+async function carryOut(call: Call, instance: Instance, change: StateChange): Promise<void> {
+  const { action, force } = change;
+  if (!isConcerned(instance, change)) throw new Error(describeRefusal(instance, action));
+  if (action === 'restart')
+    return followOperation(call, await createOperation(call, instance, { action: 'Restart', force }));
+  if (action === 'freeze')
+    return void (await followInstance(
+      call,
+      await patch(call, instance, { spec: { frozen: true } }),
+      evaluateFrozen,
+    ));
+  return action === 'stop' ? stop(call, instance, change) : start(call, instance);
+}
+
+function describeRefusal(instance: Instance, action: StateChange['action']): string {
+  const { status } = showStatus(instance);
+  if (action === 'freeze' && status === 'Frozen') return 'The container is already frozen';
+  return action === 'unfreeze' && status === 'Running'
+    ? 'The container is already running'
+    : actions[action].refusal;
+}
+
+async function stop(call: Call, instance: Instance, change: StateChange): Promise<void> {
+  const changed = await patch(call, instance, buildRunPatch(instance, false, change));
+  const stopped = await followInstance(
+    call,
+    changed,
+    (current) => evaluateRunning(current, false),
+    change.timeoutMs,
+  );
+  if (stopped?.spec.ephemeral === true)
+    await waitFor(call, instances, stopped, () => 'deleting the ephemeral instance');
+}
+
+/** In LXD an instance that fails to start stays stopped, so the request is taken back. */
+async function start(call: Call, instance: Instance): Promise<void> {
+  const changed = await patch(call, instance, buildRunPatch(instance, true));
+  try {
+    await followInstance(call, changed, (current) => evaluateStart(current, instance));
+  } catch (error) {
+    if (!shouldRun(instance) && !call.signal.aborted)
+      await patch(call, instance, { spec: { running: false } });
+    throw error;
+  }
+}
+
+/** Unlike `muster start`, this does not wait for an address: LXD's clients do that themselves. */
+function evaluateStart(current: Instance, before: Instance): Progress {
+  const running = findCondition(current.status, 'Running');
+  const isCurrent = running?.observedGeneration === current.metadata.generation;
+  if (isCurrent && running?.status === 'True' && running.reason === 'Running') return { kind: 'done' };
+  if (hasExited(current) && current.status?.exit?.id !== before.status?.exit?.id) return { kind: 'done' };
+  const problem = findUnresolved(current);
+  if (problem !== undefined) throw new Error(problem);
+  const progress = evaluateRunning(current, true);
+  // After an exit, a start changes only an annotation, so the status still looks current.
+  return progress.kind === 'done'
+    ? { kind: 'waiting', isStalled: false, isMemberOffline: false, message: 'starting' }
+    : progress;
+}
+
+function patch({ clusterApi, signal }: Call, { metadata }: Instance, change: object): Promise<Instance> {
+  return clusterApi.mergePatch(instances, metadata, change, { fieldManager: 'lxd-api' }, signal);
+}

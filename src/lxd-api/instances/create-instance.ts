@@ -1,0 +1,185 @@
+import { randomBytes } from 'node:crypto';
+import { imageType } from '../../api/defaults.ts';
+import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
+import { clusterGroups, instances, members } from '../../api/generated/resources.ts';
+import { classifyProgress } from '../../api/instance/instance-progress.ts';
+import { withoutIdentity } from '../../api/instance/without-history.ts';
+import { defaultProfile } from '../../api/names.ts';
+import { keyBeside } from '../../api/resource.ts';
+import { namespaces } from '../../api/builtin.ts';
+import { ignoreReasons } from '../../api/api-error.ts';
+import { instanceRules } from '../../lxd/instance-settings.ts';
+import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
+import { showWritable, type Surroundings } from '../../lxd/views/instance-view.ts';
+import { pickSpellings } from '../../lxd/views/spellings.ts';
+import { buildCopyTarget } from '../../operations/plan-copy.ts';
+import type { Body } from '../body.ts';
+import type { Call } from '../call.ts';
+import { changeObject, checkName, findObject, getObject } from '../objects.ts';
+import { LxdError, notFound, notSupported, type Reply } from '../reply.ts';
+import { resolveImage } from '../resources/resolve-image.ts';
+import { waitFor } from '../wait.ts';
+import { createOperation, diskPatienceMs, followInstance, followOperation, resourcesOf } from './follow.ts';
+import { readSurroundings } from './read-surroundings.ts';
+import { getSnapshot } from './snapshot-routes.ts';
+import { readLayer, refuseVolatileHwaddr, writeInstance } from './write-layer.ts';
+
+const cleanUpMs = 5_000;
+
+export async function createInstance(call: Call): Promise<Reply> {
+  const body = await call.readBody();
+  const name = checkName('instance', body.text('name') ?? `instance-${randomBytes(4).toString('hex')}`);
+  const source = body.object('source');
+  const from = source.text('type') ?? '';
+  if (!['copy', 'image', 'none'].includes(from))
+    throw from === 'migration'
+      ? notSupported('The source type "migration"')
+      : new LxdError(400, `Unknown source type ${from}`);
+  const [taken, placement] = await Promise.all([
+    findObject(call, instances, name),
+    readPlacement(call),
+    requireProject(call),
+  ]);
+  if (taken !== undefined) throw new LxdError(409, `Instance "${name}" already exists`);
+  const { apiVersion, kind } = instances;
+  const spec = { running: body.flag('start') ?? false, placement };
+  const empty = { apiVersion, kind, metadata: { namespace: call.namespace, name }, spec };
+  return from === 'copy' ? copyInstance(call, body, empty) : createFromImage(call, body, empty);
+}
+
+/** `?target=` names a member, or a cluster group after an `@`. */
+export async function readPlacement(call: Call): Promise<InstanceSpec['placement']> {
+  const { target } = call;
+  if (target === undefined) return undefined;
+  const isGroup = target.startsWith('@');
+  const name = target.slice(Number(isGroup));
+  const found = isGroup
+    ? getObject(call, clusterGroups, name, 'Cluster group')
+    : getObject(call, members, name, 'Cluster member');
+  await found.catch(ignoreReasons('Forbidden'));
+  return isGroup ? { clusterGroup: name } : { member: name };
+}
+
+async function requireProject(call: Call): Promise<void> {
+  await getObject(call, namespaces, call.namespace, 'Project').catch(ignoreReasons('Forbidden'));
+}
+
+async function createFromImage(call: Call, body: Body, empty: Instance): Promise<Reply> {
+  const source = body.object('source');
+  const type = readType(call, body);
+  const around = await readSurroundings(call, []);
+  const shown = { profiles: [defaultProfile] };
+  const wanted = {
+    ...readLayer(body),
+    ephemeral: body.flag('ephemeral') ?? false,
+    profiles: body.texts('profiles') ?? shown.profiles,
+  };
+  const architecture = body.text('architecture') as InstanceSpec['architecture']; // the API checks it
+  body.finish();
+  refuseVolatileHwaddr(wanted.config, {});
+  const draft = stayStoppedAfterPoweroff(await writeInstance(call, empty, wanted, { around, shown }), around);
+  return call.startOperation({
+    description: 'Creating instance',
+    resources: resourcesOf(call, empty.metadata.name),
+    async run(lasting, report) {
+      const progress = (text: string): void => report({ download_progress: text });
+      const image =
+        source.text('type') === 'none' ? undefined : await resolveImage(lasting, source, type, progress);
+      const isMachine = (image === undefined ? type : imageType(image)) === 'virtual-machine';
+      const spec = {
+        ...draft.spec,
+        image: image?.metadata.name,
+        architecture,
+        ...(isMachine && { type: 'virtual-machine' as const }),
+      };
+      await followCreation(
+        lasting,
+        await lasting.clusterApi.create(instances, { ...draft, spec }, lasting.signal),
+      );
+    },
+  });
+}
+
+function readType({ collection }: Call, body: Body): InstanceSpec['type'] {
+  const type = body.text('type') ?? (collection === 'instances' ? undefined : collection.slice(0, -1));
+  if (type === undefined || type === 'container' || type === 'virtual-machine') return type;
+  throw new LxdError(400, `Invalid instance type "${type}"`);
+}
+
+/** As in LXD. Muster's own default would start it again. */
+function stayStoppedAfterPoweroff(instance: Instance, { profiles }: Surroundings): Instance {
+  const { boot, profiles: names = [defaultProfile] } = instance.spec;
+  const isInherited = names.some(
+    (name) => profiles.get(keyBeside(instance, name))?.config['boot.autorestart'] !== undefined,
+  );
+  if (boot?.restartPolicy !== undefined || isInherited) return instance;
+  const spec = { ...instance.spec, boot: { ...boot, restartPolicy: 'Never' as const } };
+  return rememberConfig(instanceRules, { ...instance, spec }, showConfig(instanceRules, instance));
+}
+
+/** In LXD a creation that fails leaves nothing. An instance that has its disk and cannot start stays. */
+async function followCreation(call: Call, created: Instance): Promise<void> {
+  const { clusterApi, lasting } = call;
+  try {
+    const ready = await followInstance(call, created, classifyProgress, diskPatienceMs);
+    if (ready === undefined && created.spec.ephemeral !== true)
+      throw new Error('The instance was deleted meanwhile');
+  } catch (error) {
+    const left = await clusterApi.get(instances, created.metadata, lasting);
+    const { uid = '', resourceVersion = '' } = left?.metadata ?? {};
+    if (left !== undefined && uid === created.metadata.uid && left.status?.imageDigest === undefined) {
+      await clusterApi
+        .delete(instances, left.metadata, { uid, resourceVersion }, lasting)
+        .catch(ignoreReasons('Forbidden', 'Conflict'));
+      await waitFor(call, instances, left, () => 'deleting', cleanUpMs).catch(() => undefined);
+    }
+    throw error;
+  }
+}
+
+async function copyInstance(call: Call, body: Body, empty: Instance): Promise<Reply> {
+  const source = body.object('source');
+  const [name = '', snapshotName] = (source.text('source') ?? '').split('/');
+  if ((source.text('project') ?? call.namespace) !== call.namespace)
+    throw notSupported('A copy from another project');
+  source.finish(['type', 'base-image', 'live', 'instance_only', 'container_only', 'allow_inconsistent']);
+  if (empty.spec.running === true) throw notSupported('Starting a copy within its creation');
+  const original = await findObject(call, instances, name);
+  if (original === undefined) throw notFound('Instance');
+  const snapshot = snapshotName === undefined ? undefined : await getSnapshot(call, original, snapshotName);
+  const around = await readSurroundings(call, [original]);
+  const like = {
+    ...empty,
+    metadata: { ...empty.metadata, annotations: pickSpellings(original) },
+    spec: { ...withoutIdentity(original.spec), ...empty.spec },
+  };
+  const shown = showWritable(like, around);
+  // The body's keys and devices are added to the original's.
+  const wanted = {
+    ...readLayer(body, shown),
+    ephemeral: body.flag('ephemeral') ?? false,
+    profiles: body.texts('profiles') ?? shown.profiles,
+  };
+  body.finish(['architecture', 'type', 'stateful']);
+  const draft = await writeInstance(call, like, wanted, { around, shown });
+  const to = buildCopyTarget(original, empty.metadata.name, withoutIdentity(draft.spec));
+  const operation = await createOperation(call, original, {
+    action: 'Copy',
+    snapshot: snapshot?.metadata.name,
+    to,
+  });
+  return call.startOperation({
+    description: 'Creating instance',
+    resources: resourcesOf(call, to.name),
+    async run(lasting) {
+      await followOperation(lasting, operation);
+      await changeObject(lasting, instances, await getObject(lasting, instances, to.name), (copy) => ({
+        ...copy,
+        metadata: {
+          ...copy.metadata,
+          annotations: { ...copy.metadata.annotations, ...draft.metadata.annotations },
+        },
+      }));
+    },
+  });
+}

@@ -1,0 +1,60 @@
+import { findCondition } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Operation } from '../../api/generated/operation.ts';
+import { instances, operations } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { findUnplaced, type Progress } from '../../api/instance/instance-progress.ts';
+import { buildOperation, type OperationRequest } from '../../api/operation.ts';
+import { hasFinished } from '../../operations/advance-operation.ts';
+import type { Call } from '../call.ts';
+import { pathOf } from '../collection.ts';
+import type { OperationOrder } from '../operations.ts';
+import { waitFor, waitUntil } from '../wait.ts';
+
+/** A disk that is being written reports no progress. */
+export const diskPatienceMs = 3 * 3_600_000;
+
+export function resourcesOf(call: Call, name: string): NonNullable<OperationOrder['resources']> {
+  // Without `?project=`, as in LXD 5.0: clients take the name from the end of the path.
+  return { containers: [pathOf(['containers', name])], instances: [pathOf([call.collection, name])] };
+}
+
+/** Waits until `evaluate` is done, and fails when the instance stalls. Returns undefined if it is deleted. */
+export function followInstance(
+  call: Call,
+  instance: Instance,
+  evaluate: (current: Instance) => Progress,
+  patienceMs?: number,
+): Promise<Instance | undefined> {
+  const check = (current: Instance): string | true => {
+    const progress = evaluate(current);
+    if (progress.kind === 'done') return true;
+    if (progress.isMemberOffline)
+      throw new Error(`Cluster member "${current.status?.member ?? ''}" is offline`);
+    if (progress.isStalled) throw new Error(findUnplaced(current) ?? progress.message);
+    return progress.message;
+  };
+  return waitFor(call, instances, instance, check, patienceMs);
+}
+
+export function createOperation(
+  call: Call,
+  target: Instance | StorageVolume,
+  request: OperationRequest,
+): Promise<Operation> {
+  return call.clusterApi.create(operations, buildOperation(target, request) as Operation, call.signal); // the server generates its name
+}
+
+/** Throws unless the Operation succeeds. */
+export async function followOperation(call: Call, created: Operation): Promise<void> {
+  const check = (current: Operation): string | true => {
+    if (hasFinished(current)) return true;
+    const { reason = 'Running', message = '' } = findCondition(current.status, 'Ready') ?? {};
+    if (current.status?.outcome === undefined && reason !== 'Running' && reason !== 'Changed')
+      throw new Error(`${message}; Operation ${created.metadata.name} continues once that is fixed`);
+    return current.status?.progress ?? 'waiting for a controller';
+  };
+  const { phase, message } =
+    (await waitUntil(call, operations, created, check, diskPatienceMs)).status?.outcome ?? {};
+  if (phase !== 'Succeeded') throw new Error(message);
+}

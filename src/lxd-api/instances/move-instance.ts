@@ -1,0 +1,82 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances } from '../../api/generated/resources.ts';
+import { classifyProgress, type Progress } from '../../api/instance/instance-progress.ts';
+import { buildRenamed } from '../../api/instance/build-renamed.ts';
+import { findMoveHindrance, isAtTarget } from '../../api/placement/move-target.ts';
+import { buildCancelPatch, describeMove } from '../../api/placement/move.ts';
+import type { Call } from '../call.ts';
+import { checkName, findObject } from '../objects.ts';
+import { LxdError, notSupported, type Reply } from '../reply.ts';
+import { waitFor } from '../wait.ts';
+import { isUp } from './change-instance.ts';
+import { readPlacement } from './create-instance.ts';
+import { diskPatienceMs, followInstance, resourcesOf } from './follow.ts';
+import { getInstance } from './read-surroundings.ts';
+
+/** `POST /instances/NAME` renames, or with `migration` and `?target=` moves to another member. */
+export async function moveInstance(call: Call): Promise<Reply> {
+  const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
+  const [name = instance.metadata.name, isMigration] = [body.text('name'), body.flag('migration')];
+  // `migration.stateful` decides whether a VM moves live.
+  body.finish(['live', 'allow_inconsistent']);
+  if (isMigration !== true) return rename(call, instance, checkName('instance', body.text('name')));
+  if (call.target === undefined) throw notSupported('A migration to another server');
+  if (name !== instance.metadata.name) throw notSupported('A rename during a move');
+  return move(call, instance, call.target);
+}
+
+async function rename(call: Call, former: Instance, name: string): Promise<Reply> {
+  if ((await findObject(call, instances, name)) !== undefined)
+    throw new LxdError(409, `Name "${name}" already in use`);
+  return call.startOperation({
+    description: 'Renaming instance',
+    resources: resourcesOf(call, former.metadata.name),
+    async run(lasting) {
+      const { clusterApi, signal } = lasting;
+      if (isUp(former)) throw new Error('Renaming of running instance not allowed');
+      const created = await clusterApi.create(instances, buildRenamed(former, name), signal);
+      await followInstance(lasting, created, classifyProgress);
+      await waitFor(lasting, instances, former, () => 'deleting the former name');
+      await clusterApi.mergePatch(instances, created.metadata, { spec: { renamedFrom: null } }, {}, signal);
+    },
+  });
+}
+
+async function move(call: Call, instance: Instance, target: string): Promise<Reply> {
+  if (instance.status?.member === target)
+    throw new LxdError(400, "Target must be different than instance's current location");
+  // A member in the spec would count before the group.
+  const spec = { moveToPool: null, placement: { member: null, ...(await readPlacement(call)) } };
+  const changed = await call.clusterApi.mergePatch(instances, instance.metadata, { spec }, {}, call.signal);
+  return call.startOperation({
+    description: 'Migrating instance',
+    resources: resourcesOf(call, instance.metadata.name),
+    async run(lasting, report) {
+      let last = changed;
+      const evaluate = (current: Instance): Progress => {
+        if (isAtTarget((last = current), target)) return classifyProgress(current);
+        const hindrance = findMoveHindrance(current);
+        const message =
+          hindrance ??
+          (current.status?.move ? describeMove(current.status.move) : 'waiting for a controller');
+        report({ fs_progress: message });
+        return { kind: 'waiting', isStalled: hindrance !== undefined, isMemberOffline: false, message };
+      };
+      try {
+        if ((await followInstance(lasting, changed, evaluate, diskPatienceMs)) === undefined)
+          throw new Error('The instance was deleted meanwhile');
+      } catch (error) {
+        // In LXD a move that has failed does not happen later.
+        if (findMoveHindrance(last) !== undefined && !isAtTarget(last, target))
+          await lasting.clusterApi.mergePatch(
+            instances,
+            last.metadata,
+            buildCancelPatch(last),
+            {},
+            lasting.lasting,
+          );
+        throw error;
+      }
+    },
+  });
+}

@@ -1,0 +1,125 @@
+import { instanceProfiles } from '../../api/defaults.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import { instances, profiles } from '../../api/generated/resources.ts';
+import { defaultProfile } from '../../api/names.ts';
+import { showProfile } from '../../lxd/views/instance-view.ts';
+import { renameProfile } from '../../operations/rename-profile.ts';
+import type { Call, RouteGroup } from '../call.ts';
+import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
+import { checkEtag, etagOf } from '../etag.ts';
+import { changeObject, checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
+import { created, LxdError, sync, type Reply } from '../reply.ts';
+import { waitFor } from '../wait.ts';
+import { readPoolsOfVolumes } from './read-surroundings.ts';
+import { readLayer, readOnlyFields, writeLayer } from './write-layer.ts';
+
+export const profileRoutes: RouteGroup = {
+  extensions: ['profile_usedby'],
+  routes: [
+    { method: 'GET', path: '/profiles', handle: listProfiles },
+    { method: 'POST', path: '/profiles', handle: createProfile },
+    { method: 'GET', path: '/profiles/:name', handle: readProfile },
+    { method: 'PUT', path: '/profiles/:name', handle: changeProfile },
+    { method: 'PATCH', path: '/profiles/:name', handle: changeProfile },
+    { method: 'POST', path: '/profiles/:name', handle: moveProfile },
+    { method: 'DELETE', path: '/profiles/:name', handle: deleteProfile },
+  ],
+};
+
+const deletionMs = 20_000;
+
+function listUsers(
+  { metadata: { name, namespace } }: Profile,
+  all: readonly Instance[] = [],
+): readonly string[] {
+  return all
+    .filter(({ metadata, spec }) => metadata.namespace === namespace && instanceProfiles(spec).includes(name))
+    .map(({ metadata }) => pathOf(['instances', metadata.name], namespace));
+}
+
+async function listProfiles(given: Call): Promise<Reply> {
+  const call = widenToAllProjects(given);
+  const [all, users] = await Promise.all([
+    listObjects(call, profiles),
+    call.recursion === 0 ? [] : listIfAllowed(call, instances),
+  ]);
+  const poolsOfVolumes = await readPoolsOfVolumes(call, all);
+  const views = all.map((one) => ({
+    ...showProfile(one, { poolsOfVolumes }),
+    ...{ name: one.metadata.name, project: one.metadata.namespace, used_by: listUsers(one, users) },
+  }));
+  return replyWithList(call, views, ({ name, project }) => pathOf(['profiles', name], project));
+}
+
+async function readProfile(call: Call): Promise<Reply> {
+  const [profile, users] = await Promise.all([
+    getObject(call, profiles, call.param('name')),
+    listIfAllowed(call, instances),
+  ]);
+  const shown = showProfile(profile, { poolsOfVolumes: await readPoolsOfVolumes(call, [profile]) });
+  return sync(
+    { ...shown, name: profile.metadata.name, project: call.namespace, used_by: listUsers(profile, users) },
+    etagOf(shown),
+  );
+}
+
+async function createProfile(call: Call): Promise<Reply> {
+  const body = await call.readBody();
+  const [name, layer] = [checkName('profile', body.text('name')), readLayer(body)];
+  body.finish(readOnlyFields);
+  if ((await findObject(call, profiles, name)) !== undefined)
+    throw new LxdError(409, `Error inserting "${name}" into database: The profile already exists`);
+  const empty: Profile = {
+    apiVersion: profiles.apiVersion,
+    kind: profiles.kind,
+    metadata: { namespace: call.namespace, name },
+    spec: {},
+  };
+  await call.clusterApi.create(
+    profiles,
+    await writeLayer(call, empty, layer, { poolsOfVolumes: new Map() }),
+    call.signal,
+  );
+  return created(pathOf(['profiles', name]));
+}
+
+async function changeProfile(call: Call): Promise<Reply> {
+  const [profile, body] = await Promise.all([getObject(call, profiles, call.param('name')), call.readBody()]);
+  await changeObject(call, profiles, profile, async (stored) => {
+    const around = { poolsOfVolumes: await readPoolsOfVolumes(call, [stored]) };
+    const shown = showProfile(stored, around);
+    checkEtag(call, etagOf(shown));
+    const layer = readLayer(body, call.request.method === 'PATCH' ? shown : undefined);
+    body.finish(readOnlyFields);
+    return writeLayer(call, stored, layer, around);
+  });
+  return sync();
+}
+
+async function moveProfile(call: Call): Promise<Reply> {
+  const [profile, body] = await Promise.all([getObject(call, profiles, call.param('name')), call.readBody()]);
+  const name = checkName('profile', body.text('name'));
+  body.finish();
+  if (profile.metadata.name === defaultProfile)
+    throw new LxdError(403, 'The "default" profile cannot be renamed');
+  if ((await findObject(call, profiles, name)) !== undefined)
+    throw new LxdError(409, `Name "${name}" already in use`);
+  await renameProfile({ ...call, signal: call.lasting }, profile, name);
+  await waitFor(call, profiles, profile, () => 'deleting the former name', deletionMs);
+  return created(pathOf(['profiles', name]));
+}
+
+async function deleteProfile(call: Call): Promise<Reply> {
+  const [profile, users] = await Promise.all([
+    getObject(call, profiles, call.param('name')),
+    listIfAllowed(call, instances),
+  ]);
+  if (profile.metadata.name === defaultProfile)
+    throw new LxdError(403, 'The "default" profile cannot be deleted');
+  // The API would accept the deletion and hold it back.
+  if (listUsers(profile, users).length > 0) throw new LxdError(400, 'Profile is currently in use');
+  await call.clusterApi.delete(profiles, profile.metadata, { uid: profile.metadata.uid ?? '' }, call.signal);
+  await waitFor(call, profiles, profile, () => 'the profile is still in use', deletionMs);
+  return sync();
+}

@@ -1,0 +1,115 @@
+import { isApiError } from '../../api/api-error.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances, members, networks, snapshots } from '../../api/generated/resources.ts';
+import { keyBeside, keyOf, resourcePath } from '../../api/resource.ts';
+import { selectSnapshots } from '../../api/storage/snapshot-names.ts';
+import {
+  showInstance,
+  showSnapshot,
+  showWritable,
+  type InstanceView,
+  type Surroundings,
+} from '../../lxd/views/instance-view.ts';
+import { showState, type Usage } from '../../lxd/views/state-view.ts';
+import { requestOnce } from '../../runtime/request.ts';
+import type { Call } from '../call.ts';
+import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
+import { etagOf } from '../etag.ts';
+import { listIfAllowed, listObjects } from '../objects.ts';
+import { sync, type Reply } from '../reply.ts';
+import { getInstance, isInCollection, readSurroundings } from './read-surroundings.ts';
+
+/** A member that does not answer costs only its instances' usage. */
+const usageMs = 5_000;
+const usagesAtOnce = 16;
+
+export async function listInstances(given: Call): Promise<Reply> {
+  const call = widenToAllProjects(given);
+  const all = (await listObjects(call, instances)).filter((one) => isInCollection(call, one));
+  const around = await readSurroundings(call, all);
+  const views =
+    call.recursion > 1 ? await showFull(call, all, around) : all.map((one) => showInstance(one, around));
+  return replyWithList(call, views, ({ name, project }) => pathOf([call.collection, name], project));
+}
+
+export async function readInstance(call: Call): Promise<Reply> {
+  const instance = await getInstance(call);
+  const around = await readSurroundings(call, [instance]);
+  const [view] =
+    call.recursion > 0 ? await showFull(call, [instance], around) : [showInstance(instance, around)];
+  return sync(view, etagOf(showWritable(instance, around)));
+}
+
+export async function readState(call: Call): Promise<Reply> {
+  const instance = await getInstance(call);
+  const [around, usages, lans] = await Promise.all([
+    readSurroundings(call, [instance]),
+    readUsages(call, [instance]),
+    readNetworks(call),
+  ]);
+  return sync(showState(instance, showInstance(instance, around), usages.get(instance.metadata.uid), lans));
+}
+
+async function showFull(
+  call: Call,
+  all: readonly Instance[],
+  around: Surroundings,
+): Promise<readonly InstanceView[]> {
+  const selector = all.length === 1 ? `spec.of.name=${all[0]?.metadata.name ?? ''}` : undefined;
+  const [taken = [], usages, lans] = await Promise.all([
+    listIfAllowed(call, snapshots, selector),
+    readUsages(call, all),
+    readNetworks(call),
+  ]);
+  const byInstance = Map.groupBy(selectSnapshots(taken, 'Instance'), (one) =>
+    keyBeside(one, one.spec.of.name),
+  );
+  return all.map((instance) => {
+    const view = showInstance(instance, around);
+    const state = showState(instance, view, usages.get(instance.metadata.uid), lans);
+    return {
+      ...view,
+      state,
+      snapshots: byInstance.get(keyOf(instance))?.map((one) => showSnapshot(one, view)) ?? null,
+      backups: null,
+    };
+  });
+}
+
+async function readNetworks(call: Call) {
+  return new Map((await listIfAllowed(call, networks))?.map((one) => [one.metadata.name, one]));
+}
+
+/** By uid. One request for each member, or, for a caller who may not read members, for each instance. */
+async function readUsages(
+  call: Call,
+  all: readonly Instance[],
+): Promise<ReadonlyMap<string | undefined, Usage | undefined>> {
+  const usages = new Map<string | undefined, Usage | undefined>();
+  const ask = <T>(path: string): Promise<T | undefined> =>
+    requestOnce<T>(call.endpoint, { method: 'GET', path: `${path}/state` }, usageMs, call.signal).catch(
+      (error: unknown) => {
+        if (!isApiError(error)) throw error;
+        return undefined;
+      },
+    );
+  const running = all.filter(({ status }) => status?.state === 'Running' || status?.state === 'Frozen');
+  const readMember = async ([name, own]: readonly [string, readonly Instance[]]): Promise<void> => {
+    const whole =
+      own.length > 1
+        ? await ask<{ instances: Record<string, Usage> }>(resourcePath(members, { name }))
+        : undefined;
+    const waiting = own.values();
+    const endMs = call.clock.monotonicMs() + usageMs;
+    const lane = async (): Promise<void> => {
+      for (const { metadata } of waiting) {
+        if (whole !== undefined) usages.set(metadata.uid, whole.instances[metadata.uid ?? '']);
+        else if (call.clock.monotonicMs() < endMs)
+          usages.set(metadata.uid, await ask<Usage>(resourcePath(instances, metadata)));
+      }
+    };
+    await Promise.all(Array.from({ length: usagesAtOnce }, lane));
+  };
+  await Promise.all([...Map.groupBy(running, ({ status }) => status?.member ?? '')].map(readMember));
+  return usages;
+}

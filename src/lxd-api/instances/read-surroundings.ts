@@ -1,0 +1,69 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import {
+  images,
+  instances,
+  networks,
+  profiles,
+  storagePools,
+  storageVolumes,
+} from '../../api/generated/resources.ts';
+import { instanceType } from '../../api/defaults.ts';
+import { keyOf } from '../../api/resource.ts';
+import type { Site } from '../../lxd/forms/lxd-form.ts';
+import { showProfile, type Surroundings } from '../../lxd/views/instance-view.ts';
+import type { Call } from '../call.ts';
+import { getObject, listIfAllowed } from '../objects.ts';
+import { notFound } from '../reply.ts';
+
+/** The instance that the route's `:name` names. */
+export async function getInstance(call: Call): Promise<Instance> {
+  const instance = await getObject(call, instances, call.param('name'));
+  if (!isInCollection(call, instance)) throw notFound('Instance');
+  return instance;
+}
+
+export function isInCollection({ collection, query }: Call, { spec }: Instance): boolean {
+  const wanted = collection === 'instances' ? (query.get('instance-type') ?? '') : collection.slice(0, -1);
+  return wanted === '' || wanted === instanceType(spec);
+}
+
+/** What the caller may not list is left out of the views. */
+export async function readSurroundings(
+  call: Call,
+  shown: readonly (Instance | Profile)[],
+): Promise<Surroundings> {
+  const [allProfiles = [], allImages = []] = await Promise.all([
+    listIfAllowed(call, profiles),
+    listIfAllowed(call, images),
+  ]);
+  const poolsOfVolumes = await readPoolsOfVolumes(call, [...shown, ...allProfiles]);
+  return {
+    profiles: new Map(allProfiles.map((one) => [keyOf(one), showProfile(one, { poolsOfVolumes })])),
+    images: new Map(allImages.map((one) => [keyOf(one), one])),
+    poolsOfVolumes,
+  };
+}
+
+export async function readPoolsOfVolumes(
+  call: Call,
+  layers: readonly (Instance | Profile)[],
+): Promise<ReadonlyMap<string, string>> {
+  const hasVolume = layers.some(({ spec }) =>
+    Object.values(spec.devices ?? {}).some(({ disk }) => disk?.volume !== undefined),
+  );
+  const volumes = hasVolume ? await listIfAllowed(call, storageVolumes) : [];
+  return new Map(volumes?.map((one) => [keyOf(one), one.spec.pool]));
+}
+
+/** As in LXD, a device that names a missing network or pool is refused. */
+export async function readSite(call: Call): Promise<Site> {
+  const [lans, pools] = await Promise.all([listIfAllowed(call, networks), listIfAllowed(call, storagePools)]);
+  return {
+    networks: lans && new Map(lans.map(({ metadata, spec }) => [metadata.name, spec])),
+    pools: pools?.map(({ metadata }) => metadata.name),
+    isInUse: true,
+    // LXD's API has no warnings. What has no effect is shown as it was written.
+    note: () => undefined,
+  };
+}

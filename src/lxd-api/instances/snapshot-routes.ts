@@ -1,0 +1,153 @@
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import { addDuration } from '../../api/formats/duration.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { snapshots } from '../../api/generated/resources.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import { chooseName, nameSnapshot, selectSnapshots, shortNameOf } from '../../api/storage/snapshot-names.ts';
+import { showInstance, showSnapshot } from '../../lxd/views/instance-view.ts';
+import type { Body } from '../body.ts';
+import type { Call, Route } from '../call.ts';
+import { pathOf, replyWithList } from '../collection.ts';
+import { checkEtag, etagOf } from '../etag.ts';
+import { changeObject, checkName, listObjects } from '../objects.ts';
+import { LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
+import { waitFor, waitUntil } from '../wait.ts';
+import { diskPatienceMs, resourcesOf } from './follow.ts';
+import { getInstance, readSurroundings } from './read-surroundings.ts';
+import { readOnlyFields } from './write-layer.ts';
+
+const [all, one] = ['/instances/:name/snapshots', '/instances/:name/snapshots/:snapshot'];
+
+export const snapshotRoutes: readonly Route[] = [
+  { method: 'GET', path: all, handle: listViews },
+  { method: 'POST', path: all, handle: createSnapshot },
+  { method: 'GET', path: one, handle: readSnapshot },
+  { method: 'PUT', path: one, handle: changeSnapshot },
+  { method: 'PATCH', path: one, handle: changeSnapshot },
+  {
+    method: 'POST',
+    path: one,
+    handle: () => Promise.reject(notSupported('Renaming or migrating a snapshot')),
+  },
+  { method: 'DELETE', path: one, handle: deleteSnapshot },
+];
+
+async function listSnapshots(call: Call, { metadata }: Instance): Promise<readonly Snapshot[]> {
+  return selectSnapshots(await listObjects(call, snapshots, `spec.of.name=${metadata.name}`), 'Instance');
+}
+
+export async function getSnapshot(call: Call, instance: Instance, name: string): Promise<Snapshot> {
+  const found = (await listSnapshots(call, instance)).find((snapshot) => shortNameOf(snapshot) === name);
+  if (found === undefined) throw notFound('Instance snapshot');
+  return found;
+}
+
+async function listViews(call: Call): Promise<Reply> {
+  const instance = await getInstance(call);
+  const view = showInstance(instance, await readSurroundings(call, [instance]));
+  const views = (await listSnapshots(call, instance)).map((snapshot) => showSnapshot(snapshot, view));
+  return replyWithList(call, views, ({ name }) =>
+    pathOf([call.collection, view.name, 'snapshots', name], call.namespace),
+  );
+}
+
+async function readSnapshot(call: Call): Promise<Reply> {
+  const instance = await getInstance(call);
+  const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
+  const view = showInstance(instance, await readSurroundings(call, [instance]));
+  return sync(showSnapshot(snapshot, view), etagOf([snapshot.spec.expiresAt]));
+}
+
+async function createSnapshot(call: Call): Promise<Reply> {
+  const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
+  const { name, namespace = '' } = instance.metadata;
+  const known = await listSnapshots(call, instance);
+  const snapshot = checkName('snapshot', body.text('name') ?? chooseName(known));
+  if (known.some((other) => shortNameOf(other) === snapshot))
+    throw new LxdError(409, `Snapshot "${name}/${snapshot}" already exists`);
+  const stateful = body.flag('stateful') || undefined;
+  // The object would stay, and be taken whenever a VM runs again.
+  if (stateful && (instance.spec.type !== 'virtual-machine' || instance.status?.state !== 'Running'))
+    throw new LxdError(400, 'A stateful snapshot needs a running virtual machine');
+  const expiresAt =
+    body.text('expires_at') === undefined ? await readDefaultExpiry(call, instance) : readExpiry(body);
+  body.finish();
+  const { apiVersion, kind } = snapshots;
+  const metadata = { namespace, name: nameSnapshot({ instance: name, snapshot }) };
+  const spec = { of: { kind: 'Instance', name }, stateful, expiresAt } as const;
+  const created = await call.clusterApi.create(snapshots, { apiVersion, kind, metadata, spec }, call.signal);
+  return call.startOperation({
+    description: 'Snapshotting instance',
+    resources: resourcesOf(call, name),
+    run: (lasting) => followSnapshot(lasting, created),
+  });
+}
+
+async function followSnapshot(call: Call, created: Snapshot): Promise<void> {
+  const check = ({ status }: Snapshot): string | true => {
+    const { message = 'waiting for its member', reason } = findCondition(status, 'Ready') ?? {};
+    if (isTrue(status, 'Stalled') || reason === 'MemberOffline') throw new Error(message);
+    return isTrue(status, 'Ready') || message;
+  };
+  await waitUntil(call, snapshots, created, check, diskPatienceMs).catch(async (error: unknown) => {
+    // It would otherwise be taken at some later moment.
+    await call.clusterApi.delete(
+      snapshots,
+      created.metadata,
+      { uid: created.metadata.uid ?? '' },
+      call.lasting,
+    );
+    throw error;
+  });
+}
+
+/** In LXD `snapshots.expiry` also applies to a snapshot that is taken by hand. */
+async function readDefaultExpiry(call: Call, instance: Instance): Promise<string | undefined> {
+  const expiry = showInstance(instance, await readSurroundings(call, [instance])).expanded_config[
+    'snapshots.expiry'
+  ];
+  const endMs = expiry === undefined ? undefined : addDuration(call.clock.now(), expiry);
+  return endMs === undefined ? undefined : formatTimestamp(endMs);
+}
+
+/** Go's zero time means never. */
+function readExpiry(body: Body): string | undefined {
+  const text = body.text('expires_at');
+  const ms = text === undefined ? 0 : Date.parse(text);
+  if (Number.isNaN(ms)) throw new LxdError(400, 'The field "expires_at" must be a time in RFC 3339');
+  return ms > 0 ? formatTimestamp(ms) : undefined;
+}
+
+async function changeSnapshot(call: Call): Promise<Reply> {
+  const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
+  const isKept = call.request.method === 'PATCH' && !('expires_at' in body.json);
+  const expiresAt = readExpiry(body);
+  body.finish([...readOnlyFields, 'architecture', 'config', 'devices', 'ephemeral', 'profiles', 'size']);
+  await changeObject(call, snapshots, await getSnapshot(call, instance, call.param('snapshot')), (stored) => {
+    checkEtag(call, etagOf([stored.spec.expiresAt]));
+    return isKept ? stored : { ...stored, spec: { ...stored.spec, expiresAt } };
+  });
+  return call.startOperation({
+    description: 'Updating snapshot',
+    resources: resourcesOf(call, instance.metadata.name),
+    run: () => Promise.resolve(),
+  });
+}
+
+async function deleteSnapshot(call: Call): Promise<Reply> {
+  const instance = await getInstance(call);
+  const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
+  await call.clusterApi.delete(
+    snapshots,
+    snapshot.metadata,
+    { uid: snapshot.metadata.uid ?? '' },
+    call.signal,
+  );
+  return call.startOperation({
+    description: 'Deleting snapshot',
+    resources: resourcesOf(call, instance.metadata.name),
+    run: async (lasting) =>
+      void (await waitFor(lasting, snapshots, snapshot, () => 'waiting for its member')),
+  });
+}

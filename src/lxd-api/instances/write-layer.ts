@@ -1,0 +1,84 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import { profiles } from '../../api/generated/resources.ts';
+import { keyBeside } from '../../api/resource.ts';
+import { instanceRules, profileRules } from '../../lxd/instance-settings.ts';
+import { writeConfig } from '../../lxd/views/config-view.ts';
+import { showDevices, writeDevices } from '../../lxd/views/device-view.ts';
+import {
+  findPoolFor,
+  type Layer,
+  type Surroundings,
+  type WritableInstance,
+} from '../../lxd/views/instance-view.ts';
+import type { Body } from '../body.ts';
+import type { Call } from '../call.ts';
+import { findObject } from '../objects.ts';
+import { LxdError } from '../reply.ts';
+import { readSite } from './read-surroundings.ts';
+
+/** What a client has read, and sends back. */
+export const readOnlyFields = [
+  ...['name', 'project', 'used_by', 'type', 'location', 'status', 'status_code', 'stateful'],
+  ...['created_at', 'last_used_at', 'expanded_config', 'expanded_devices', 'state', 'snapshots', 'backups'],
+];
+
+/** With `shown`, as for a PATCH, the body changes only the keys and devices that it has. An empty device is removed then. */
+export function readLayer(body: Body, shown?: Layer): Layer {
+  const devices = Object.entries({ ...shown?.devices, ...body.devices('devices') });
+  return {
+    description: body.text('description') ?? ('description' in body.json ? '' : (shown?.description ?? '')),
+    config: { ...shown?.config, ...body.values('config') },
+    devices: Object.fromEntries(
+      devices.filter(([, device]) => shown === undefined || Object.keys(device).length > 0),
+    ),
+  };
+}
+
+export async function writeLayer<T extends Instance | Profile>(
+  call: Call,
+  object: T,
+  { description, config, devices }: Layer,
+  around: Pick<Surroundings, 'poolsOfVolumes'>,
+): Promise<T> {
+  const described = { ...object, spec: { ...object.spec, description: description || undefined } };
+  const configured = writeConfig(
+    object.kind === profiles.kind ? profileRules : instanceRules,
+    described,
+    config,
+  );
+  const findPool = findPoolFor(object, around);
+  if (isDeepStrictEqual(showDevices(object, findPool), devices)) return configured;
+  return writeDevices(configured, devices, findPool, await readSite(call));
+}
+
+/** `shown` is absent for a new instance. Fields that equal it are not written, so they stay unset. */
+export async function writeInstance(
+  call: Call,
+  instance: Instance,
+  wanted: Omit<WritableInstance, 'architecture'>,
+  { around, shown }: { readonly around: Surroundings; readonly shown: Pick<WritableInstance, 'profiles'> },
+): Promise<Instance> {
+  const hasNewProfiles = !isDeepStrictEqual(wanted.profiles, shown.profiles);
+  for (const name of hasNewProfiles ? wanted.profiles : []) {
+    if (
+      !around.profiles.has(keyBeside(instance, name)) &&
+      (await findObject(call, profiles, name)) === undefined
+    )
+      throw new LxdError(400, `Requested profile "${name}" doesn't exist`);
+  }
+  const { spec, ...rest } = await writeLayer(call, instance, wanted, around);
+  const ephemeral =
+    wanted.ephemeral === (spec.ephemeral ?? false) ? spec.ephemeral : wanted.ephemeral || undefined;
+  return { ...rest, spec: { ...spec, ephemeral, ...(hasNewProfiles && { profiles: [...wanted.profiles] }) } };
+}
+
+/** Other `volatile.*` keys are dropped, but a client that sets this one expects an effect. */
+export function refuseVolatileHwaddr(given: Layer['config'], shown: Layer['config']): void {
+  const key = Object.keys(given).find(
+    (one) => /^volatile\..*\.hwaddr$/.test(one) && ![shown[one], ''].includes(given[one]),
+  );
+  if (key !== undefined)
+    throw new LxdError(400, `The key "${key}" cannot be set in Muster; set hwaddr on the NIC`);
+}

@@ -1,0 +1,66 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { InstanceDevice } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import { isJsonObject } from '../../base/json-object.ts';
+import { translateSiteDevice } from '../forms/instance-forms.ts';
+import type { Site } from '../forms/lxd-form.ts';
+import { atKey, KeyError } from '../key-error.ts';
+import type { LxdDevices, Values } from '../lxd-objects.ts';
+import { formatDevice, keepMusterFields } from '../translate-device.ts';
+import { isOwnDrive } from '../translate-devices.ts';
+import { guardOf, readSpellings, withSpellings } from './spellings.ts';
+
+type Layer = Pick<Profile, 'metadata'> & { readonly spec: Pick<Profile['spec'], 'devices'> };
+
+/** LXD names a volume together with its pool. */
+export type FindPool = (volume: string) => string | undefined;
+
+/** Returns the devices as LXD shows them: each as it was written, while it has not changed since. */
+export function showDevices(object: Layer, findPool: FindPool): LxdDevices {
+  const devices = new Map(Object.entries(object.spec.devices ?? {}));
+  const shown = new Map([...devices].map(([name, device]) => [name, formatDevice(device, findPool)]));
+  for (const [name, [guard, written]] of readSpellings(object, 'devices'))
+    if (guard === guardOf(devices.get(name)) && isValues(written)) shown.set(name, written);
+  return Object.fromEntries(shown);
+}
+
+/** Like LXD's PUT, but a device that equals the shown one stays as it is. Throws a `KeyError`. */
+export function writeDevices<T extends Layer>(
+  object: T,
+  given: LxdDevices,
+  findPool: FindPool,
+  site: Site,
+): T {
+  const [shown, stored] = [showDevices(object, findPool), new Map(Object.entries(object.spec.devices ?? {}))];
+  if (isDeepStrictEqual(shown, given)) return object;
+  const devices = new Map<string, InstanceDevice>();
+  const spellings = new Map<string, readonly [string, Values]>();
+  for (const [name, values] of Object.entries(given)) {
+    const before = stored.get(name);
+    const device = isDeepStrictEqual(values, shown[name])
+      ? before
+      : atKey(['devices', name], () => translate(name, values, site, before));
+    if (device !== undefined) devices.set(name, device);
+    if (device === undefined || !isDeepStrictEqual(formatDevice(device, findPool), values))
+      spellings.set(name, [guardOf(device), values]);
+  }
+  const spec = { ...object.spec, devices: devices.size === 0 ? undefined : Object.fromEntries(devices) };
+  return withSpellings({ ...object, spec }, 'devices', spellings);
+}
+
+/** Returns undefined for the drives that every VM gets without a device. */
+function translate(
+  name: string,
+  values: Values,
+  site: Site,
+  before?: InstanceDevice,
+): InstanceDevice | undefined {
+  if (values['type'] === undefined) throw new KeyError([], `Missing device type for device "${name}"`);
+  return isOwnDrive(values)
+    ? undefined
+    : keepMusterFields(before, translateSiteDevice(name, values, site, before));
+}
+
+function isValues(value: unknown): value is Values {
+  return isJsonObject(value) && Object.values(value).every((one) => typeof one === 'string');
+}

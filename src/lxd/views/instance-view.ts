@@ -1,0 +1,180 @@
+import { instanceProfiles, instanceType } from '../../api/defaults.ts';
+import type { Image } from '../../api/generated/image.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { nicHwaddr } from '../../api/instance/device-names.ts';
+import { keyBeside } from '../../api/resource.ts';
+import { shortNameOf } from '../../api/storage/snapshot-names.ts';
+import { instanceRules, profileRules } from '../instance-settings.ts';
+import type { LxdDevices, Values } from '../lxd-objects.ts';
+import { showConfig } from './config-view.ts';
+import { showDevices, type FindPool } from './device-view.ts';
+
+/** What instances refer to, by `namespace/name`. */
+export interface Surroundings {
+  readonly profiles: ReadonlyMap<string, Layer>;
+  readonly images: ReadonlyMap<string, Image>;
+  readonly poolsOfVolumes: ReadonlyMap<string, string>;
+}
+
+export interface Layer {
+  readonly description: string;
+  readonly config: Values;
+  readonly devices: LxdDevices;
+}
+
+export interface WritableInstance extends Layer {
+  readonly architecture: string;
+  readonly ephemeral: boolean;
+  readonly profiles: readonly string[];
+}
+
+export interface InstanceView extends WritableInstance {
+  readonly name: string;
+  readonly project: string;
+  readonly status: string;
+  readonly status_code: number;
+  readonly stateful: boolean;
+  readonly type: string;
+  readonly location: string;
+  readonly created_at: string;
+  readonly last_used_at: string;
+  readonly expanded_config: Values;
+  readonly expanded_devices: LxdDevices;
+}
+
+/** Go's zero time. */
+export const never = '0001-01-01T00:00:00Z';
+const statusCodes = {
+  Stopped: 102,
+  Running: 103,
+  Starting: 106,
+  Stopping: 107,
+  Frozen: 110,
+  Error: 112,
+} as const;
+
+export function showStatus({
+  status,
+}: Pick<Instance, 'status'>): Pick<InstanceView, 'status' | 'status_code'> {
+  const { state = 'Pending' } = status ?? {};
+  // LXD reports an instance of an offline member as Error.
+  const known =
+    state === 'Unknown' ? 'Error' : state === 'Pending' || state === 'Preparing' ? 'Stopped' : state;
+  return { status: known, status_code: statusCodes[known] };
+}
+
+export function findPoolFor(
+  object: Instance | Profile,
+  { poolsOfVolumes }: Pick<Surroundings, 'poolsOfVolumes'>,
+): FindPool {
+  return (volume) => poolsOfVolumes.get(keyBeside(object, volume));
+}
+
+export function showProfile(profile: Profile, around: Pick<Surroundings, 'poolsOfVolumes'>): Layer {
+  const devices = showDevices(profile, findPoolFor(profile, around));
+  return { config: showConfig(profileRules, profile), description: profile.spec.description ?? '', devices };
+}
+
+/** What a PUT can change, and so what the ETag covers. It has no `volatile.*` or `image.*` keys. */
+export function showWritable(instance: Instance, around: Surroundings): WritableInstance {
+  const { architecture, description = '', ephemeral = false } = instance.spec;
+  return {
+    architecture: architecture ?? findImage(instance, around)?.status?.architecture ?? 'x86_64',
+    config: showConfig(instanceRules, instance),
+    devices: showDevices(instance, findPoolFor(instance, around)),
+    ...{ ephemeral, description, profiles: instanceProfiles(instance.spec) },
+  };
+}
+
+export function showInstance(instance: Instance, around: Surroundings): InstanceView {
+  const { metadata, spec, status } = instance;
+  const own = showWritable(instance, around);
+  const layers = [
+    ...own.profiles.flatMap((name) => around.profiles.get(keyBeside(instance, name)) ?? []),
+    own,
+  ];
+  const all = Object.entries(Object.assign({}, ...layers.map(({ devices }) => devices)) as LxdDevices);
+  const devices = Object.fromEntries(all);
+  const state = showOwnState(instance, devices, findImage(instance, around));
+  return {
+    ...own,
+    ...showStatus(instance),
+    ...{
+      name: metadata.name,
+      project: metadata.namespace ?? '',
+      type: instanceType(spec),
+      location: status?.member ?? '',
+    },
+    ...{
+      created_at: metadata.creationTimestamp ?? never,
+      last_used_at: status?.startedAt ?? '1970-01-01T00:00:00Z',
+    },
+    stateful: spec.statefulStop === true && status?.state === 'Stopped',
+    config: { ...own.config, ...state },
+    expanded_config: Object.assign({}, ...layers.map(({ config }) => config), state) as Values,
+    expanded_devices: devices,
+  };
+}
+
+/** A snapshot holds only the disk, so its settings are those that the instance has now. */
+export function showSnapshot(snapshot: Snapshot, instance: InstanceView) {
+  const {
+    architecture,
+    config,
+    devices,
+    ephemeral,
+    expanded_config,
+    expanded_devices,
+    profiles,
+    last_used_at,
+  } = instance;
+  return {
+    ...{
+      architecture,
+      config,
+      devices,
+      ephemeral,
+      expanded_config,
+      expanded_devices,
+      profiles,
+      last_used_at,
+    },
+    name: shortNameOf(snapshot),
+    created_at: snapshot.status?.takenAt ?? snapshot.metadata.creationTimestamp ?? never,
+    expires_at: snapshot.spec.expiresAt ?? never,
+    stateful: snapshot.spec.stateful === true,
+    size: -1,
+  };
+}
+
+/** An Image may have been updated since the disk was created from it. */
+function findImage(instance: Instance, { images }: Surroundings): Image | undefined {
+  const image = images.get(keyBeside(instance, instance.spec.image ?? ''));
+  return (instance.status?.imageDigest ?? image?.status?.digest) === image?.status?.digest
+    ? image
+    : undefined;
+}
+
+function showOwnState(
+  { metadata: { uid = '' }, status }: Instance,
+  devices: LxdDevices,
+  image: Image | undefined,
+): Values {
+  const nics = Object.entries(devices).filter(
+    ([, { type, hwaddr }]) => type === 'nic' && hwaddr === undefined,
+  );
+  const isUp = status?.state === 'Running' || status?.state === 'Frozen';
+  return {
+    ...Object.fromEntries(
+      Object.entries(image?.status?.properties ?? {}).map(([key, value]) => [`image.${key}`, value]),
+    ),
+    ...(status?.imageDigest !== undefined && {
+      'volatile.base_image': status.imageDigest.replace('sha256:', ''),
+    }),
+    ...Object.fromEntries(nics.map(([name]) => [`volatile.${name}.hwaddr`, nicHwaddr(uid, name)])),
+    'volatile.last_state.power': isUp ? 'RUNNING' : 'STOPPED',
+    'volatile.uuid': uid,
+  };
+}

@@ -1,0 +1,61 @@
+import { isDeepStrictEqual } from 'node:util';
+import { instanceProfiles } from '../api/defaults.ts';
+import type { InstanceSpec } from '../api/generated/instance.ts';
+import { instances, instanceSets, profiles } from '../api/generated/resources.ts';
+import type { Profile } from '../api/generated/profile.ts';
+import { spellingsAnnotation } from '../api/names.ts';
+import { UsageError } from '../base/usage-error.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
+
+interface Connection {
+  readonly clusterApi: ClusterApi;
+  readonly namespace: string;
+  readonly signal: AbortSignal;
+}
+
+/** A copy takes its place in one instance after the other. Cut off, it has changed nothing that runs, and can be run again. */
+export async function renameProfile(
+  connection: Connection,
+  { apiVersion, kind, metadata, spec }: Profile,
+  name: string,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const { name: former, labels = {}, annotations: all = {} } = metadata;
+  // The others say who manages the profile under its former name.
+  const annotations = Object.fromEntries(Object.entries(all).filter(([key]) => key === spellingsAnnotation));
+  await refuseFixedName(connection, former);
+  const existing = await clusterApi.get(profiles, { namespace, name }, signal);
+  if (existing === undefined)
+    await clusterApi.create(
+      profiles,
+      { apiVersion, kind, metadata: { namespace, name, labels, annotations }, spec },
+      signal,
+    );
+  else if (
+    name === former ||
+    existing.metadata.deletionTimestamp !== undefined ||
+    !isDeepStrictEqual(existing.spec, spec)
+  )
+    throw new UsageError(`profile "${name}" already exists`);
+  for (const user of (await clusterApi.list(instances, { namespace }, signal)).items) {
+    const named = instanceProfiles(user.spec);
+    if (!named.includes(former)) continue;
+    const patch = { spec: { profiles: named.map((one) => (one === former ? name : one)) } };
+    await clusterApi.mergePatch(instances, { namespace, name: user.metadata.name }, patch, {}, signal);
+  }
+  await clusterApi.delete(profiles, { namespace, name: former }, {}, signal);
+}
+
+async function refuseFixedName({ clusterApi, namespace, signal }: Connection, name: string): Promise<void> {
+  if (name === 'default')
+    throw new UsageError('profile "default" cannot be renamed: instances that list no profile use it');
+  const { items } = await clusterApi.list(instanceSets, { namespace }, signal);
+  const set = items.find(({ spec }) => {
+    const template = spec.template.spec as InstanceSpec; // admission has checked it as one
+    return instanceProfiles(template).includes(name);
+  });
+  if (set !== undefined)
+    throw new UsageError(
+      `profile "${name}" is in the template of InstanceSet ${set.metadata.name}, and changing that replaces its instances`,
+    );
+}
