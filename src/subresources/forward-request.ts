@@ -36,6 +36,8 @@ export interface ForwardDeps extends Surroundings {
   readonly what?: string;
 }
 
+/** A member's port takes 16 KiB of URL and headers; only an in-process client can send much more. */
+const maxUrlBytes = 16_000;
 const answerDeadlineMs = 15_000;
 /** A member that has just come back answers before it is called online again. */
 const offlineLookMs = 3_000;
@@ -68,6 +70,10 @@ export async function forwardRequest(
   if (request.headers[forwardedHeader] !== undefined || peer === undefined) {
     const message = `the ${what} is moving between members: ${memberName} does not have it, and does not know where it is`;
     throw apiError('ServiceUnavailable', message, { retryAfterSeconds: 1 });
+  }
+  if ((request.url ?? '').length > maxUrlBytes) {
+    const message = `the request is too long to forward (over ${maxUrlBytes} bytes): shorten it, or send it to member ${member}`;
+    throw apiError('BadRequest', message);
   }
   const doing = `asking member ${member}, which has the ${what}`;
   using deadline = createDeadline(clock, answerDeadlineMs, doing, signal);

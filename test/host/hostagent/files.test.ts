@@ -152,6 +152,20 @@ describe('host: files of a container', function () {
         assert(!existsSync(join(rootfs, 'srv', 'deep')));
       });
 
+      it('creates directories and symlinks, appends, and keeps the owner of a file that it updates', async () => {
+        const [path, other] = ['/srv/made/file', { mode: 0o600, user: 0, group: 0 }];
+        await work({ action: 'mkdir', path: '/srv/made', owner: { ...owner, mode: 0o750 }, makesParents: false });
+        assert.partialDeepStrictEqual((await get('/srv/made')).entry, { type: 'directory', mode: 0o750, user: 3 });
+        assert.equal((await work({ action: 'append', path }, 'lost')).error, noSuchFile);
+        await work({ action: 'update', path, owner, makesParents: false }, 'first');
+        await work({ action: 'update', path, owner: other, makesParents: false }, 'a');
+        await work({ action: 'append', path }, 'b');
+        assert.partialDeepStrictEqual(await get(path), { entry: owner, rest: Buffer.from('ab') });
+        const link = { action: 'symlink', path: '/srv/made/link', target: 'file' } as const;
+        assert.deepEqual([(await work(link)).error, (await work(link)).error], [0, 0]);
+        assert.match(String((await work({ action: 'look', path: link.path })).output), /^symlink .*\0file$/);
+      });
+
       it('takes and gives trees as tar has them', async () => {
         const tree = join(test.dataDir, `tree-${state}`);
         const long = 'long-'.repeat(45);
