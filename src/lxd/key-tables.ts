@@ -196,12 +196,16 @@ function readSwap(value: string): string | undefined {
 }
 
 /** `or` never reads a value: it lets get and unset find one that is stored in `spec.config`. */
-const olderKeys: KeyTable['keys'] = Object.fromEntries(
-  Object.entries(olderCloudInitKeys).map(([field, key]) => [
-    key,
-    { ...text('cloudInit', field), or: text('config', key) },
-  ]),
-);
+const olderKeys: KeyTable['keys'] = {
+  ...Object.fromEntries(
+    Object.entries(olderCloudInitKeys).map(([field, key]) => [
+      key,
+      { ...text('cloudInit', field), or: text('config', key) },
+    ]),
+  ),
+  // Incus' name for security.devlxd, which is treated like an older one.
+  'security.guestapi': flag('security', 'guestSocket'),
+};
 
 /** Of instances, profiles and volumes. */
 export const snapshotKeys: KeyTable['keys'] = {
@@ -258,8 +262,6 @@ export const profileKeys: KeyTable = {
     'raw.idmap': text('raw', 'idmap'),
     'raw.lxc': text('raw', 'lxc'),
     'security.devlxd': flag('security', 'guestSocket'),
-    // Incus' name for the same setting.
-    'security.guestapi': flag('security', 'guestSocket'),
     'security.idmap.size': integer('security', 'idmapSize'),
     'security.nesting': flag('security', 'nesting'),
     'security.privileged': flag('security', 'privileged'),

@@ -17,6 +17,7 @@ import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { changeObject, checkName, findObject, getObject } from '../objects.ts';
 import { LxdError, notFound, notSupported, type Reply } from '../reply.ts';
+import { importBackup } from '../streams/backups.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
 import { waitFor } from '../wait.ts';
 import { createOperation, diskPatienceMs, followInstance, followOperation, resourcesOf } from './follow.ts';
@@ -27,6 +28,7 @@ import { readLayer, refuseVolatileHwaddr, writeInstance } from './write-layer.ts
 const cleanUpMs = 5_000;
 
 export async function createInstance(call: Call): Promise<Reply> {
+  if (call.request.headers['content-type'] === 'application/octet-stream') return importBackup(call);
   const body = await call.readBody();
   const name = checkName('instance', body.text('name') ?? `instance-${randomBytes(4).toString('hex')}`);
   const source = body.object('source');

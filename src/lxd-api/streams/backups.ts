@@ -8,9 +8,10 @@ import { createByteReader, readSome } from '../../base/tar/byte-reader.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { Call } from '../call.ts';
 import { pathOf } from '../collection.ts';
+import { getInstance } from '../instances/read-surroundings.ts';
 import { checkName } from '../objects.ts';
 import { LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
-import { getInstance, readHeader, subresourcePath } from './subresource.ts';
+import { readHeader, subresourcePath } from './subresource.ts';
 
 /** No backup is stored: its name holds its options, and the archive is written while it is downloaded. */
 const backupName = /^export-(all|instance)-(gzip|none)$/;

@@ -8,8 +8,9 @@ import { createDeadline } from '../../base/deadline.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import { sendContent, type ContentExchange } from '../../runtime/send-content.ts';
 import type { Call } from '../call.ts';
+import { getInstance } from '../instances/read-surroundings.ts';
 import { LxdError, sync, type Reply } from '../reply.ts';
-import { getInstance, readHeader, subresourcePath } from './subresource.ts';
+import { readHeader, subresourcePath } from './subresource.ts';
 
 const maxTargetBytes = 4_095;
 const targetMs = 30_000;

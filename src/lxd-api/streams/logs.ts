@@ -4,9 +4,10 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { Call } from '../call.ts';
 import { pathOf } from '../collection.ts';
+import { getInstance } from '../instances/read-surroundings.ts';
 import { LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { recordingsOf } from './recordings.ts';
-import { getInstance, subresourcePath } from './subresource.ts';
+import { subresourcePath } from './subresource.ts';
 
 const consoleFile = 'console.log';
 const contentType = { 'content-type': 'application/octet-stream' };

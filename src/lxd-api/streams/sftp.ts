@@ -2,9 +2,10 @@ import { PassThrough, Writable } from 'node:stream';
 import { isApiError } from '../../api/api-error.ts';
 import type { RemoteProgram } from '../../runtime/run-remote.ts';
 import type { Call } from '../call.ts';
+import { getInstance } from '../instances/read-surroundings.ts';
 import { LxdError } from '../reply.ts';
 import { takeConnection } from '../upgrade.ts';
-import { getInstance, openSession, subresourcePath } from './subresource.ts';
+import { openSession, subresourcePath } from './subresource.ts';
 
 /** Passes SFTP between the client and the instance's `files` subresource. */
 export async function serveSftp(call: Call): Promise<undefined> {

@@ -2,12 +2,8 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { runRemote, type RemoteProgram, type RemoteStreams } from '../../runtime/run-remote.ts';
 import type { Call } from '../call.ts';
-import { getObject } from '../objects.ts';
+import { getInstance } from '../instances/read-surroundings.ts';
 import { LxdError } from '../reply.ts';
-
-export function getInstance(call: Call): Promise<Instance> {
-  return getObject(call, instances, call.param('name'));
-}
 
 /** Throws LXD's texts, which Ansible matches. */
 export async function getRunningInstance(call: Call): Promise<Instance> {

@@ -154,8 +154,17 @@ describe('host: files of a container', function () {
 
       it('creates directories and symlinks, appends, and keeps the owner of a file that it updates', async () => {
         const [path, other] = ['/srv/made/file', { mode: 0o600, user: 0, group: 0 }];
-        await work({ action: 'mkdir', path: '/srv/made', owner: { ...owner, mode: 0o750 }, makesParents: false });
-        assert.partialDeepStrictEqual((await get('/srv/made')).entry, { type: 'directory', mode: 0o750, user: 3 });
+        await work({
+          action: 'mkdir',
+          path: '/srv/made',
+          owner: { ...owner, mode: 0o750 },
+          makesParents: false,
+        });
+        assert.partialDeepStrictEqual((await get('/srv/made')).entry, {
+          type: 'directory',
+          mode: 0o750,
+          user: 3,
+        });
         assert.equal((await work({ action: 'append', path }, 'lost')).error, noSuchFile);
         await work({ action: 'update', path, owner, makesParents: false }, 'first');
         await work({ action: 'update', path, owner: other, makesParents: false }, 'a');
