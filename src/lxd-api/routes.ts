@@ -2,6 +2,7 @@ import type { RouteGroup } from './call.ts';
 import { instanceRoutes } from './instances/instance-routes.ts';
 import { profileRoutes } from './instances/profile-routes.ts';
 import { operationRoutes } from './operation-routes.ts';
+import { resourceGroups } from './resources/resource-routes.ts';
 import { serverRoutes } from './server-routes.ts';
 import { streamRoutes } from './streams/stream-routes.ts';
 
@@ -15,5 +16,6 @@ export const groups: readonly RouteGroup[] = [
   // Streams.
   streamRoutes,
   // Other resources.
+  ...resourceGroups,
   // Access.
 ];

@@ -1,23 +1,104 @@
+import { isDeepStrictEqual } from 'node:util';
+import { ignoreReasons } from '../../api/api-error.ts';
+import { isTrue } from '../../api/conditions.ts';
+import { imageType } from '../../api/defaults.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { images } from '../../api/generated/resources.ts';
+import { imageRemotes, images } from '../../api/generated/resources.ts';
+import { nameRemoteImage, typeFor } from '../../api/image/remote-word.ts';
+import { createImage, findAlias, findByPrefix, readCatalog, waitForImage } from './images/image-access.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
-import { listObjects } from '../objects.ts';
-import { notFound, notSupported } from '../reply.ts';
+import { listIfAllowed, listObjects } from '../objects.ts';
+import { LxdError } from '../reply.ts';
+import { discard } from './writes.ts';
 
-/** Returns the usable Image that the `source` of a new instance names. `progress` gets a line about a download. */
+type ImageType = NonNullable<Image['spec']['type']>;
+
+/** Returns the usable Image that LXD's `source` means. An image of a server is downloaded first, and cached. */
 export async function resolveImage(
   call: Call,
   source: Body,
-  _type: 'container' | 'virtual-machine' | undefined,
-  _progress: (text: string) => void,
+  type: ImageType | undefined,
+  progress?: (text: string) => void,
 ): Promise<Image> {
-  if (source.text('server') !== undefined) throw notSupported('An image from a server');
-  const word = source.text('fingerprint') ?? source.text('alias') ?? '';
-  const found = (await listObjects(call, images)).find(
-    ({ metadata, status }) =>
-      metadata.name === word || (word !== '' && status?.digest?.startsWith(`sha256:${word}`)),
+  if (source.text('server') !== undefined) return pullCached(call, source, type, progress);
+  const image = await findLocal(call, source);
+  if (type !== undefined && imageType(image) !== type)
+    throw new LxdError(
+      400,
+      `Requested image's type "${imageType(image)}" doesn't match instance type "${type}"`,
+    );
+  return isTrue(image.status, 'Ready') ? image : waitForImage(call, image, progress);
+}
+
+async function findLocal(call: Call, source: Body): Promise<Image> {
+  const [alias, fingerprint] = [source.text('alias') ?? '', source.text('fingerprint') ?? ''];
+  if (![call.namespace, ''].includes(source.text('project') ?? ''))
+    throw new LxdError(400, 'An image of another project is not supported: import it into this project');
+  if (alias === '' && fingerprint === '') throw new LxdError(400, 'Must specify one of alias or fingerprint');
+  const catalog = await readCatalog(call);
+  if (fingerprint !== '') return findByPrefix(catalog, fingerprint).primary;
+  return (findAlias(catalog, alias)?.entry ?? findByPrefix(catalog, alias)).primary;
+}
+
+/** Returns `spec.source` for an image of a server. Members download only from servers that an ImageRemote names. */
+export async function findRemoteSource(
+  call: Call,
+  source: Body,
+): Promise<{ readonly remote: string; readonly alias: string }> {
+  const [server, protocol] = [source.text('server') ?? '', source.text('protocol') ?? 'lxd'];
+  const alias = source.text('alias') ?? source.text('fingerprint') ?? '';
+  if (!['', 'pull'].includes(source.text('mode') ?? ''))
+    throw new LxdError(400, 'Only the mode "pull" is supported for images');
+  if (protocol !== 'simplestreams' && protocol !== 'oci')
+    throw new LxdError(
+      400,
+      `The image protocol "${protocol}" is not supported: export the image, and import it`,
+    );
+  if (alias === '') throw new LxdError(400, 'Must specify one of alias or fingerprint');
+  const known = await listIfAllowed(call, imageRemotes);
+  const isSame = (url: string): boolean => url.replace(/\/$/, '') === server.replace(/\/$/, '');
+  const found = known?.find(
+    ({ spec }) => isSame(spec.url) && (spec.protocol ?? 'simplestreams') === protocol,
   );
-  if (found === undefined) throw notFound('Image');
-  return found;
+  if (found !== undefined) return { remote: found.metadata.name, alias };
+  if (known === undefined)
+    throw new LxdError(403, `Downloading from ${server} requires permission to list imageremotes.muster.dev`);
+  const urls = known.map(({ spec }) => spec.url).join(', ') || 'none';
+  throw new LxdError(
+    400,
+    `No ImageRemote has the ${protocol} server ${server}; create one, or use a known server (${urls})`,
+  );
+}
+
+/** Shares its cache with `muster launch REMOTE:ALIAS`. */
+async function pullCached(
+  call: Call,
+  given: Body,
+  type: ImageType | undefined,
+  progress?: (text: string) => void,
+): Promise<Image> {
+  const source = await findRemoteSource(call, given);
+  const vm = type === 'virtual-machine';
+  const all = await listObjects(call, images);
+  const known = all.find(
+    (one) =>
+      one.metadata.deletionTimestamp === undefined &&
+      isDeepStrictEqual(one.spec.source, source) &&
+      imageType(one) === (type ?? 'container'),
+  );
+  if (known !== undefined) return waitForImage(call, known, progress);
+  const name = nameRemoteImage({ ...source, vm });
+  const isFree = name.length <= 63 && !all.some(({ metadata }) => metadata.name === name);
+  const spec = { source, ...typeFor({ vm }), autoUpdate: true, cached: true };
+  const created = await createImage(call, spec, isFree ? name : undefined).catch(
+    ignoreReasons('AlreadyExists'),
+  );
+  // Another launch has just created it.
+  if (created === undefined) return pullCached(call, given, type, progress);
+  return waitForImage(call, created, progress).catch(async (error: unknown) => {
+    // Otherwise a member would keep retrying a misspelt alias.
+    if (!call.signal.aborted) await discard(call, images, created);
+    throw error;
+  });
 }

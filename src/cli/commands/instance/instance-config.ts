@@ -3,7 +3,7 @@ import { profiles } from '../../../api/generated/resources.ts';
 import { formatYaml } from '../../yaml.ts';
 import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
 import { findDueRequests } from '../../../api/storage/disk-requests.ts';
-import { expandSpec } from '../../instances/expand-spec.ts';
+import { expandSpec } from '../../../api/instance/expand-spec.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { openConfigured } from '../../instances/configured.ts';
 import { configPatchFor, readConfigKey } from '../../../lxd/instance-settings.ts';

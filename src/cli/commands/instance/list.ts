@@ -2,7 +2,7 @@ import type { Instance } from '../../../api/generated/instance.ts';
 import { instances, profiles } from '../../../api/generated/resources.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { describeOtherNamespaces } from '../../instances/describe-other-namespaces.ts';
-import { expandSpec } from '../../instances/expand-spec.ts';
+import { expandSpec } from '../../../api/instance/expand-spec.ts';
 import { instanceColumns } from '../../instances/instance-columns.ts';
 import { parseFilter, parseNameFilter } from '../../instances/parse-filter.ts';
 import { formatObjects } from '../../output.ts';

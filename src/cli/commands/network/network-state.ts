@@ -9,7 +9,7 @@ import { describeError } from '../../../base/describe-error.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import { requestOnce } from '../../../runtime/request.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
-import { expandSpec } from '../../instances/expand-spec.ts';
+import { expandSpec } from '../../../api/instance/expand-spec.ts';
 import { getNetwork } from './networks.ts';
 
 const answerMs = 5_000;

@@ -7,7 +7,7 @@ import { describeError } from '../../../base/describe-error.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { createObject } from '../../create-object.ts';
 import { openConfigured } from '../../instances/configured.ts';
-import { expandSpec } from '../../instances/expand-spec.ts';
+import { expandSpec } from '../../../api/instance/expand-spec.ts';
 import { findHindrance } from '../../instances/find-hindrance.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { requireExisting } from '../../instances/require-existing.ts';

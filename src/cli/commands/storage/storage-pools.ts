@@ -5,7 +5,7 @@ import { formatTable } from '../../../base/format-table.ts';
 import { gibibyte } from '../../../base/sizes.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { createObject } from '../../create-object.ts';
-import { expandSpec } from '../../instances/expand-spec.ts';
+import { expandSpec } from '../../../api/instance/expand-spec.ts';
 import { createListCommand } from '../../list-command.ts';
 import { formatObject, type Column } from '../../output.ts';
 import { UsageError } from '../../usage-error.ts';

@@ -6,7 +6,7 @@ import { nameInPool } from '../../../api/storage/name-in-pool.ts';
 import { chooseName } from '../../../api/storage/snapshot-names.ts';
 import { nameVolumeSnapshot } from '../../../api/storage/snapshot-source.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
-import { expandSpec } from '../../instances/expand-spec.ts';
+import { expandSpec } from '../../../api/instance/expand-spec.ts';
 import { reportHindrance } from '../../instances/find-hindrance.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { describeSnapshots, getSnapshot, listSnapshots } from '../../instances/snapshot-access.ts';

@@ -1,7 +1,7 @@
-import { instanceProfiles } from '../../api/defaults.ts';
-import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
-import type { Profile } from '../../api/generated/profile.ts';
-import { expandInstance } from '../../api/instance/expand-instance.ts';
+import { instanceProfiles } from '../defaults.ts';
+import type { Instance, InstanceSpec } from '../generated/instance.ts';
+import type { Profile } from '../generated/profile.ts';
+import { expandInstance } from './expand-instance.ts';
 
 /** The spec with what its profiles add. Undefined where one of them is not among `known`. */
 export function expandSpec(instance: Instance, known: readonly Profile[]): InstanceSpec | undefined {

@@ -1,0 +1,87 @@
+import type { HostResources } from '../../../api/cluster/host-resources.ts';
+import { members, networks, storagePools } from '../../../api/generated/resources.ts';
+import { resourcePath } from '../../../api/resource.ts';
+import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
+import { requestOnce } from '../../../runtime/request.ts';
+import type { Call, RouteGroup } from '../../call.ts';
+import { getObject, listIfAllowed } from '../../objects.ts';
+import { sync, type Reply } from '../../reply.ts';
+import { groupRoutes } from './groups.ts';
+import { createJoinToken, joinTokens } from './join-tokens.ts';
+import { memberRoutes } from './members.ts';
+
+const lookMs = 70_000;
+
+export const clusterRoutes: RouteGroup = {
+  extensions: [
+    ...[
+      'clustering',
+      'clustering_roles',
+      'clustering_edit_roles',
+      'clustering_architecture',
+      'clustering_failure_domains',
+    ],
+    ...[
+      'clustering_description',
+      'clustering_config',
+      'clustering_groups',
+      'clustering_join_token',
+      'clustering_evacuation',
+    ],
+    ...['clustering_evacuation_mode', 'resources'],
+  ],
+  routes: [
+    { method: 'GET', path: '/cluster', handle: showCluster },
+    { method: 'POST', path: '/cluster/members', handle: createJoinToken },
+    ...memberRoutes,
+    ...groupRoutes,
+    { method: 'GET', path: '/resources', handle: showResources },
+  ],
+  tokens: joinTokens,
+};
+
+/** `member_config` lists the keys that some member has set, and that a new one is therefore asked for. */
+async function showCluster(call: Call): Promise<Reply> {
+  const ask = (entity: string, name: string, key: string) => ({
+    ...{ entity, name, key, value: '' },
+    description: `"${key}" property for ${entity.replace('-', ' ')} "${name}"`,
+  });
+  const ofPools = ((await listIfAllowed(call, storagePools)) ?? [])
+    .filter(({ spec }) => !isSharedDriver(spec.driver))
+    .map(({ metadata }) => ask('storage-pool', metadata.name, 'source'));
+  const ofNetworks = ((await listIfAllowed(call, networks)) ?? []).flatMap(
+    ({ metadata: { name }, spec: { members: parts = [] } }) => [
+      ...(parts.some(({ parent }) => parent !== undefined) ? [ask('network', name, 'parent')] : []),
+      ...(parts.some((part) => part.externalInterfaces !== undefined)
+        ? [ask('network', name, 'bridge.external_interfaces')]
+        : []),
+    ],
+  );
+  return sync({
+    server_name: call.server.memberName,
+    enabled: true,
+    member_config: [...ofPools, ...ofNetworks],
+  });
+}
+
+/** Only what a member reports: totals, and its disks. */
+async function showResources(call: Call): Promise<Reply> {
+  const { metadata, status } = await getObject(
+    call,
+    members,
+    call.target ?? call.server.memberName,
+    'Cluster member',
+  );
+  const path = `${resourcePath(members, metadata)}/resources`;
+  const host = await requestOnce<HostResources>(call.endpoint, { method: 'GET', path }, lookMs, call.signal);
+  const disks = host.disks
+    .filter(({ partOf }) => partOf === undefined)
+    .map(({ path: device, model, type, sizeBytes: size, serial, isRemovable: removable }) => ({
+      ...{ id: device.replace('/dev/', ''), model, type, size, serial, removable, partitions: [] },
+    }));
+  return sync({
+    cpu: { architecture: status?.architecture ?? '', sockets: [], total: status?.capacity?.cpus ?? 0 },
+    memory: { total: status?.capacity?.memoryBytes ?? 0 },
+    storage: { disks, total: disks.length },
+  });
+}

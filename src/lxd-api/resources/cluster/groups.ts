@@ -1,0 +1,150 @@
+import { memberSettings } from '../../../api/defaults.ts';
+import type { ClusterGroup } from '../../../api/generated/cluster-group.ts';
+import type { Member } from '../../../api/generated/member.ts';
+import { clusterGroups, instances, members } from '../../../api/generated/resources.ts';
+import { defaultClusterGroup } from '../../../api/names.ts';
+import { keyOf } from '../../../api/resource.ts';
+import { patchSpec } from '../../../lxd/translate-config.ts';
+import type { Call, Route } from '../../call.ts';
+import { pathOf, replyWithList } from '../../collection.ts';
+import { changeObject, checkName, findObject, getObject, listObjects } from '../../objects.ts';
+import { created, LxdError, notFound, sync, type Reply } from '../../reply.ts';
+import { show, updateRoutes } from '../requests.ts';
+import { create, removeAndWait } from '../writes.ts';
+import { listVisible } from '../users.ts';
+
+const path = '/cluster/groups/:name';
+
+export const groupRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/cluster/groups',
+    async handle(call) {
+      const all = await listObjects(call, members);
+      const views = (await listObjects(call, clusterGroups)).map((group) => viewGroup(group, all));
+      return replyWithList(call, views, ({ name }) => pathOf(['cluster', 'groups', name]));
+    },
+  },
+  {
+    method: 'POST',
+    path: '/cluster/groups',
+    async handle(call) {
+      const body = await call.readBody();
+      const [name, description, names] = [
+        body.text('name'),
+        body.text('description'),
+        body.texts('members') ?? [],
+      ];
+      body.finish();
+      return createGroup(call, checkName('cluster group', name), description, names);
+    },
+  },
+  {
+    method: 'GET',
+    path,
+    handle: async (call) => show(viewGroup(await getGroup(call), await listObjects(call, members))),
+  },
+  ...updateRoutes(path, async (call, merge) => {
+    const [group, all] = [await getGroup(call), await listObjects(call, members)];
+    const body = merge(viewGroup(group, all));
+    const changes = planMembers(all, group.metadata.name, body.texts('members') ?? []);
+    await changeObject(call, clusterGroups, group, (stored) => ({
+      ...stored,
+      spec: { description: body.text('description') },
+    }));
+    await assign(call, group.metadata.name, changes);
+    return sync();
+  }),
+  { method: 'POST', path, handle: renameGroup },
+  {
+    method: 'DELETE',
+    path,
+    async handle(call) {
+      const group = await getRemovable(call, 'deleted');
+      if (viewGroup(group, await listObjects(call, members)).members.length > 0)
+        throw new LxdError(400, 'Only empty cluster groups can be removed');
+      await requireUntargeted(call, group);
+      await removeAndWait(call, clusterGroups, group);
+      return sync();
+    },
+  },
+];
+
+function getGroup(call: Call): Promise<ClusterGroup> {
+  return getObject(call, clusterGroups, call.param('name'), 'Cluster group');
+}
+
+async function getRemovable(call: Call, verb: string): Promise<ClusterGroup> {
+  if (call.param('name') === defaultClusterGroup)
+    throw new LxdError(403, `The 'default' cluster group cannot be ${verb}`);
+  return getGroup(call);
+}
+
+/** The deletion would wait for these instances, and cannot be taken back. */
+async function requireUntargeted(call: Call, { metadata: { name } }: ClusterGroup): Promise<void> {
+  const user = (await listVisible(call, instances)).find(({ spec }) => spec.placement?.clusterGroup === name);
+  if (user !== undefined)
+    throw new LxdError(400, `Cluster group "${name}" is the target of instance ${keyOf(user)}`);
+}
+
+function isIn({ spec }: Member, group: string): boolean {
+  return memberSettings(spec).groups.includes(group);
+}
+
+function viewGroup({ metadata: { name }, spec }: ClusterGroup, all: readonly Member[]) {
+  const names = all.filter((member) => isIn(member, name)).map(({ metadata }) => metadata.name);
+  return { name, description: spec?.description ?? '', members: names };
+}
+
+/** Returns the members that join or leave, and whether each joins. */
+function planMembers(
+  all: readonly Member[],
+  group: string,
+  names: readonly string[],
+): ReadonlyMap<Member, boolean> {
+  const unknown = names.find((name) => !all.some(({ metadata }) => metadata.name === name));
+  if (unknown !== undefined) throw notFound(`Cluster member "${unknown}"`);
+  const changing = all.filter((member) => isIn(member, group) !== names.includes(member.metadata.name));
+  const stranded = changing.find(
+    (member) => isIn(member, group) && memberSettings(member.spec).groups.length === 1,
+  );
+  if (stranded !== undefined)
+    throw new LxdError(
+      400,
+      `Cannot remove ${stranded.metadata.name} from group as member needs to belong to at least one group`,
+    );
+  return new Map(changing.map((member) => [member, !isIn(member, group)]));
+}
+
+async function assign(call: Call, group: string, changes: ReadonlyMap<Member, boolean>): Promise<void> {
+  for (const [member, isJoining] of changes)
+    await changeObject(call, members, member, (stored) => {
+      const others = memberSettings(stored.spec).groups.filter((name) => name !== group);
+      return patchSpec(stored, { spec: { groups: isJoining ? [...others, group] : others } });
+    });
+}
+
+async function createGroup(
+  call: Call,
+  name: string,
+  description: string | undefined,
+  names: readonly string[],
+): Promise<Reply> {
+  if ((await findObject(call, clusterGroups, name)) !== undefined)
+    throw new LxdError(409, `Cluster group "${name}" already exists`);
+  const changes = planMembers(await listObjects(call, members), name, names);
+  await create(call, clusterGroups, { name }, { spec: { description } });
+  await assign(call, name, changes);
+  return created(pathOf(['cluster', 'groups', name]));
+}
+
+async function renameGroup(call: Call): Promise<Reply> {
+  const name = checkName('cluster group', (await call.readBody()).text('name'));
+  const group = await getRemovable(call, 'renamed');
+  await requireUntargeted(call, group);
+  const view = viewGroup(group, await listObjects(call, members));
+  const reply = await createGroup(call, name, group.spec?.description, view.members);
+  await assign(call, view.name, planMembers(await listObjects(call, members), view.name, []));
+  await removeAndWait(call, clusterGroups, group);
+  return reply;
+}

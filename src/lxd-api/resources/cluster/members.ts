@@ -1,0 +1,207 @@
+import { findNameProblem } from '../../../api/cluster/member-name.ts';
+import { listImagesOnlyOn, listVolumesOnlyOn } from '../../../api/cluster/only-on-member.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
+import { memberSettings } from '../../../api/defaults.ts';
+import type { Member, MemberEvacuation } from '../../../api/generated/member.ts';
+import {
+  clusterGroups,
+  images,
+  instances,
+  members,
+  storagePools,
+  storageVolumes,
+} from '../../../api/generated/resources.ts';
+import { forceRemovalAnnotation, renameAnnotation } from '../../../api/names.ts';
+import { keyOf } from '../../../api/resource.ts';
+import { memberForm } from '../../../lxd/forms/cluster-forms.ts';
+import { patchSpec } from '../../../lxd/translate-config.ts';
+import { showConfig, writeConfig } from '../../../lxd/views/config-view.ts';
+import type { Call, Route } from '../../call.ts';
+import { isSet, pathOf, replyWithList } from '../../collection.ts';
+import { diskPatienceMs } from '../../instances/follow.ts';
+import { changeObject, findObject, getObject, listObjects } from '../../objects.ts';
+import { LxdError, sync, type Reply } from '../../reply.ts';
+import { waitFor, waitUntil } from '../../wait.ts';
+import { show, updateRoutes, type Merge } from '../requests.ts';
+import { remove } from '../writes.ts';
+
+const path = '/cluster/members/:name';
+const rules = memberForm.rules ?? { keys: {} };
+
+export const memberRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/cluster/members',
+    handle: async (call) =>
+      replyWithList(call, (await listObjects(call, members)).map(viewMember), (view) =>
+        pathOf(['cluster', 'members', view.server_name]),
+      ),
+  },
+  { method: 'GET', path, handle: async (call) => show(viewMember(await getMember(call))) },
+  ...updateRoutes(path, updateMember),
+  { method: 'POST', path, handle: renameMember },
+  { method: 'DELETE', path, handle: deleteMember },
+  { method: 'POST', path: `${path}/state`, handle: changeState },
+];
+
+function getMember(call: Call): Promise<Member> {
+  return getObject(call, members, call.param('name'), 'Cluster member');
+}
+
+function isDatabaseRole(role: string): boolean {
+  return role.startsWith('database');
+}
+
+function viewMember(member: Member) {
+  const { metadata, spec, status = {} } = member;
+  const { failureDomain, groups, roles } = memberSettings(spec);
+  const isVoter = status.databaseRole === 'voter';
+  // LXD 5.0 calls a voter `database`.
+  const assigned = (status.roles ?? []).filter((role) => isDatabaseRole(role) && role !== 'database-voter');
+  const { state = 'Offline', message = '' } = status;
+  return {
+    ...{ server_name: metadata.name, url: `https://${status.address ?? spec.address}`, database: isVoter },
+    ...{
+      status: state,
+      message: state === 'Online' ? 'Fully operational' : message,
+      architecture: status.architecture ?? '',
+    },
+    ...{
+      roles: [...assigned, ...(isVoter ? ['database'] : []), ...roles],
+      failure_domain: failureDomain,
+      groups,
+    },
+    ...{ description: spec.description ?? '', config: showConfig(rules, member) },
+  };
+}
+
+async function updateMember(call: Call, merge: Merge): Promise<Reply> {
+  await changeObject(call, members, await getMember(call), async (stored) => {
+    const view = viewMember(stored);
+    const body = merge(view);
+    const [roles, groups] = [body.texts('roles') ?? [], body.texts('groups') ?? []];
+    const added = roles.find((role) => isDatabaseRole(role) && !view.roles.includes(role));
+    if (added !== undefined) throw new LxdError(400, `The "${added}" role cannot be added at this time`);
+    if (groups.length === 0) throw new LxdError(400, 'Cluster members need to belong to at least one group');
+    for (const name of groups)
+      if (!view.groups.includes(name)) await getObject(call, clusterGroups, name, 'Cluster group');
+    const failureDomain = body.text('failure_domain') ?? 'default';
+    const given = roles.filter((role) => !isDatabaseRole(role));
+    const spec = {
+      description: body.text('description'),
+      roles: given.length === 0 ? undefined : given,
+      ...(failureDomain !== view.failure_domain && { failureDomain }),
+      ...(String(groups) !== String(view.groups) && { groups }),
+    };
+    return patchSpec(writeConfig(rules, stored, body.values('config') ?? {}), { spec });
+  });
+  return sync();
+}
+
+/** The member restarts under its new name, so it cannot report its own rename. */
+async function renameMember(call: Call): Promise<Reply> {
+  const name = (await call.readBody()).text('server_name') ?? '';
+  const [member, problem] = [await getMember(call), findNameProblem(name)];
+  if (problem !== undefined) throw new LxdError(400, problem);
+  if ((await findObject(call, members, name)) !== undefined)
+    throw new LxdError(409, `A cluster member already exists with name "${name}"`);
+  if (!isTrue(member.status, 'Online'))
+    throw new LxdError(400, 'A cluster member must be online to be renamed');
+  const asked = await changeObject(call, members, member, (stored) =>
+    patchSpec(stored, { metadata: { annotations: { [renameAnnotation]: name } } }),
+  );
+  if (member.metadata.name === call.server.memberName) return sync();
+  await waitFor(call, members, asked, ({ metadata, status }) => {
+    const renamed = findCondition(status, 'Renamed');
+    if (metadata.annotations?.[renameAnnotation] === undefined && renamed?.status === 'False')
+      throw new LxdError(400, renamed.message);
+    return 'the member has not applied its new name';
+  });
+  const renamed = await getObject(call, members, name, 'Cluster member');
+  await waitUntil(
+    call,
+    members,
+    renamed,
+    ({ status }) => (isTrue(status, 'Renamed') && isTrue(status, 'Online')) || 'the member has not restarted',
+  );
+  return sync();
+}
+
+async function deleteMember(call: Call): Promise<Reply> {
+  const member = await getMember(call);
+  const { name } = member.metadata;
+  if (isSet(call, 'force'))
+    await changeObject(call, members, member, (stored) =>
+      patchSpec(stored, { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } } }),
+    );
+  else await requireEmpty({ ...call, namespace: '' }, name);
+  await remove(call, members, member);
+  // A member that removes itself stops answering.
+  if (name !== call.server.memberName)
+    await waitFor(
+      call,
+      members,
+      member,
+      ({ status }) => findCondition(status, 'Removed')?.message ?? 'the member is being removed',
+    );
+  return sync();
+}
+
+/** The API would accept the deletion, which cannot be taken back. */
+async function requireEmpty(call: Call, name: string): Promise<void> {
+  const held = {
+    instances: (await listObjects(call, instances, `status.member=${name}`)).map(keyOf),
+    'custom volumes': listVolumesOnlyOn(
+      name,
+      await listObjects(call, storageVolumes),
+      await listObjects(call, storagePools),
+    ),
+    images: listImagesOnlyOn(name, await listObjects(call, images)),
+  };
+  for (const [what, names] of Object.entries(held))
+    if (names.length > 0)
+      throw new LxdError(400, `Node still has the following ${what}: ${names.join(', ')}`);
+}
+
+async function changeState(call: Call): Promise<Reply> {
+  const body = await call.readBody();
+  const [action, mode] = [body.text('action'), body.text('mode')];
+  body.finish();
+  if (action !== 'evacuate' && action !== 'restore')
+    throw new LxdError(400, `Unknown action "${action ?? ''}"`);
+  const isLeaving = action === 'evacuate';
+  if (!isLeaving && mode !== undefined && mode !== 'skip') throw new LxdError(400, `Invalid mode "${mode}"`);
+  const evacuation: MemberEvacuation = isLeaving
+    ? { mode: mode as MemberEvacuation['mode'], skipReturn: undefined } // the API refuses others
+    : {
+        mode: undefined,
+        ignoreQuorum: undefined,
+        remove: undefined,
+        skipReturn: mode === 'skip' || undefined,
+      };
+  const changed = await changeObject(call, members, await getMember(call), (stored) =>
+    patchSpec(stored, { spec: { evacuated: isLeaving || undefined, evacuation } }),
+  );
+  return call.startOperation({
+    description: isLeaving ? 'Evacuating cluster member' : 'Restoring cluster member',
+    async run(inner, report) {
+      const check = ({ metadata, spec, status = {} }: Member): string | true => {
+        if (spec.evacuated !== changed.spec.evacuated)
+          throw new LxdError(409, 'Another client has reversed the request');
+        if (status.observedGeneration !== metadata.generation) return 'waiting for the cluster';
+        if (isTrue(status, 'Ready')) return true;
+        if (!isTrue(status, 'Online') || isTrue(status, 'Stalled'))
+          throw new LxdError(
+            500,
+            `The member is offline or blocked, and continues when it is back: ${status.message ?? ''}`,
+          );
+        const [first] = status.evacuation?.instances ?? [];
+        const progress =
+          first === undefined ? (status.message ?? '') : `${first.name}: ${first.message ?? first.action}`;
+        report({ evacuation_progress: progress });
+        return progress;
+      };
+      await waitUntil(inner, members, changed, check, diskPatienceMs);
+    },
+  });
+}

@@ -1,0 +1,150 @@
+import { Readable } from 'node:stream';
+import type { Image } from '../../../api/generated/image.ts';
+import { images, instances } from '../../../api/generated/resources.ts';
+import { typeFor } from '../../../api/image/remote-word.ts';
+import { resourcePath } from '../../../api/resource.ts';
+import { nameSnapshot, parseSnapshotWord } from '../../../api/storage/snapshot-names.ts';
+import type { JsonObject } from '../../../base/json-object.ts';
+import type { Values } from '../../../lxd/lxd-objects.ts';
+import { withQuery } from '../../../runtime/request.ts';
+import { sendContent } from '../../../runtime/send-content.ts';
+import type { Call } from '../../call.ts';
+import { getObject } from '../../objects.ts';
+import { LxdError, type Reply } from '../../reply.ts';
+import { readExpiry } from '../requests.ts';
+import { discard, runOperation } from '../writes.ts';
+import { findRemoteSource } from '../resolve-image.ts';
+import { addAlias, note, requireFreeAlias, type Alias } from './aliases.ts';
+import { fingerprintOf, generateImageName, ownProperties, type ImageNotes } from './catalog.ts';
+import { createImage, findByPrefix, readCatalog, waitForImage } from './image-access.ts';
+import { readSplitUpload, type Upload } from './read-upload.ts';
+
+interface Details extends Pick<ImageNotes, 'expiresAt' | 'filename'> {
+  readonly aliases: readonly Alias[];
+  readonly properties: Values;
+  /** Downloading an image again is no error. */
+  readonly mayExist?: boolean;
+}
+
+const description = 'Downloading image';
+
+/** `POST /images`: an upload, a download, or a publication. */
+export async function addImage(call: Call): Promise<Reply> {
+  if (!call.request.headers['content-type']?.startsWith('application/json')) return upload(call);
+  const body = await call.readBody();
+  const source = body.object('source');
+  requirePrivate(body.flag('public') === true);
+  const aliases = (body.objects('aliases') ?? []).map((alias) => ({
+    name: alias.text('name') ?? '',
+    description: alias.text('description') ?? '',
+  }));
+  const catalog = await readCatalog(call);
+  for (const { name } of aliases) requireFreeAlias(catalog, name);
+  const details = { aliases, properties: body.values('properties') ?? {}, expiresAt: readExpiry(body) };
+  const type = source.text('type') ?? '';
+  if (['container', 'instance', 'snapshot', 'virtual-machine'].includes(type))
+    return publish(call, source.text('name') ?? '', details);
+  if (type !== 'image' && type !== 'url') throw new LxdError(400, `Invalid image source type "${type}"`);
+  const spec = {
+    source: type === 'url' ? { url: source.text('url') ?? '' } : await findRemoteSource(call, source),
+    ...typeFor({ vm: (source.text('image_type') ?? '') === 'virtual-machine' }),
+    ...(body.flag('auto_update') === true && { autoUpdate: true }),
+  };
+  const image = await createImage(call, spec);
+  return call.startOperation({
+    description,
+    run: (inner, report) =>
+      finish(inner, image, { ...details, mayExist: true }, (text) => report({ download_progress: text })),
+  });
+}
+
+export function requirePrivate(isPublic: boolean): void {
+  if (isPublic)
+    throw new LxdError(400, 'The key "public" is not supported: images are served only to trusted clients');
+}
+
+async function publish(call: Call, name: string, details: Details): Promise<Reply> {
+  const word = parseSnapshotWord(name);
+  const instance = await getObject(call, instances, word?.instance ?? name, 'Instance');
+  return call.startOperation({
+    description,
+    async run(inner) {
+      const to = { name: generateImageName() };
+      await runOperation(inner, instance, { action: 'Publish', snapshot: word && nameSnapshot(word), to });
+      return finish(inner, await getObject(inner, images, to.name, 'Image'), details);
+    },
+  });
+}
+
+/** The body is passed straight to the member's importer, which enforces the quota and its free space. */
+async function upload(call: Call): Promise<Reply> {
+  const { request, endpoint, server, signal } = call;
+  const header = (name: string): string =>
+    String(request.headers[`x-lxd-${name}`] ?? request.headers[`x-incus-${name}`] ?? '');
+  requirePrivate(['1', 'true'].includes(header('public').toLowerCase()));
+  const aliases = [...new URLSearchParams(header('aliases')).values()].map((name) => ({
+    name,
+    description: '',
+  }));
+  const catalog = await readCatalog(call);
+  for (const { name } of aliases) requireFreeAlias(catalog, name);
+  const boundary = /^multipart\/form-data;.*boundary="?([^";]{1,70})/.exec(
+    request.headers['content-type'] ?? '',
+  )?.[1];
+  const body: AsyncIterable<Buffer> = request.iterator({ destroyOnReturn: false });
+  const { content, metadataBytes, type }: Upload =
+    boundary === undefined ? { content: body } : await readSplitUpload(body, boundary);
+  const digest = header('fingerprint') === '' ? undefined : `sha256:${header('fingerprint')}`;
+  const name = generateImageName();
+  const image = await createImage(
+    call,
+    { source: { file: name, member: server.memberName }, digest, type },
+    name,
+  );
+  try {
+    const query = { metadataBytes: metadataBytes?.toString() };
+    const path = withQuery(`${resourcePath(images, image.metadata)}/content`, query);
+    const stream = Readable.from(content, { objectMode: false });
+    (await sendContent(endpoint, { method: 'PUT', path, body: stream }, signal)).resume();
+  } catch (error) {
+    await discard(call, images, image);
+    throw error;
+  }
+  const properties = Object.fromEntries(new URLSearchParams(header('properties')));
+  const details = { aliases, properties, filename: header('filename') || undefined };
+  return call.startOperation({ description, run: (inner) => finish(inner, image, details) });
+}
+
+/** Waits for the new Image, and returns the operation's metadata. Deletes the Image if it fails or is a duplicate. */
+async function finish(
+  call: Call,
+  image: Image,
+  { aliases, properties, mayExist, ...notes }: Details,
+  progress?: (text: string) => void,
+): Promise<JsonObject> {
+  const ready = await waitForImage(call, image, progress).catch(async (error: unknown) => {
+    await discard(call, images, image);
+    throw error;
+  });
+  const fingerprint = fingerprintOf(ready);
+  const older = findByPrefix(await readCatalog(call), fingerprint).images.find(
+    (one) => one.spec.cached !== true && arrivalOf(one) < arrivalOf(ready),
+  );
+  if (older === undefined) {
+    const changed = Object.keys(properties).length > 0 && {
+      properties: { ...ownProperties(ready), ...properties },
+    };
+    await note(call, ready, { ...notes, ...changed });
+  } else {
+    await discard(call, images, ready);
+    if (mayExist !== true) throw new LxdError(400, 'Image with same fingerprint already exists');
+  }
+  for (const alias of aliases)
+    await addAlias(call, findByPrefix(await readCatalog(call), fingerprint), alias);
+  return { fingerprint, size: String(ready.status?.sizeBytes ?? 0) };
+}
+
+/** Orders duplicates, so that only one of two that arrive together gives way. */
+function arrivalOf({ metadata: { creationTimestamp = '', resourceVersion = '' } }: Image): string {
+  return `${creationTimestamp} ${resourceVersion.padStart(20, '0')}`;
+}

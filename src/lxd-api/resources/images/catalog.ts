@@ -1,0 +1,115 @@
+import { imageType } from '../../../api/defaults.ts';
+import type { Image } from '../../../api/generated/image.ts';
+import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
+import { compareText } from '../../../base/compare-text.ts';
+import { asObject, isJsonObject, parseJson } from '../../../base/json-object.ts';
+import type { Values } from '../../../lxd/lxd-objects.ts';
+
+/*
+ * LXD has one image for each fingerprint, with any number of aliases. Muster has one Image for each name. So an LXD image is all
+ * Images of a namespace with the same digest, and each of them contributes at most one alias.
+ */
+
+const notesAnnotation = 'muster.dev/lxd-image';
+
+/** What LXD stores about an image or an alias, and an Image has no field for. */
+export interface ImageNotes {
+  /** Replaces the name as the alias. Empty means no alias. */
+  readonly alias?: string | undefined;
+  readonly aliasDescription?: string | undefined;
+  readonly properties?: Values | undefined;
+  readonly filename?: string | undefined;
+  readonly expiresAt?: string | undefined;
+}
+
+export interface CatalogEntry {
+  readonly fingerprint: string;
+  /** The one that new instances refer to. It has no alias if possible, because an Image that is in use keeps its name. */
+  readonly primary: Image;
+  readonly images: readonly Image[];
+}
+
+/** Anybody who may write the Image may write the annotation, so values of another type are ignored. */
+export function readNotes({ metadata }: Image): ImageNotes {
+  const { properties, ...rest } = asObject(parseJson(metadata.annotations?.[notesAnnotation] ?? '{}'));
+  const onlyText = (map: object): Values =>
+    Object.fromEntries(Object.entries(map).filter(([, value]) => typeof value === 'string'));
+  return { ...onlyText(rest), properties: isJsonObject(properties) ? onlyText(properties) : undefined };
+}
+
+export function annotateNotes(notes: ImageNotes): Record<string, string> {
+  return { [notesAnnotation]: JSON.stringify(notes) };
+}
+
+/** Returns a name that is not shown as an alias. */
+export function generateImageName(): string {
+  return `image-${crypto.randomUUID().slice(0, 8)}`;
+}
+
+export function aliasOf(image: Image): string | undefined {
+  const { name } = image.metadata;
+  const isUnnamed = image.spec.cached === true || /^image-[0-9a-f]{8}$/.test(name);
+  const { alias = isUnnamed ? '' : name } = readNotes(image);
+  return alias === '' ? undefined : alias;
+}
+
+export function fingerprintOf({ status }: Image): string {
+  return status?.digest?.replace('sha256:', '') ?? '';
+}
+
+/** Leaves out Images without content, deleted ones, and the temporary ones of imports. */
+export function buildCatalog(all: readonly Image[]): readonly CatalogEntry[] {
+  const orderOf = (image: Image): string =>
+    `${Number(aliasOf(image) !== undefined)} ${image.metadata.creationTimestamp ?? ''} ${image.metadata.name}`;
+  const shown = all
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .filter(({ metadata, status }) => status?.digest && !metadata.annotations?.[exportedAnnotation])
+    .toSorted((a, b) => compareText(orderOf(a), orderOf(b)));
+  return [...Map.groupBy(shown, fingerprintOf)].flatMap(([fingerprint, images]) =>
+    images.slice(0, 1).map((primary) => ({ fingerprint, primary, images })),
+  );
+}
+
+export function viewAlias(image: Image) {
+  const description = readNotes(image).aliasDescription ?? '';
+  return { name: aliasOf(image) ?? '', description, target: fingerprintOf(image), type: imageType(image) };
+}
+
+/** The properties before any change through this API. */
+export function ownProperties({ spec: { description }, status }: Image): Values {
+  return { ...status?.properties, ...(description !== undefined && { description }) };
+}
+
+const never = '0001-01-01T00:00:00Z';
+
+function viewWritable({ primary }: CatalogEntry) {
+  const { properties = ownProperties(primary), expiresAt } = readNotes(primary);
+  return {
+    auto_update: primary.spec.autoUpdate ?? false,
+    properties,
+    public: false,
+    expires_at: expiresAt ?? primary.spec.expiresAt ?? never,
+    profiles: ['default'],
+  };
+}
+
+export function viewImage(entry: CatalogEntry) {
+  const { fingerprint, primary, images } = entry;
+  const { metadata, status } = primary;
+  return {
+    ...viewWritable(entry),
+    aliases: images
+      .map(viewAlias)
+      .flatMap(({ name, description }) => (name === '' ? [] : [{ name, description }])),
+    architecture: status?.architecture ?? '',
+    cached: images.every(({ spec }) => spec.cached === true),
+    filename: readNotes(primary).filename ?? '',
+    fingerprint,
+    size: status?.sizeBytes ?? 0,
+    type: imageType(primary),
+    created_at: status?.createdAt ?? metadata.creationTimestamp ?? never,
+    last_used_at: never,
+    uploaded_at: metadata.creationTimestamp ?? never,
+    project: metadata.namespace,
+  };
+}

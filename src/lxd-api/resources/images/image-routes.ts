@@ -1,0 +1,118 @@
+import { isDeepStrictEqual } from 'node:util';
+import { findCondition } from '../../../api/conditions.ts';
+import type { Image } from '../../../api/generated/image.ts';
+import { images } from '../../../api/generated/resources.ts';
+import { isRefreshWanted } from '../../../api/image/image-source.ts';
+import type { Call, Route } from '../../call.ts';
+import { pathOf, replyWithList } from '../../collection.ts';
+import { diskPatienceMs } from '../../instances/follow.ts';
+import { changeObject } from '../../objects.ts';
+import { LxdError, sync } from '../../reply.ts';
+import { waitUntil } from '../../wait.ts';
+import { readExpiry, show, updateRoutes } from '../requests.ts';
+import { remove } from '../writes.ts';
+import { addImage, requirePrivate } from './add-image.ts';
+import { aliasRoutes, note } from './aliases.ts';
+import { ownProperties, viewImage, type CatalogEntry } from './catalog.ts';
+import { exportImage } from './export-image.ts';
+import { findByPrefix, readCatalog } from './image-access.ts';
+
+const path = '/images/:fingerprint';
+
+export const imageRoutes: readonly Route[] = [
+  ...aliasRoutes,
+  {
+    method: 'GET',
+    path: '/images',
+    handle: async (call) =>
+      replyWithList(call, (await readCatalog(call)).map(viewImage), (view) => locate(call, view)),
+  },
+  { method: 'POST', path: '/images', handle: addImage },
+  {
+    method: 'GET',
+    path,
+    handle: async (call) => show(viewImage(await getEntry(call))),
+  },
+  ...updateRoutes(path, async (call, merge) => {
+    const entry = await getEntry(call);
+    const body = merge(viewImage(entry));
+    requirePrivate(body.flag('public') === true);
+    if (body.texts('profiles')?.some((name) => name !== 'default') === true)
+      throw new LxdError(
+        400,
+        'The key "profiles" of an image is not supported: name the profiles of each instance',
+      );
+    const [properties, expiresAt] = [body.values('properties') ?? {}, readExpiry(body)];
+    for (const image of entry.images) {
+      const isOwn = isDeepStrictEqual(properties, ownProperties(image));
+      // As in LXD, the flag has no effect on an image that has no server.
+      const isUpdatable = image.spec.source.remote !== undefined;
+      const spec = isUpdatable ? { autoUpdate: body.flag('auto_update') === true || null } : {};
+      await note(call, image, { properties: isOwn ? undefined : properties, expiresAt }, spec);
+    }
+    return sync();
+  }),
+  {
+    method: 'DELETE',
+    path,
+    async handle(call) {
+      const entry = await getEntry(call);
+      return call.startOperation({
+        description: 'Deleting image',
+        resources: { images: [locate(call, entry)] },
+        run: async (inner) => {
+          // Those that instances use remain until the last of them is gone, but are no longer listed.
+          for (const image of entry.images) await remove(inner, images, image);
+        },
+      });
+    },
+  },
+  {
+    method: 'GET',
+    path: `${path}/export`,
+    async handle(call) {
+      await exportImage(call, await getEntry(call));
+    },
+  },
+  {
+    method: 'POST',
+    path: `${path}/refresh`,
+    async handle(call) {
+      const entry = await getEntry(call);
+      const remote = entry.images.filter(({ spec }) => spec.source.remote !== undefined && !spec.digest);
+      return call.startOperation({
+        description: 'Refreshing image',
+        resources: { images: [locate(call, entry)] },
+        run: async (inner) => ({
+          refreshed: (await Promise.all(remote.map((image) => refresh(inner, image)))).includes(true),
+        }),
+      });
+    },
+  },
+];
+
+function locate({ namespace }: Call, { fingerprint }: { readonly fingerprint: string }): string {
+  return pathOf(['images', fingerprint], namespace);
+}
+
+async function getEntry(call: Call): Promise<CatalogEntry> {
+  return findByPrefix(await readCatalog(call), call.param('fingerprint'));
+}
+
+/** Returns whether the server had a newer version. */
+async function refresh(call: Call, image: Image): Promise<boolean> {
+  const asked = await changeObject(call, images, image, (stored) => ({
+    ...stored,
+    spec: { ...stored.spec, refresh: crypto.randomUUID() },
+  }));
+  const { status } = await waitUntil(
+    call,
+    images,
+    asked,
+    (seen) => !isRefreshWanted(seen) || 'the server has not answered',
+    diskPatienceMs,
+  );
+  const { reason, message = '' } = findCondition(status, 'UpToDate') ?? {};
+  if (reason === 'UpdateFailed') throw new LxdError(400, `Failed to refresh the image: ${message}`);
+  return status?.digest !== image.status?.digest;
+}

@@ -1,0 +1,92 @@
+import { networkSettings } from '../../api/defaults.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { networkForm } from '../../lxd/forms/network-forms.ts';
+import type { Values } from '../../lxd/lxd-objects.ts';
+import { formatSetting, networkRules, withSettings } from '../../lxd/network-settings.ts';
+import { patchSpec } from '../../lxd/translate-config.ts';
+import { rememberConfig, showConfig, writeConfig } from '../../lxd/views/config-view.ts';
+import { LxdError } from '../reply.ts';
+import { splitConfig } from './pending.ts';
+
+const memberKeys = ['bgp.ipv4.nexthop', 'bgp.ipv6.nexthop', 'bridge.external_interfaces', 'parent'];
+export const ownNetworkKeys = new RegExp(`^(${memberKeys.join('|').replaceAll('.', '\\.')})$`);
+const families = ['ipv4', 'ipv6'] as const;
+const musterKeys = networkRules.musterOnly ?? /^$/;
+
+/** LXD stores the subnet that it has chosen for `auto`, and NAT with it. Clients read them from `config`. */
+function showChosen(network: Network, written: Values): Values {
+  if (!['bridge', 'ovn'].includes(network.spec.type)) return {};
+  const settings = networkSettings(network);
+  const entries = families.flatMap((family): [string, string][] => {
+    const address = network.status?.[`${family}Address`] ?? settings[family].address;
+    const isChosen = (written[`${family}.address`] ?? 'auto') === 'auto';
+    const hasUsualNat =
+      network.spec[family]?.nat === undefined &&
+      address.includes('/') &&
+      (family === 'ipv4' || /^f[cd]/i.test(address));
+    return Object.entries({
+      ...(isChosen && { [`${family}.address`]: address }),
+      ...(hasUsualNat && { [`${family}.nat`]: 'true' }),
+    });
+  });
+  return Object.fromEntries(entries);
+}
+
+function showOwn({ spec }: Network, member: string | undefined): Values {
+  const entries =
+    member === undefined ? [] : memberKeys.map((key) => [key, formatSetting(spec, key, member)] as const);
+  return Object.fromEntries(entries.filter(([, value]) => value !== ''));
+}
+
+export function showNetworkConfig(network: Network, member: string | undefined): Values {
+  const written = splitConfig(showConfig(networkRules, network), musterKeys).shared;
+  return { ...written, ...showChosen(network, written), ...showOwn(network, member) };
+}
+
+export function buildNetwork(blank: Network, shared: Values, configs: ReadonlyMap<string, Values>): Network {
+  refuseMusterKeys(shared);
+  const { type, description } = blank.spec;
+  const spec = [...configs].reduce(
+    (before, [member, own]) => setOwn(before, member, {}, own),
+    networkForm.translate({ config: shared, description, type }, blank.spec, { note: () => undefined }),
+  );
+  return rememberConfig(networkRules, { ...blank, spec }, shared);
+}
+
+export function writeNetworkConfig(stored: Network, config: Values, member: string | undefined): Network {
+  refuseMusterKeys(config);
+  const { own, shared } = splitConfig(config, ownNetworkKeys);
+  const [ownKey] = Object.keys(own);
+  if (member === undefined && ownKey !== undefined)
+    throw new LxdError(400, `Config key "${ownKey}" is cluster member specific`);
+  const written = showConfig(networkRules, stored);
+  const chosen = showChosen(stored, written);
+  // What the cluster has chosen stays out of the spec when it comes back unchanged.
+  const given = Object.entries(shared).map(
+    ([key, value]) => [key, chosen[key] === value ? (written[key] ?? '') : value] as const,
+  );
+  const wanted = { ...splitConfig(written, musterKeys).own, ...Object.fromEntries(given) };
+  // In LXD, a subnet without the key has no NAT.
+  const withoutNat = families.filter(
+    (family) => shared[`${family}.address`]?.includes('/') === true && !(`${family}.nat` in shared),
+  );
+  const spec = patchSpec(
+    writeConfig(networkRules, stored, wanted).spec,
+    Object.fromEntries(withoutNat.map((family) => [family, { nat: false }])),
+  );
+  const whole = member === undefined ? spec : setOwn(spec, member, showOwn(stored, member), own);
+  return rememberConfig(networkRules, { ...stored, spec: whole }, wanted);
+}
+
+function setOwn(spec: Network['spec'], member: string, before: Values, after: Values): Network['spec'] {
+  const changed = memberKeys.filter((key) => before[key] !== after[key]);
+  return changed.length === 0
+    ? spec
+    : withSettings(spec, new Map(changed.map((key) => [key, after[key]])), member);
+}
+
+function refuseMusterKeys(config: Values): void {
+  const key = Object.keys(config).find((one) => musterKeys.test(one));
+  if (key !== undefined)
+    throw new LxdError(400, `The key "${key}" is not one of LXD's: set it with "muster network set"`);
+}

@@ -1,0 +1,220 @@
+import { ignoreReasons } from '../../api/api-error.ts';
+import { networkSettings } from '../../api/defaults.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { members, networkPorts, networks } from '../../api/generated/resources.ts';
+import { deviceId } from '../../api/instance/device-names.ts';
+import type { NetworkState } from '../../api/network/network-state.ts';
+import { addressesOfPort, admitsNamespace, spansMembers } from '../../api/network/network.ts';
+import { resourcePath } from '../../api/resource.ts';
+import { patchSpec } from '../../lxd/translate-config.ts';
+import { requestOnce } from '../../runtime/request.ts';
+import type { Call, RouteGroup } from '../call.ts';
+import { pathOf, replyWithList } from '../collection.ts';
+import { changeObject, checkName, findObject, getObject, listObjects } from '../objects.ts';
+import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
+import { show, updateRoutes } from './requests.ts';
+import { build, removeAndWait, waitUntilReady } from './writes.ts';
+import { buildNetwork, ownNetworkKeys, showNetworkConfig, writeNetworkConfig } from './network-config.ts';
+import {
+  clearPending,
+  definePending,
+  describeParts,
+  findPending,
+  gatherConfigs,
+  listPending,
+  viewPending,
+  type Pending,
+} from './pending.ts';
+import { listUsers, usersOf, type User } from './users.ts';
+
+const path = '/networks/:name';
+const answerMs = 10_000;
+
+export const networkRoutes: RouteGroup = {
+  extensions: [
+    'network',
+    'network_state',
+    'network_leases',
+    'network_leases_location',
+    'network_type_macvlan',
+    'network_type_ovn',
+    'network_type_physical',
+  ],
+  routes: [
+    { method: 'GET', path: '/networks', handle: listNetworks },
+    { method: 'POST', path: '/networks', handle: createNetwork },
+    {
+      method: 'GET',
+      path,
+      async handle(call) {
+        const network = await findObject(call, networks, call.param('name'));
+        if (network !== undefined) return show(viewNetwork(call, network, await listUsers(call)));
+        const pending = await findPending(call, 'Network', call.param('name'));
+        if (pending === undefined) throw notFound('Network');
+        return show(viewPendingNetwork(call, pending));
+      },
+    },
+    ...updateRoutes(path, async (call, merge) => {
+      if (call.target !== undefined) await getObject(call, members, call.target, 'Cluster member');
+      const changed = await changeObject(call, networks, await getNetwork(call), (stored) => {
+        const body = merge(viewNetwork(call, stored, []));
+        const { member } = describeParts(call, stored.status?.members);
+        const written = writeNetworkConfig(stored, body.values('config') ?? {}, member);
+        return patchSpec(written, { spec: { description: body.text('description') } });
+      });
+      await waitUntilReady(call, networks, changed);
+      return sync();
+    }),
+    { method: 'DELETE', path, handle: deleteNetwork },
+    { method: 'GET', path: `${path}/state`, handle: showState },
+    { method: 'GET', path: `${path}/leases`, handle: listLeases },
+  ],
+};
+
+function getNetwork(call: Call): Promise<Network> {
+  return getObject(call, networks, call.param('name'));
+}
+
+function viewNetwork(call: Call, network: Network, users: readonly User[]) {
+  const {
+    metadata: { name },
+    spec: { type, description = '' },
+  } = network;
+  const { member, ...parts } = describeParts(call, network.status?.members);
+  const usedBy = usersOf(users, ({ nic }) => nic?.network === name);
+  return {
+    name,
+    description,
+    type,
+    managed: true,
+    config: showNetworkConfig(network, member),
+    used_by: usedBy,
+    ...parts,
+  };
+}
+
+function viewPendingNetwork(call: Call, pending: Pending) {
+  return { ...viewPending(call, pending), type: pending.type, managed: true };
+}
+
+async function listNetworks(call: Call): Promise<Reply> {
+  const [all, users] = [await listObjects(call, networks), call.recursion === 0 ? [] : await listUsers(call)];
+  const pending = (await listPending(call, 'Network')).filter(
+    ({ name }) => !all.some(({ metadata }) => metadata.name === name),
+  );
+  const views = [
+    ...all.filter((one) => admitsNamespace(one, call.namespace)).map((one) => viewNetwork(call, one, users)),
+    ...pending.map((one) => viewPendingNetwork(call, one)),
+  ];
+  return replyWithList(call, views, ({ name }) => pathOf(['networks', name]));
+}
+
+async function createNetwork(call: Call): Promise<Reply> {
+  const body = await call.readBody();
+  const name = checkName('network', body.text('name'));
+  const [given, description, config] = [
+    body.text('type'),
+    body.text('description'),
+    body.values('config') ?? {},
+  ];
+  body.finish();
+  if ((await findObject(call, networks, name)) !== undefined)
+    throw new LxdError(409, 'The network already exists');
+  const type = (given ??
+    (await findPending(call, 'Network', name))?.type ??
+    'bridge') as Network['spec']['type']; // the API refuses others
+  const blank = build(call, networks, { name }, { spec: { type, description } });
+  if (call.target === undefined) {
+    const { shared, configs } = await gatherConfigs(call, 'Network', { name, type, config }, ownNetworkKeys);
+    const network = await call.clusterApi.create(networks, buildNetwork(blank, shared, configs), call.signal);
+    await clearPending(call, 'Network', name);
+    await waitUntilReady(call, networks, network);
+  } else {
+    // Checks the name, the values and the caller's permission.
+    const trial = buildNetwork(blank, {}, new Map([[call.target, config]]));
+    await call.clusterApi.create(networks, trial, call.signal, { isDryRun: true });
+    await definePending(call, 'Network', { name, type, config }, ownNetworkKeys);
+  }
+  return created(pathOf(['networks', name]));
+}
+
+/** The API would accept the deletion of a network that is in use, and carry it out later. LXD refuses. */
+async function deleteNetwork(call: Call): Promise<Reply> {
+  const name = call.param('name');
+  if ((await clearPending(call, 'Network', name)) && (await findObject(call, networks, name)) === undefined)
+    return sync();
+  const network = await getNetwork(call);
+  const isUplink = (await listObjects(call, networks)).some(({ spec }) => spec.ovn?.uplink === name);
+  if (isUplink || viewNetwork(call, network, await listUsers(call)).used_by.length > 0)
+    throw new LxdError(400, 'The network is currently in use');
+  await removeAndWait(call, networks, network);
+  return sync();
+}
+
+function readState({ endpoint, signal }: Call, { metadata }: Network, member: string): Promise<NetworkState> {
+  const request = {
+    method: 'GET',
+    path: `${resourcePath(networks, metadata)}/state`,
+    query: { member },
+  } as const;
+  return requestOnce(endpoint, request, answerMs, signal);
+}
+
+function listSubnets({ status }: Network): readonly string[] {
+  return [status?.ipv4Address, status?.ipv6Address].filter((one) => one !== undefined);
+}
+
+async function showState(call: Call): Promise<Reply> {
+  const network = await getNetwork(call);
+  const member = call.target ?? call.server.memberName;
+  const isUp =
+    network.status?.members?.some(({ name, state }) => name === member && state === 'Created') === true;
+  const state = isUp && network.spec.type === 'bridge' ? await readState(call, network, member) : undefined;
+  const { received, sent } = state?.counters[network.metadata.name] ?? {};
+  const addresses = listSubnets(network).map((subnet) => {
+    const [address = '', netmask] = subnet.split('/');
+    return { family: address.includes(':') ? 'inet6' : 'inet', address, netmask, scope: 'global' };
+  });
+  const { hwaddr = '', mtu } = networkSettings(network).bridge;
+  return sync({
+    ...{ addresses, hwaddr, mtu: network.spec.mtu ?? mtu, state: isUp ? 'up' : 'down', type: 'broadcast' },
+    counters: {
+      ...{ bytes_received: received?.bytes ?? 0, packets_received: received?.packets ?? 0 },
+      ...{ bytes_sent: sent?.bytes ?? 0, packets_sent: sent?.packets ?? 0 },
+    },
+  });
+}
+
+/** As in LXD, only those of the project. */
+async function listLeases(call: Call): Promise<Reply> {
+  const network = await getNetwork(call);
+  const lease =
+    (hostname: string, hwaddr: string, location: string, type = 'dynamic') =>
+    (address: string) => ({ hostname, hwaddr, address, type, location });
+  if (spansMembers(network)) {
+    const ports = await listObjects(call, networkPorts, `spec.network=${network.metadata.name}`);
+    return sync(
+      ports.flatMap((port) =>
+        addressesOfPort(port).map(lease(port.spec.instance, port.spec.hwaddr, port.spec.member)),
+      ),
+    );
+  }
+  const owners = new Map(
+    (await listUsers(call, listObjects)).flatMap(({ metadata: { name, uid = '' }, devices }) =>
+      Object.entries(devices).map(([device, { nic }]) => [deviceId(uid, device), { name, nic }] as const),
+    ),
+  );
+  const holders = network.spec.type === 'bridge' ? (network.status?.members ?? []) : [];
+  const parts = holders.map(async ({ name: member }) => {
+    // A member that is offline leases nothing.
+    const state = await readState(call, network, member).catch(
+      ignoreReasons('ServiceUnavailable', 'Timeout'),
+    );
+    return (state?.leases ?? []).flatMap(({ port, hwaddr, addresses }) => {
+      const owner = owners.get(port);
+      const type = owner?.nic?.ipv4Address === undefined ? 'dynamic' : 'static';
+      return owner === undefined ? [] : addresses.map(lease(owner.name, hwaddr, member, type));
+    });
+  });
+  return sync((await Promise.all(parts)).flat());
+}

@@ -1,0 +1,84 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import { poolForm } from '../../lxd/forms/storage-forms.ts';
+import { text } from '../../lxd/key-tables.ts';
+import type { Values } from '../../lxd/lxd-objects.ts';
+import type { ConfigRules } from '../../lxd/translate-config.ts';
+import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
+import { LxdError } from '../reply.ts';
+
+/** LXD's member-specific keys. Only `source` can differ between the members of a StoragePool. */
+export const ownPoolKeys = /^(source|size|zfs\.pool_name|lvm\.(thinpool|vg)_name|lvm\.vg\.force_reuse)$/;
+
+/** For showing only: `poolForm` translates the other way. */
+const rules: ConfigRules = {
+  keys: {
+    size: text('size'),
+    'volume.size': text('volumeSize'),
+    'ceph.osd.data_pool_name': text('ceph', 'dataPool'),
+    'ceph.osd.pg_num': text('ceph', 'placementGroups'),
+    'ceph.osd.pool_name': text('ceph', 'osdPool'),
+    'ceph.user.name': text('ceph', 'user'),
+    'cephfs.user.name': text('cephfs', 'user'),
+    'lvm.thinpool_metadata_size': text('lvm', 'metadataSize'),
+    'lvm.thinpool_name': text('lvm', 'thinPool'),
+    'lvm.use_thinpool': { ...text('lvm', 'provisioning'), format: (value) => String(value === 'Thin') },
+    'volume.zfs.block_mode': text('zfs', 'blockMode'),
+    'volume.zfs.blocksize': text('zfs', 'recordSize'),
+    'zfs.pool_name': text('zfs', 'poolName'),
+  },
+};
+const note = (): undefined => undefined;
+
+export function showPoolConfig(pool: StoragePool, member: string | undefined): Values {
+  const entries = [...(pool.spec.members ?? []), ...(pool.status?.members ?? [])];
+  const source = entries.find((one) => one.name === member && one.source !== undefined)?.source;
+  return { ...showConfig(rules, pool), ...(source !== undefined && { source }) };
+}
+
+export function buildPool(
+  blank: StoragePool,
+  shared: Values,
+  configs: ReadonlyMap<string, Values>,
+): StoragePool {
+  const { description } = blank.spec;
+  const translate = (own: Values, member?: string): StoragePool['spec'] =>
+    poolForm.translate({ config: { ...shared, ...own }, description }, blank.spec, { member, note });
+  const specs = [...configs].map(([member, own]) => translate(own, member));
+  const [common = translate({}), ...others] = specs.map((spec) => ({ ...spec, members: undefined }));
+  if (others.some((spec) => !isDeepStrictEqual(spec, common)))
+    throw new LxdError(
+      400,
+      'Only the key "source" may differ between the members of a pool, and only for local drivers',
+    );
+  const members = specs.flatMap((spec) => spec.members ?? []);
+  const { source: _source, ...own } = [...configs.values()][0] ?? {};
+  return rememberConfig(
+    rules,
+    { ...blank, spec: { ...common, ...(members.length > 0 && { members }) } },
+    { ...shared, ...own },
+  );
+}
+
+export function writePoolConfig(
+  stored: StoragePool,
+  description: string | undefined,
+  config: Values,
+  member: string | undefined,
+): StoragePool {
+  const { source: before, ...shown } = showPoolConfig(stored, member);
+  const { source = before, ...given } = config;
+  if (source !== before) throw new LxdError(400, 'The key "source" of a pool cannot be changed');
+  const fixed = Object.keys(shown).find((key) => !given[key] && !/^(user|volume\.size$)/.test(key));
+  // A key that LXD shows only for one member may be absent.
+  if (fixed !== undefined && !ownPoolKeys.test(fixed))
+    throw new LxdError(400, `The key "${fixed}" of a pool cannot be unset`);
+  const kept = Object.entries(shown).filter(([key]) => ownPoolKeys.test(key) && !given[key]);
+  const changed = Object.entries(given).filter(
+    ([key, value]) => shown[key] !== value || /^(user|volume\.size$)/.test(key),
+  );
+  const spec = poolForm.translate({ config: Object.fromEntries(changed), description }, stored.spec, {
+    note,
+  });
+  return rememberConfig(rules, { ...stored, spec }, { ...given, ...Object.fromEntries(kept) });
+}

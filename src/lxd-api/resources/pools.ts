@@ -1,0 +1,150 @@
+import { members, storagePools, storageVolumes } from '../../api/generated/resources.ts';
+import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import type { Call, RouteGroup } from '../call.ts';
+import { pathOf, replyWithList } from '../collection.ts';
+import { changeObject, checkName, findObject, getObject, listObjects } from '../objects.ts';
+import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
+import { show, updateRoutes } from './requests.ts';
+import { build, removeAndWait, waitUntilReady } from './writes.ts';
+import {
+  clearPending,
+  definePending,
+  describeParts,
+  findPending,
+  gatherConfigs,
+  listPending,
+  viewPending,
+  type Pending,
+} from './pending.ts';
+import { buildPool, ownPoolKeys, showPoolConfig, writePoolConfig } from './pool-config.ts';
+import { listUsers, listVisible, usersOf } from './users.ts';
+import { locateVolume } from './volumes/volume-access.ts';
+
+const path = '/storage-pools/:pool';
+
+export const poolRoutes: RouteGroup = {
+  extensions: ['storage', 'entity_description', 'storage_driver_ceph', 'storage_driver_cephfs'],
+  routes: [
+    { method: 'GET', path: '/storage-pools', handle: listPools },
+    { method: 'POST', path: '/storage-pools', handle: createPool },
+    {
+      method: 'GET',
+      path,
+      async handle(call) {
+        const pool = await findObject(call, storagePools, call.param('pool'));
+        if (pool !== undefined) return show(viewPool(call, pool, await readUsers(call)));
+        const pending = await findPending(call, 'Pool', call.param('pool'));
+        if (pending === undefined) throw notFound('Storage pool');
+        return show(viewPendingPool(call, pending));
+      },
+    },
+    ...updateRoutes(path, async (call, merge) => {
+      if (call.target !== undefined) await getObject(call, members, call.target, 'Cluster member');
+      const changed = await changeObject(call, storagePools, await getPool(call), (stored) => {
+        const body = merge(viewPool(call, stored, () => []));
+        const { member } = describeParts(call, stored.status?.members);
+        return writePoolConfig(stored, body.text('description'), body.values('config') ?? {}, member);
+      });
+      await waitUntilReady(call, storagePools, changed);
+      return sync();
+    }),
+    { method: 'DELETE', path, handle: deletePool },
+    {
+      method: 'GET',
+      path: `${path}/resources`,
+      async handle(call) {
+        const member = call.target ?? call.server.memberName;
+        const part = (await getPool(call)).status?.members?.find(({ name }) => name === member);
+        if (part === undefined) throw notFound(`Storage pool on member "${member}"`);
+        return sync({
+          space: { used: part.usedBytes ?? 0, total: part.totalBytes ?? 0 },
+          inodes: { used: 0, total: 0 },
+        });
+      },
+    },
+  ],
+};
+
+type FindUsers = (pool: string) => readonly string[];
+
+function getPool(call: Call): Promise<StoragePool> {
+  return getObject(call, storagePools, call.param('pool'), 'Storage pool');
+}
+
+async function readUsers(call: Call): Promise<FindUsers> {
+  const [users, volumes] = await Promise.all([listUsers(call), listVisible(call, storageVolumes)]);
+  return (pool) => [
+    ...usersOf(users, ({ disk }) => disk?.pool === pool),
+    ...volumes.filter(({ spec }) => spec.pool === pool).map((one) => locateVolume(one)),
+  ];
+}
+
+function viewPool(call: Call, pool: StoragePool, findUsers: FindUsers) {
+  const {
+    metadata: { name },
+    spec: { driver, description = '' },
+  } = pool;
+  const { member, ...parts } = describeParts(call, pool.status?.members);
+  return {
+    name,
+    description,
+    driver,
+    config: showPoolConfig(pool, member),
+    used_by: findUsers(name),
+    ...parts,
+  };
+}
+
+function viewPendingPool(call: Call, pending: Pending) {
+  return { ...viewPending(call, pending), driver: pending.type };
+}
+
+async function listPools(call: Call): Promise<Reply> {
+  const all = await listObjects(call, storagePools);
+  const findUsers = call.recursion === 0 ? () => [] : await readUsers(call);
+  const pending = (await listPending(call, 'Pool')).filter(
+    ({ name }) => !all.some(({ metadata }) => metadata.name === name),
+  );
+  const views = [
+    ...all.map((one) => viewPool(call, one, findUsers)),
+    ...pending.map((one) => viewPendingPool(call, one)),
+  ];
+  return replyWithList(call, views, ({ name }) => pathOf(['storage-pools', name]));
+}
+
+async function createPool(call: Call): Promise<Reply> {
+  const body = await call.readBody();
+  const name = checkName('storage pool', body.text('name'));
+  const driver = body.text('driver') as StoragePool['spec']['driver'] | undefined; // the API refuses others
+  const [description, config] = [body.text('description'), body.values('config') ?? {}];
+  body.finish();
+  if (driver === undefined) throw new LxdError(400, 'No driver provided');
+  if ((await findObject(call, storagePools, name)) !== undefined)
+    throw new LxdError(409, `Storage pool "${name}" already exists`);
+  const blank = build(call, storagePools, { name }, { spec: { driver, description } });
+  const definition = { name, type: driver, config };
+  if (call.target === undefined) {
+    const { shared, configs } = await gatherConfigs(call, 'Pool', definition, ownPoolKeys);
+    const pool = await call.clusterApi.create(storagePools, buildPool(blank, shared, configs), call.signal);
+    await clearPending(call, 'Pool', name);
+    await waitUntilReady(call, storagePools, pool);
+  } else {
+    // Checks the name, the values and the caller's permission.
+    const trial = buildPool(blank, {}, new Map([[call.target, config]]));
+    await call.clusterApi.create(storagePools, trial, call.signal, { isDryRun: true });
+    await definePending(call, 'Pool', definition, ownPoolKeys);
+  }
+  return created(pathOf(['storage-pools', name]));
+}
+
+/** The API would accept the deletion of a pool that is in use, and carry it out later. LXD refuses. */
+async function deletePool(call: Call): Promise<Reply> {
+  const name = call.param('pool');
+  if ((await clearPending(call, 'Pool', name)) && (await findObject(call, storagePools, name)) === undefined)
+    return sync();
+  const pool = await getPool(call);
+  if ((await readUsers(call))(name).length > 0)
+    throw new LxdError(400, 'The storage pool is currently in use');
+  await removeAndWait(call, storagePools, pool);
+  return sync();
+}

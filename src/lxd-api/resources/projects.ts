@@ -1,0 +1,204 @@
+import { ignoreReasons } from '../../api/api-error.ts';
+import { namespaces, resourceQuotas, type Namespace } from '../../api/builtin.ts';
+import {
+  images,
+  instances,
+  networkACLs,
+  profiles,
+  restrictions,
+  storageVolumes,
+} from '../../api/generated/resources.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { defaultNamespace, defaultProfile, restrictionName, systemNamespace } from '../../api/names.ts';
+import type { Resource } from '../../api/resource.ts';
+import { nameInPool } from '../../api/storage/name-in-pool.ts';
+import { valueAt } from '../../base/json-object.ts';
+import type { Values } from '../../lxd/lxd-objects.ts';
+import { mergeDiff } from '../../runtime/commit.ts';
+import type { Call, RouteGroup } from '../call.ts';
+import { pathOf, replyWithList } from '../collection.ts';
+import { checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
+import { created, LxdError, sync, type Reply } from '../reply.ts';
+import { show, updateRoutes } from './requests.ts';
+import { build, create, discard, removeAndWait } from './writes.ts';
+import { buildCatalog } from './images/catalog.ts';
+import { showProject, showUsage, translateProject, type Project } from './project-config.ts';
+
+const path = '/projects/:name';
+/** The ResourceQuota that holds a project's `limits.*`. Other quotas apply too, and are left alone. */
+const quotaName = 'lxd';
+
+export const projectRoutes: RouteGroup = {
+  extensions: [
+    'projects',
+    'projects_limits',
+    'projects_limits_disk',
+    'projects_limits_instances',
+    'projects_restrictions',
+    'project_usage',
+  ],
+  routes: [
+    { method: 'GET', path: '/projects', handle: listProjects },
+    { method: 'POST', path: '/projects', handle: createProject },
+    { method: 'GET', path, handle: async (call) => show(await viewProject(call, await getProject(call))) },
+    ...updateRoutes(path, async (call, merge) => {
+      const project = await getProject(call);
+      const body = merge({ ...showProject(project), used_by: [] });
+      const wanted = translateProject(project, body.text('description'), body.values('config') ?? {});
+      await writeProject(call, project, wanted);
+      return sync();
+    }),
+    { method: 'DELETE', path, handle: deleteProject },
+    {
+      method: 'GET',
+      path: `${path}/state`,
+      async handle(call) {
+        const project = await getProject(call);
+        const inside = within(call, project.namespace);
+        return sync(
+          showUsage(
+            project,
+            await listObjects(inside, instances),
+            await listObjects(inside, profiles),
+            await listObjects(inside, storageVolumes),
+          ),
+        );
+      },
+    },
+  ],
+};
+
+function within(call: Call, { metadata }: Namespace): Call {
+  return { ...call, namespace: metadata.name };
+}
+
+async function listProjects(call: Call): Promise<Reply> {
+  const all = (await listIfAllowed(call, namespaces)) ?? (await findOwnNamespaces(call));
+  const shown = all.filter(({ metadata }) => metadata.name !== systemNamespace);
+  const locate = ({ name }: { readonly name: string }): string => pathOf(['projects', name]);
+  if (call.recursion === 0) return sync(shown.map(({ metadata }) => locate(metadata)));
+  const views = [];
+  for (const namespace of shown) views.push(await viewProject(call, await readProject(call, namespace)));
+  return replyWithList(call, views, locate);
+}
+
+/** The API does not list a tenant's namespaces, so this tries the requested one, `default`, and the caller's name and groups. */
+async function findOwnNamespaces(call: Call): Promise<readonly Namespace[]> {
+  const words = [call.caller.name, ...call.caller.groups].flatMap((name) => name.split(/[:@]/));
+  const names = [...new Set([call.namespace, defaultNamespace, ...words])].slice(0, 32);
+  const found = await Promise.all(
+    names.map((name) => findObject(call, namespaces, name).catch(ignoreReasons('Forbidden'))),
+  );
+  return found.filter((one) => one !== undefined);
+}
+
+async function getProject(call: Call): Promise<Project> {
+  return readProject(call, await getObject(call, namespaces, call.param('name'), 'Project'));
+}
+
+async function readProject(call: Call, namespace: Namespace): Promise<Project> {
+  const inside = within(call, namespace);
+  const [quota, restriction] = await Promise.all([
+    findObject(inside, resourceQuotas, quotaName).catch(ignoreReasons('Forbidden')),
+    findObject(inside, restrictions, restrictionName).catch(ignoreReasons('Forbidden')),
+  ]);
+  return {
+    namespace,
+    hard: valueAt(quota, ['spec', 'hard']) as Values | undefined,
+    restriction: restriction?.spec,
+  }; // the API has validated it
+}
+
+async function viewProject(call: Call, project: Project) {
+  return { ...showProject(project), used_by: await listContents(within(call, project.namespace)) };
+}
+
+async function listContents(call: Call): Promise<readonly string[]> {
+  const list = async <T extends KubernetesObject>(resource: Resource<T>): Promise<readonly T[]> =>
+    (await listIfAllowed(call, resource)) ?? [];
+  const named = async <T extends KubernetesObject>(
+    resource: Resource<T>,
+    kind: string,
+  ): Promise<string[][]> => (await list(resource)).map(({ metadata }) => [kind, metadata.name]);
+  const paths = [
+    ...(await named(instances, 'instances')),
+    ...buildCatalog(await list(images)).map(({ fingerprint }) => ['images', fingerprint]),
+    ...(await named(profiles, 'profiles')),
+    ...(await named(networkACLs, 'network-acls')),
+    ...(await list(storageVolumes)).map((one) => [
+      'storage-pools',
+      one.spec.pool,
+      'volumes',
+      'custom',
+      nameInPool(one),
+    ]),
+  ];
+  return paths.map((segments) => pathOf(segments, call.namespace));
+}
+
+async function createProject(call: Call): Promise<Reply> {
+  const body = await call.readBody();
+  const name = checkName('project', body.text('name'));
+  const blank = { namespace: build(call, namespaces, { name }, {}) };
+  const wanted = translateProject(blank, body.text('description'), body.values('config') ?? {});
+  body.finish();
+  if ((await findObject(call, namespaces, name)) !== undefined)
+    throw new LxdError(409, `Project "${name}" already exists`);
+  const namespace = await call.clusterApi.create(namespaces, wanted.namespace, call.signal);
+  await writeProject(call, { namespace }, wanted).catch(async (error: unknown) => {
+    // A project must not exist without the limits that were asked for.
+    await discard(call, namespaces, namespace);
+    throw error;
+  });
+  return created(pathOf(['projects', name]));
+}
+
+async function writeProject(call: Call, before: Project, wanted: Project): Promise<void> {
+  const inside = within(call, before.namespace);
+  const specOf = ({ hard }: Project): object | undefined => hard && { hard };
+  await writeSpec(inside, resourceQuotas, quotaName, specOf(before), specOf(wanted));
+  await writeSpec(inside, restrictions, restrictionName, before.restriction, wanted.restriction);
+  const annotations = mergeDiff(
+    before.namespace.metadata.annotations ?? {},
+    wanted.namespace.metadata.annotations ?? {},
+  );
+  if (annotations !== undefined)
+    await call.clusterApi.mergePatch(
+      namespaces,
+      before.namespace.metadata,
+      { metadata: { annotations } },
+      {},
+      call.signal,
+    );
+}
+
+/** Creates, changes or deletes an object, where an undefined spec means no object. */
+async function writeSpec<T extends KubernetesObject>(
+  call: Call,
+  resource: Resource<T>,
+  name: string,
+  before: object | undefined,
+  after: object | undefined,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = call;
+  const spec = mergeDiff(before, after);
+  if (spec === undefined) return;
+  if (after === undefined) await clusterApi.delete(resource, { namespace, name }, {}, signal);
+  else if (before !== undefined)
+    await clusterApi.mergePatch(resource, { namespace, name }, { spec }, {}, signal);
+  else await create<KubernetesObject>(call, resource, { name }, { spec });
+}
+
+/** The API would delete a namespace with all that it holds. LXD refuses. */
+async function deleteProject(call: Call): Promise<Reply> {
+  const namespace = await getObject(call, namespaces, call.param('name'), 'Project');
+  const { name } = namespace.metadata;
+  if (name === defaultNamespace) throw new LxdError(403, "The 'default' project cannot be deleted");
+  const inside = within(call, namespace);
+  // A caller who cannot see the data cannot know that there is none.
+  await Promise.all([listObjects(inside, instances), listObjects(inside, storageVolumes)]);
+  if ((await listContents(inside)).some((one) => one !== pathOf(['profiles', defaultProfile], name)))
+    throw new LxdError(400, 'Only empty projects can be removed');
+  await removeAndWait(call, namespaces, namespace);
+  return sync();
+}

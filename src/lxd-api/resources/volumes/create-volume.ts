@@ -1,0 +1,160 @@
+import { ignoreReasons, isApiError } from '../../../api/api-error.ts';
+import { findCondition } from '../../../api/conditions.ts';
+import { members, storageVolumes, transfers } from '../../../api/generated/resources.ts';
+import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
+import type { Transfer, TransferSpec } from '../../../api/generated/transfer.ts';
+import { knownOf } from '../../../base/json-object.ts';
+import { rememberConfig, writeConfig } from '../../../lxd/views/config-view.ts';
+import { patchSpec } from '../../../lxd/translate-config.ts';
+import { volumeRules } from '../../../lxd/volume-settings.ts';
+import { buildCopyTarget } from '../../../operations/plan-copy.ts';
+import type { Body } from '../../body.ts';
+import type { Call } from '../../call.ts';
+import { diskPatienceMs } from '../../instances/follow.ts';
+import { changeObject, checkName, findObject, getObject, listObjects } from '../../objects.ts';
+import { created, LxdError, notSupported, type Reply } from '../../reply.ts';
+import { waitUntil } from '../../wait.ts';
+import { build, create, discard, remove, runOperation, waitUntilReady } from '../writes.ts';
+import { listUsers } from '../users.ts';
+import {
+  getSnapshot,
+  getVolume,
+  listSnapshots,
+  locateVolume,
+  requirePool,
+  viewVolume,
+} from './volume-access.ts';
+
+export async function createVolume(call: Call): Promise<Reply> {
+  if (call.request.headers['content-type'] === 'application/octet-stream')
+    throw notSupported('Importing a volume');
+  const body = await call.readBody();
+  const [pool, name] = [call.param('pool'), checkName('volume', body.text('name'))];
+  const [config, source] = [body.values('config') ?? {}, body.object('source')];
+  const contentType = body.text('content_type') as StorageVolume['spec']['contentType']; // the API refuses others
+  const spec = { pool, description: body.text('description'), contentType };
+  if ((body.text('type') ?? 'custom') !== 'custom')
+    throw new LxdError(400, 'Only volumes of type "custom" can be created');
+  body.finish();
+  await requirePool(call, pool);
+  await requireFreeName(call, name, pool);
+  if (call.target !== undefined)
+    await getObject(call, members, call.target, 'Cluster member').catch(ignoreReasons('Forbidden'));
+  const written = writeConfig(volumeRules, build(call, storageVolumes, { name }, { spec }), config);
+  if (source.text('type') !== undefined) return copyVolume(call, source, written);
+  const size = written.spec.size ?? (contentType === 'block' ? '10GiB' : undefined);
+  const wanted = rememberConfig(volumeRules, patchSpec(written, { spec: { size } }), config);
+  const createOn = (member: string | undefined): Promise<StorageVolume> =>
+    call.clusterApi.create(storageVolumes, patchSpec(wanted, { spec: { member } }), call.signal);
+  const volume = await createOn(call.target ?? call.server.memberName).catch((error: unknown) => {
+    // A Restriction may forbid naming a member. The volume is then placed with its first instance.
+    if (call.target === undefined && isApiError(error, 'Forbidden')) return createOn(undefined);
+    throw error;
+  });
+  if (volume.spec.member !== undefined)
+    await waitUntilReady(call, storageVolumes, volume).catch(async (error: unknown) => {
+      await discard(call, storageVolumes, volume);
+      throw error;
+    });
+  return created(locateVolume(volume));
+}
+
+/** A device names a volume without its pool, so two of one name could not be told apart. */
+async function requireFreeName(call: Call, name: string, pool: string): Promise<void> {
+  const other = (await findObject(call, storageVolumes, name))?.spec.pool;
+  if (other === pool) throw new LxdError(409, 'Volume by that name already exists');
+  if (other !== undefined)
+    throw new LxdError(
+      409,
+      `Volume by that name already exists in pool "${other}": in Muster, volume names are unique within a project`,
+    );
+}
+
+async function copyVolume(call: Call, source: Body, wanted: StorageVolume): Promise<Reply> {
+  if (source.text('type') !== 'copy')
+    throw notSupported(`A volume source of type "${source.text('type') ?? ''}"`);
+  if (source.flag('refresh') === true) throw notSupported('Refreshing a volume');
+  const namespace = checkName('project', source.text('project') ?? call.namespace);
+  const [name = '', snapshotName] = (source.text('name') ?? '').split('/');
+  const from = { ...call, namespace, target: source.text('location') };
+  const original = await getVolume(from, source.text('pool') ?? wanted.spec.pool, name);
+  const snapshot = snapshotName === undefined ? undefined : await getSnapshot(from, original, snapshotName);
+  if (snapshot !== undefined && namespace !== call.namespace)
+    throw notSupported('Copying a volume snapshot to another project');
+  const withoutSnapshots =
+    snapshot !== undefined ||
+    source.flag('volume_only') === true ||
+    (await listSnapshots(from, original)).length === 0;
+  const { pool, size = original.spec.size, description, snapshots } = wanted.spec;
+  const [copy, member] = [wanted.metadata.name, call.target];
+  return call.startOperation({
+    description: 'Copying storage volume',
+    resources: { storage_volumes: [locateVolume(wanted)] },
+    async run(inner) {
+      if (withoutSnapshots && namespace === call.namespace) {
+        const to = buildCopyTarget(original, copy, {
+          pool,
+          size,
+          member,
+          contentType: original.spec.contentType,
+        });
+        await runOperation(inner, original, { action: 'Copy', snapshot: snapshot?.metadata.name, to });
+      } else
+        await transfer(inner, original, {
+          mode: 'Copy',
+          name: copy,
+          pool,
+          member,
+          withoutSnapshots,
+          targetNamespace: call.namespace,
+        });
+      const changes = {
+        metadata: { annotations: wanted.metadata.annotations ?? {} },
+        spec: knownOf({ size, description, snapshots }),
+      };
+      await changeObject(inner, storageVolumes, await getObject(inner, storageVolumes, copy), (stored) =>
+        patchSpec(stored, changes),
+      );
+    },
+  });
+}
+
+/** A rename replies when it is done. A move to another pool or project is an operation. */
+export async function moveVolume(call: Call): Promise<Reply> {
+  const body = await call.readBody();
+  const volume = await getVolume(call);
+  const [name, pool] = [checkName('volume', body.text('name')), body.text('pool') ?? volume.spec.pool];
+  const targetNamespace = checkName('project', body.text('project') ?? call.namespace);
+  body.finish(['volume_only']);
+  await requirePool(call, pool);
+  await requireFreeName({ ...call, namespace: targetNamespace }, name, pool);
+  if (viewVolume(volume, await listUsers(call, listObjects)).used_by.length > 0)
+    throw new LxdError(400, 'The storage volume is still in use: detach it before renaming or moving it');
+  const run = (inner: Call): Promise<void> =>
+    transfer(inner, volume, { mode: 'Move', name, pool, targetNamespace });
+  if (pool !== volume.spec.pool || targetNamespace !== call.namespace)
+    return call.startOperation({ description: 'Moving storage volume', run });
+  await run(call);
+  return created(locateVolume({ ...volume, metadata: { ...volume.metadata, name }, spec: { pool } }));
+}
+
+async function transfer(
+  call: Call,
+  { metadata }: StorageVolume,
+  wanted: Omit<TransferSpec, 'of'>,
+): Promise<void> {
+  const from = { ...call, namespace: metadata.namespace ?? '' };
+  const spec = { ...wanted, of: { kind: 'StorageVolume', name: metadata.name } } as const;
+  const begun = await create(
+    from,
+    transfers,
+    { name: `${metadata.name.slice(0, 50)}-${crypto.randomUUID().slice(0, 6)}` },
+    { spec },
+  );
+  const check = ({ status }: Transfer): string | true =>
+    ['Completed', 'Failed'].includes(status?.phase ?? '') || (findCondition(status, 'Ready')?.message ?? '');
+  const { status } = await waitUntil(from, transfers, begun, check, diskPatienceMs);
+  await remove(from, transfers, begun);
+  if (status?.phase === 'Failed')
+    throw new LxdError(400, findCondition(status, 'Ready')?.message ?? 'The transfer failed');
+}

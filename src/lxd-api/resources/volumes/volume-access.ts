@@ -1,0 +1,84 @@
+import { ignoreReasons } from '../../../api/api-error.ts';
+import { snapshots, storagePools, storageVolumes } from '../../../api/generated/resources.ts';
+import type { Snapshot } from '../../../api/generated/snapshot.ts';
+import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
+import { nameInPool } from '../../../api/storage/name-in-pool.ts';
+import { selectSnapshots, shortNameOf } from '../../../api/storage/snapshot-names.ts';
+import { showConfig } from '../../../lxd/views/config-view.ts';
+import { volumeRules } from '../../../lxd/volume-settings.ts';
+import type { Call } from '../../call.ts';
+import { pathOf } from '../../collection.ts';
+import { getObject, listObjects } from '../../objects.ts';
+import { LxdError, notFound } from '../../reply.ts';
+import { usersOf, type User } from '../users.ts';
+
+export const volumePath = '/storage-pools/:pool/volumes/custom/:name';
+
+export function locateVolume(volume: StorageVolume, ...more: readonly string[]): string {
+  return pathOf(
+    ['storage-pools', volume.spec.pool, 'volumes', 'custom', nameInPool(volume), ...more],
+    volume.metadata.namespace,
+  );
+}
+
+/** A tenant may use a pool without being allowed to read it. */
+export async function requirePool(call: Call, pool: string): Promise<void> {
+  await getObject(call, storagePools, pool, 'Storage pool').catch(ignoreReasons('Forbidden'));
+}
+
+/** `?target=` chooses among volumes of the same name, which `muster volume create` and adoption can create. */
+export async function getVolume(
+  call: Call,
+  pool = call.param('pool'),
+  name = call.param('name'),
+): Promise<StorageVolume> {
+  const named = (await listObjects(call, storageVolumes)).filter(
+    (one) => one.spec.pool === pool && nameInPool(one) === name,
+  );
+  const [found, other] = named.filter(
+    ({ status }) => named.length === 1 || call.target === undefined || status?.member === call.target,
+  );
+  if (other !== undefined)
+    throw new LxdError(
+      409,
+      'Storage volume found on more than one cluster member. Please target a specific member',
+    );
+  if (found !== undefined) return found;
+  await requirePool(call, pool);
+  throw notFound('Storage pool volume');
+}
+
+export async function listSnapshots(call: Call, volume?: StorageVolume): Promise<readonly Snapshot[]> {
+  const all = selectSnapshots(await listObjects(call, snapshots), storageVolumes.kind);
+  return all.filter(({ spec }) => volume === undefined || spec.of.name === volume.metadata.name);
+}
+
+export async function getSnapshot(call: Call, volume: StorageVolume, name: string): Promise<Snapshot> {
+  const found = (await listSnapshots(call, volume)).find((one) => shortNameOf(one) === name);
+  if (found === undefined) throw notFound('Storage pool volume snapshot');
+  return found;
+}
+
+export function viewVolume(volume: StorageVolume, users: readonly User[] = []) {
+  const { metadata, spec, status } = volume;
+  const neighbors = users.filter((user) => user.metadata.namespace === metadata.namespace);
+  return {
+    ...{ name: nameInPool(volume), type: 'custom', description: spec.description ?? '', pool: spec.pool },
+    ...{ config: showConfig(volumeRules, volume), content_type: spec.contentType ?? 'filesystem' },
+    ...{
+      location: status?.member ?? '',
+      project: metadata.namespace,
+      created_at: metadata.creationTimestamp,
+    },
+    used_by: usersOf(neighbors, ({ disk }) => disk?.volume === metadata.name),
+  };
+}
+
+export function viewSnapshot(volume: StorageVolume, snapshot: Snapshot) {
+  const { description = '', expiresAt = '0001-01-01T00:00:00Z' } = snapshot.spec;
+  return {
+    ...viewVolume(volume),
+    ...{ name: `${nameInPool(volume)}/${shortNameOf(snapshot)}`, description, expires_at: expiresAt },
+    created_at: snapshot.status?.takenAt ?? snapshot.metadata.creationTimestamp,
+  };
+}

@@ -1,0 +1,218 @@
+import { instanceType } from '../../../api/defaults.ts';
+import { addDuration } from '../../../api/formats/duration.ts';
+import { formatTimestamp } from '../../../api/formats/timestamp.ts';
+import { instances, snapshots, storageVolumes } from '../../../api/generated/resources.ts';
+import { shouldRun } from '../../../api/instance/should-run.ts';
+import { explainNotCreated } from '../../../api/storage/new-volume.ts';
+import { chooseName } from '../../../api/storage/snapshot-names.ts';
+import { nameVolumeSnapshot } from '../../../api/storage/snapshot-source.ts';
+import { patchSpec } from '../../../lxd/translate-config.ts';
+import { writeConfig } from '../../../lxd/views/config-view.ts';
+import { volumeRules } from '../../../lxd/volume-settings.ts';
+import type { Call, RouteGroup } from '../../call.ts';
+import { pathOf, replyWithList, widenToAllProjects } from '../../collection.ts';
+import { diskPatienceMs } from '../../instances/follow.ts';
+import { changeObject, checkName, findObject, listObjects } from '../../objects.ts';
+import { LxdError, sync, type Reply } from '../../reply.ts';
+import { readExpiry, show, updateRoutes, type Merge } from '../requests.ts';
+import { create, discard, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
+import { listUsers, usersOf } from '../users.ts';
+import { createVolume, moveVolume } from './create-volume.ts';
+import {
+  getSnapshot,
+  getVolume,
+  listSnapshots,
+  locateVolume,
+  requirePool,
+  viewSnapshot,
+  viewVolume,
+  volumePath,
+} from './volume-access.ts';
+
+const snapshotPath = `${volumePath}/snapshots/:snapshot`;
+
+export const volumeRoutes: RouteGroup = {
+  extensions: [
+    ...[
+      'storage_api_volume_rename',
+      'storage_api_local_volume_handling',
+      'storage_api_volume_snapshots',
+      'storage_api_project',
+    ],
+    ...[
+      'custom_block_volumes',
+      'custom_volume_snapshot_expiry',
+      'volume_snapshot_scheduling',
+      'storage_volume_project_move',
+      'storage_volumes_all_projects',
+    ],
+  ],
+  routes: [
+    { method: 'GET', path: '/storage-pools/:pool/volumes', handle: listVolumes },
+    { method: 'GET', path: '/storage-pools/:pool/volumes/:type', handle: listVolumes },
+    { method: 'POST', path: '/storage-pools/:pool/volumes', handle: createVolume },
+    { method: 'POST', path: '/storage-pools/:pool/volumes/custom', handle: createVolume },
+    {
+      method: 'GET',
+      path: volumePath,
+      handle: async (call) => show(viewVolume(await getVolume(call), await listUsers(call, listObjects))),
+    },
+    ...updateRoutes(volumePath, updateVolume, ['restore']),
+    { method: 'POST', path: volumePath, handle: moveVolume },
+    { method: 'DELETE', path: volumePath, handle: deleteVolume },
+    {
+      method: 'GET',
+      path: `${volumePath}/snapshots`,
+      async handle(call) {
+        const volume = await getVolume(call);
+        const views = (await listSnapshots(call, volume)).map((one) => viewSnapshot(volume, one));
+        return replyWithList(call, views, ({ name }) =>
+          locateVolume(volume, 'snapshots', name.replace(/.*\//, '')),
+        );
+      },
+    },
+    { method: 'POST', path: `${volumePath}/snapshots`, handle: createSnapshot },
+    {
+      method: 'GET',
+      path: snapshotPath,
+      handle: async (call) => show(viewSnapshot(...(await getBoth(call)))),
+    },
+    ...updateRoutes(snapshotPath, async (call, merge) => {
+      const [volume, snapshot] = await getBoth(call);
+      await changeObject(call, snapshots, snapshot, (stored) => {
+        const body = merge(viewSnapshot(volume, stored));
+        return patchSpec(stored, {
+          spec: { description: body.text('description'), expiresAt: readExpiry(body) },
+        });
+      });
+      return sync();
+    }),
+    {
+      method: 'DELETE',
+      path: snapshotPath,
+      async handle(call) {
+        const [, snapshot] = await getBoth(call);
+        return call.startOperation({
+          description: 'Deleting storage volume snapshot',
+          run: (inner) => removeAndWait(inner, snapshots, snapshot),
+        });
+      },
+    },
+  ],
+};
+
+async function getBoth(call: Call) {
+  const volume = await getVolume(call);
+  return [volume, await getSnapshot(call, volume, call.param('snapshot'))] as const;
+}
+
+/** As in LXD, the list has the snapshots of volumes, and the root disks of instances. */
+async function listVolumes(given: Call): Promise<Reply> {
+  const [call, pool] = [widenToAllProjects(given), given.param('pool')];
+  await requirePool(call, pool);
+  const [volumes, taken, users, all] = await Promise.all([
+    listObjects(call, storageVolumes),
+    listSnapshots(call),
+    listUsers(call, listObjects),
+    listObjects(call, instances),
+  ]);
+  const rooted = new Set(usersOf(users, ({ disk }) => disk?.path === '/' && disk.pool === pool));
+  const roots = all.flatMap(({ metadata: { name, namespace: project }, spec, status }) => {
+    const [path, type] = [pathOf(['instances', name], project), instanceType(spec)];
+    const view = {
+      name,
+      type,
+      project,
+      description: '',
+      config: {},
+      location: status?.member ?? '',
+      used_by: [path],
+    };
+    return rooted.has(path) ? [{ ...view, content_type: type === 'container' ? 'filesystem' : 'block' }] : [];
+  });
+  const custom = volumes
+    .filter(({ spec }) => spec.pool === pool)
+    .flatMap((volume) => [
+      viewVolume(volume, users),
+      ...taken
+        .filter(
+          ({ metadata, spec }) =>
+            metadata.namespace === volume.metadata.namespace && spec.of.name === volume.metadata.name,
+        )
+        .map((one) => viewSnapshot(volume, one)),
+    ]);
+  const views = [...roots, ...custom].filter(({ type }) => ['', type].includes(call.param('type')));
+  return replyWithList(call, views, ({ type, name, project }) =>
+    pathOf(['storage-pools', pool, 'volumes', type, ...name.replace('/', '/snapshots/').split('/')], project),
+  );
+}
+
+async function updateVolume(call: Call, merge: Merge): Promise<Reply> {
+  const volume = await getVolume(call);
+  const body = merge(viewVolume(volume));
+  const restore = body.text('restore');
+  if (restore !== undefined) {
+    const users = viewVolume(volume, await listUsers(call, listObjects)).used_by;
+    const running = (await listObjects(call, instances)).filter((one) => shouldRun(one));
+    // The request would otherwise wait, and erase the volume when the instance stops.
+    if (running.some(({ metadata }) => users.includes(pathOf(['instances', metadata.name], call.namespace))))
+      throw new LxdError(400, 'Cannot restore custom volume used by running instances');
+    const snapshot = (await getSnapshot(call, volume, restore)).metadata.name;
+    await runOperation(call, volume, { action: 'Restore', snapshot });
+    return sync();
+  }
+  const changed = await changeObject(call, storageVolumes, volume, (stored) => {
+    const wanted = merge(viewVolume(stored));
+    return patchSpec(writeConfig(volumeRules, stored, wanted.values('config') ?? {}), {
+      spec: { description: wanted.text('description') },
+    });
+  });
+  if (changed.status?.member !== undefined) await waitUntilReady(call, storageVolumes, changed);
+  return sync();
+}
+
+/** The API would accept the deletion of a volume that is in use, and erase it at the next detach. LXD refuses. */
+async function deleteVolume(call: Call): Promise<Reply> {
+  const volume = await getVolume(call);
+  if (viewVolume(volume, await listUsers(call, listObjects)).used_by.length > 0)
+    throw new LxdError(400, 'The storage volume is still in use');
+  await removeAndWait(call, storageVolumes, volume);
+  return sync();
+}
+
+async function createSnapshot(call: Call): Promise<Reply> {
+  const [body, volume] = [await call.readBody(), await getVolume(call)];
+  const problem = explainNotCreated(volume);
+  if (problem !== undefined) throw new LxdError(400, problem);
+  const short = checkName('snapshot', body.text('name') ?? chooseName(await listSnapshots(call, volume)));
+  const name = nameVolumeSnapshot(volume.metadata.name, short);
+  if ((await findObject(call, snapshots, name)) !== undefined)
+    throw new LxdError(409, `Snapshot "${short}" already in use`);
+  const { expiry } = volume.spec.snapshots ?? {};
+  const endMs =
+    expiry === undefined || body.text('expires_at') !== undefined
+      ? undefined
+      : addDuration(call.clock.now(), expiry);
+  const expiresAt = endMs === undefined ? readExpiry(body) : formatTimestamp(endMs);
+  const spec = {
+    of: { kind: 'StorageVolume', name: volume.metadata.name },
+    expiresAt,
+    description: body.text('description'),
+  } as const;
+  body.finish();
+  const snapshot = await create(call, snapshots, { name }, { spec });
+  return call.startOperation({
+    description: 'Creating storage volume snapshot',
+    resources: {
+      storage_volumes: [locateVolume(volume)],
+      storage_volume_snapshots: [locateVolume(volume, 'snapshots', short)],
+    },
+    async run(inner) {
+      await waitUntilReady(inner, snapshots, snapshot, diskPatienceMs).catch(async (error: unknown) => {
+        // It would otherwise capture some later moment.
+        await discard(inner, snapshots, snapshot);
+        throw error;
+      });
+    },
+  });
+}

@@ -1,0 +1,85 @@
+import { findCondition, isTrue, type Conditioned } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
+import type { OperationRequest } from '../../api/operation.ts';
+import type { Resource } from '../../api/resource.ts';
+import type { Call } from '../call.ts';
+import { createOperation, followOperation } from '../instances/follow.ts';
+import { LxdError } from '../reply.ts';
+import { waitFor, waitUntil } from '../wait.ts';
+
+/** Returns a new object of the project, or of the cluster. */
+export function build<T extends KubernetesObject>(
+  { namespace }: Call,
+  { apiVersion, kind, namespaced }: Resource<T>,
+  metadata: ObjectMeta,
+  rest: Omit<T, keyof KubernetesObject>,
+): T {
+  return { apiVersion, kind, metadata: { ...(namespaced && { namespace }), ...metadata }, ...rest } as T; // the two halves of a T
+}
+
+export function create<T extends KubernetesObject>(...order: Parameters<typeof build<T>>): Promise<T> {
+  const [{ clusterApi, signal }, resource] = order;
+  return clusterApi.create(resource, build(...order), signal);
+}
+
+export function remove<T extends KubernetesObject>(
+  call: Call,
+  resource: Resource<T>,
+  { metadata }: T,
+): Promise<void> {
+  return call.clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, call.signal);
+}
+
+/** Cleans up after a failure, also if the client is gone. The first error is the one to report. */
+export async function discard<T extends KubernetesObject>(
+  call: Call,
+  resource: Resource<T>,
+  object: T,
+): Promise<void> {
+  await remove({ ...call, signal: call.lasting }, resource, object).catch(() => undefined);
+}
+
+/** Returns when the name is free again. */
+export async function removeAndWait<T extends Conditioned>(
+  call: Call,
+  resource: Resource<T>,
+  object: T,
+): Promise<void> {
+  await remove(call, resource, object);
+  await waitFor(call, resource, object, ({ metadata, status }) => {
+    const why = findCondition(status, 'InUse')?.message ?? 'it is being deleted';
+    return `${resource.kind} ${metadata.name} still exists: ${why}`;
+  });
+}
+
+/** Waits until the current spec is in effect, and fails if the object stalls. */
+export function waitUntilReady<T extends Conditioned>(
+  call: Call,
+  resource: Resource<T>,
+  object: T,
+  patienceMs?: number,
+): Promise<T> {
+  return waitUntil(
+    call,
+    resource,
+    object,
+    ({ metadata: { name, generation }, status }) => {
+      const ready = findCondition(status, 'Ready');
+      const text = `${resource.kind} ${name} is not ready: ${ready?.message || 'waiting for the cluster'}`;
+      if (ready === undefined || (ready.observedGeneration ?? generation) !== generation) return text;
+      if (isTrue(status, 'Stalled')) throw new LxdError(500, text);
+      return ready.status === 'True' || text;
+    },
+    patienceMs,
+  );
+}
+
+export async function runOperation(
+  call: Call,
+  target: Instance | StorageVolume,
+  request: OperationRequest,
+): Promise<void> {
+  await followOperation(call, await createOperation(call, target, request));
+}
