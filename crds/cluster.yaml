@@ -710,6 +710,15 @@ spec:
                         CA certificates in PEM that verify the provider. Default: the host's CAs.
                       type: string
                       maxLength: 65536
+                lxdAPI:
+                  description: >-
+                    LXD's REST API, for lxc, incus and their libraries. Each member always serves it on a Unix socket.
+                  type: object
+                  properties:
+                    https:
+                      description: >-
+                        Also serves /1.0 on the HTTPS port of every member. Default: false. LXD: core.https_address.
+                      type: boolean
                 proxy:
                   description: >-
                     The HTTP proxies through which members reach image servers, registries, Git servers, the identity

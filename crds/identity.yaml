@@ -51,6 +51,27 @@ spec:
               description: The desired state of the identity.
               type: object
               properties:
+                certificates:
+                  description: >-
+                    Client certificates that log in as this user although the cluster's CA has not signed them, such as the
+                    self-signed one of lxc. Adding one requires permission to impersonate the user and its groups.
+                    LXD: lxc config trust.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A trusted certificate. It can belong to only one Identity.
+                    type: object
+                    required: [certificate]
+                    properties:
+                      certificate:
+                        description: The certificate, in PEM.
+                        type: string
+                        maxLength: 16384
+                      name:
+                        description: The name that lxc config trust list shows.
+                        type: string
+                        maxLength: 253
                 description:
                   description: A free-form description.
                   type: string
@@ -70,6 +91,26 @@ spec:
                     type: string
                     minLength: 1
                     maxLength: 253
+                trustToken:
+                  description: >-
+                    A pending trust token, with which one client can add its certificate to this Identity. It is removed when it
+                    is used. Setting it requires the same permissions as adding a certificate. LXD: lxc config trust add.
+                  type: object
+                  required: [expiresAt, sha256]
+                  properties:
+                    expiresAt:
+                      description: When the token expires.
+                      type: string
+                      format: date-time
+                    name:
+                      description: The name that the client's certificate gets.
+                      type: string
+                      maxLength: 253
+                    sha256:
+                      description: The SHA-256 of the token's secret, in lower-case hex.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[0-9a-f]{64}$
             status:
               description: Nothing is reported yet.
               type: object

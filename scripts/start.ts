@@ -4,7 +4,13 @@ import { parseArgs } from 'node:util';
 import { describeError } from '../src/base/describe-error.ts';
 import { createClusterApi } from '../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../src/membership/client/read-kubeconfig.ts';
-import { createDemoLab, linkManifests, provideImage, provideLxcfs } from './demo/demo-lab.ts';
+import {
+  createDemoLab,
+  linkLxdDirectory,
+  linkManifests,
+  provideImage,
+  provideLxcfs,
+} from './demo/demo-lab.ts';
 import { readDemoObjects } from './demo/demo-objects.ts';
 import type { DemoTargets } from './demo/demo-state.ts';
 import { kubeconfigPath, writeKubeconfig } from './demo/kubeconfig.ts';
@@ -76,6 +82,7 @@ async function main(): Promise<void> {
   });
   const members = await lab.listMembers();
   await writeKubeconfig(members);
+  if (members[0] !== undefined) await linkLxdDirectory(members[0].dataDirectory);
   const clusterApi = createClusterApi(readKubeconfig(kubeconfigPath));
   try {
     const wanted: DemoTargets = {

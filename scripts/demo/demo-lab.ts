@@ -12,6 +12,9 @@ import { root } from '../root.ts';
 export const demoDirectory = path.join(root, '.muster');
 export const imageFile = path.join(root, 'build', 'images', 'busybox.tar.xz');
 
+/** The value for `LXD_DIR` and `INCUS_DIR`. */
+export const lxdDirectory = path.join(demoDirectory, 'lxd');
+
 const manifestsLink = path.join(demoDirectory, 'manifests');
 
 /** The lab of `npm start`. The first member keeps `manifests/demo/` applied. */
@@ -58,6 +61,12 @@ export async function provideImage(dataDirectory: string): Promise<void> {
   const importDirectory = path.join(dataDirectory, 'import', 'default');
   await mkdir(importDirectory, { recursive: true, mode: 0o700 });
   await cp(imageFile, path.join(importDirectory, path.basename(imageFile)));
+}
+
+/** A Unix socket with a path is reachable from every network namespace, so a link to the member's is enough. */
+export async function linkLxdDirectory(dataDirectory: string): Promise<void> {
+  await rm(lxdDirectory, { force: true });
+  await symlink(path.join(dataDirectory, 'lxd'), lxdDirectory);
 }
 
 /**

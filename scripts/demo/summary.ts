@@ -3,6 +3,7 @@ import path from 'node:path';
 
 import { formatTable } from '../../src/base/format-table.ts';
 import { root } from '../root.ts';
+import { lxdDirectory } from './demo-lab.ts';
 import type { DemoState } from './demo-state.ts';
 import { kubeconfigPath } from './kubeconfig.ts';
 
@@ -25,6 +26,7 @@ export function formatSummary(state: DemoState): string {
     formatTable(['INSTANCE', 'STATE', 'MEMBER', 'ADDRESS'], instances),
     '',
     `export KUBECONFIG=${path.resolve(kubeconfigPath)}`,
+    `export LXD_DIR=${lxdDirectory}   # for lxc; INCUS_DIR for incus`,
     '',
     'Then try:',
     ...commandsToTry().map((line) => `  ${line}`),

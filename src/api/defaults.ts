@@ -17,6 +17,7 @@ type PlainSettings = Omit<
   | 'proxy'
   | 'ovn'
   | 'rebalancing'
+  | 'lxdAPI'
   | 'placement'
   | 'upgrade'
   | 'virtualAddress'

@@ -86,3 +86,6 @@ export const cloudNames = {
   uplink: 'uplink',
   network: 'default',
 } as const;
+
+/** The first name in the certificate that LXD's clients pin, which they then send as the TLS server name. */
+export const lxdServerName = 'lxd.muster.internal';

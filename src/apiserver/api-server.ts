@@ -20,6 +20,8 @@ import { admitLinks, createLinks, type Links, serverNameOf } from './authn/links
 import { createOidcIssuer } from './authn/oidc.ts';
 import { createOidcSettings } from './authn/oidc-settings.ts';
 import { createServiceAccountTokens, type TokenKeys } from './authn/service-account-tokens.ts';
+import { admitTrusted } from './authn/trusted-certificates.ts';
+import type { LxdHandler } from './paths/lxd-api.ts';
 import { anonymousUser, type User } from './authn/user.ts';
 import { createAuthorizer } from './authz/authorizer.ts';
 import { createPolicyCache } from './authz/policy-cache.ts';
@@ -40,12 +42,13 @@ import { createFirstSight } from './registry/fresh-state.ts';
 import type { KindRegistry } from './registry/kind-registry.ts';
 import { containFaults } from './http/contain-faults.ts';
 import type { AnyRequest, AnyResponse } from './http/exchange.ts';
-import { createInternalListener } from './http/internal-listener.ts';
+import { createInternalListener, findInnerAddress } from './http/internal-listener.ts';
 import { limitIdleConnections } from './http/limit-idle-connections.ts';
 import {
   type CertificateAndKey,
   createShownCertificates,
   type IssuedCertificate,
+  type PinnedCertificates,
   type ShownCertificates,
 } from './http/shown-certificates.ts';
 import { createRemoteAddresses } from './http/remote-addresses.ts';
@@ -110,8 +113,8 @@ export interface RemoteAddress {
 export interface ApiServer {
   /** Takes over a connection before its TLS handshake. */
   handleConnection(socket: Socket, remote: RemoteAddress): void;
-  /** Opens an in-process connection that is authenticated as the holder of the PEM certificate, or as that user. */
-  connectInside(sender: User | string): Duplex;
+  /** Opens an in-process connection that is authenticated as the holder of the PEM certificate, or as that user. `address` is logged as the client's. */
+  connectInside(sender: User | string, address?: string): Duplex;
   /** Opens a listener and returns its port, for tests that pass 0. */
   listen(port: number, host: string): Promise<number>;
   /** Replaces the member's certificate for new connections. Clients get `outward`, if it is given. */
@@ -120,6 +123,12 @@ export interface ApiServer {
   showCustom(custom: CertificateAndKey | undefined): void;
   /** Sets the ACME certificate, served for names that it covers and the custom certificate does not. */
   showIssued(issued: IssuedCertificate | undefined): void;
+  /** Serves LXD's API below `/1.0`. */
+  mountLxd(handler: LxdHandler): void;
+  /** Sets the certificates that LXD's clients pin. Undefined removes them. */
+  showPinned(pinned: PinnedCertificates | undefined): void;
+  /** Returns the PEM chain that a client gets if it connects to an IP address. */
+  readDefaultCertificate(): string;
   /** Closes connections whose certificate is no longer trusted, and those without one. Clients with a valid login reconnect. */
   closeRevokedLogins(): void;
   /** Closes the connections of removed members. Otherwise a watch could continue for an hour. */
@@ -143,9 +152,11 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
   const logger = deps.logger.child({ part: 'apiserver', member: deps.memberName });
   const stopping = new AbortController();
   const links = createLinks(deps.store);
+  let lxd: LxdHandler | undefined;
   const shared: ControllerDeps & ListenerDeps = {
     ...buildShared({ ...deps, logger }, links, stopping.signal),
     connectAs: (user) => inside.connect(user),
+    findLxd: () => lxd,
   };
   const stopControllers = startControllers(shared);
   const { server, shown } = createServer(deps, links, logger);
@@ -153,7 +164,10 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
   const connections = trackConnections(server);
   const stopCutting = links.subscribe(() => connections.cut((socket) => isOfRevokedLink(socket, links)));
   limitIdleConnections(server, clock);
-  const requests = createRequestListener(shared, (request) => addresses.of(request));
+  const requests = createRequestListener(
+    shared,
+    (request) => addresses.of(request) ?? findInnerAddress(request.socket),
+  );
   const inside = createInternalListener((request, response) => requests.listen(request, response), logger);
   inviteBodies(server);
   acceptUpgrades(server);
@@ -168,11 +182,17 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
       });
       addresses.remember(address, () => server.emit('connection', socket));
     },
-    connectInside: (sender) =>
-      inside.connect(typeof sender === 'string' ? new X509Certificate(sender) : sender),
-    replaceCertificate: shown.replaceMember,
+    connectInside: (sender, address) =>
+      inside.connect(typeof sender === 'string' ? new X509Certificate(sender) : sender, address),
+    mountLxd: (handler) => void (lxd = handler),
+    replaceCertificate(tls, outward) {
+      shown.replaceMember(tls, outward);
+      lxd?.refreshCertificates();
+    },
     showCustom: shown.showCustom,
     showIssued: shown.showIssued,
+    showPinned: shown.showPinned,
+    readDefaultCertificate: shown.readDefault,
     closeRevokedLogins() {
       connections.cut((socket) => !hasGoodLogin(socket, shared));
     },
@@ -263,7 +283,7 @@ function buildShared(
   deps: ApiServerDeps,
   links: Links,
   stopping: AbortSignal,
-): ControllerDeps & Omit<ListenerDeps, 'connectAs'> {
+): ControllerDeps & Omit<ListenerDeps, 'connectAs' | 'findLxd'> {
   const { store, clock, logger, authorities, subresources = [] } = deps;
   const registry = createKindRegistry(store, logger);
   const policies = createPolicyCache(store);
@@ -321,7 +341,10 @@ function buildLogins(deps: ApiServerDeps, links: Links, registry: KindRegistry) 
   const oidc = createOidcIssuer({ settings: oidcSettings, clock, logger });
   const logins = {
     ...{ identities, tokens, oidcSettings, oidc, seals: createSeals(tokenKeys, clock) },
-    authenticate: admitLinks(links, createCertificateAuthenticator({ ...deps, identities })),
+    authenticate: admitLinks(
+      links,
+      admitTrusted({ store, clock, identities }, createCertificateAuthenticator({ ...deps, identities })),
+    ),
     authenticateToken: createTokenAuthenticator(tokens, [oidc]),
   };
   return { ...logins, sessions: new Sessions({ ...deps, ...logins, registry }) };

@@ -17,6 +17,7 @@ import { type Exchange, headerOf } from './http/exchange.ts';
 import type { RequestInfo, ResourceRequest } from './http/request-info.ts';
 import { checkTimeout } from './http/request-timeout.ts';
 import type { ExtraRoute } from './paths/extra-route.ts';
+import { isLxdPath, type LxdHandler, serveLxdRequest } from './paths/lxd-api.ts';
 import type { PathHandler } from './paths/path-handler.ts';
 import type { Query } from './queries/query.ts';
 import type { FirstSight } from './registry/fresh-state.ts';
@@ -36,6 +37,7 @@ export interface RequestDeps extends DispatchDeps, Pick<IdentifyDeps, 'authentic
   readonly awaitInstanceStatus: ((signal: AbortSignal) => Promise<void>) | undefined;
   readonly pathHandlers: readonly PathHandler[];
   readonly extraRoutes: readonly ExtraRoute[];
+  readonly findLxd: () => LxdHandler | undefined;
   /** Keyed by their plural in Muster's API group. */
   readonly queries: ReadonlyMap<string, Query>;
 }
@@ -47,6 +49,8 @@ export interface RequestDeps extends DispatchDeps, Pick<IdentifyDeps, 'authentic
 export async function handleRequest(exchange: Exchange, deps: RequestDeps): Promise<Answer | undefined> {
   const { info, log, body } = exchange;
   if (info === undefined) return unknownPath;
+  const lxd = isLxdPath(info.path) ? deps.findLxd() : undefined;
+  if (lxd !== undefined) return serveLxdRequest(exchange, info, lxd, deps);
   refuseCrossSite(exchange);
   const route = findRoute(exchange, info, deps);
   if (route?.isPublic === true) {

@@ -15,6 +15,7 @@ import { type ResourceRequest, parseRequestInfo } from './http/request-info.ts';
 import { asUpgrade } from './http/upgrade.ts';
 import { rewriteWatchPrefix } from './http/watch-prefix.ts';
 import type { ApiMetrics } from './metrics/api-metrics.ts';
+import { isLxdPath } from './paths/lxd-api.ts';
 import { isStoredSubresource } from './subresources/stored-subresources.ts';
 
 const maxUnknown = 2_000; // a bound before anybody is known; the shares are flow control's
@@ -164,7 +165,9 @@ function open(
   const method = request.method ?? 'GET';
   const url = rewriteWatchPrefix(parseUrl(request.url ?? '/'));
   const info = parseRequestInfo(method, url);
-  const isStream = info?.isResource === true && (info.verb === 'watch' || isStreamed(info));
+  // LXD's API has long waits and uploads on any route. The requests that it makes in turn have their own deadlines.
+  const isStream =
+    info?.isResource === true ? info.verb === 'watch' || isStreamed(info) : isLxdPath(url.pathname);
   const deadline: Deadline | undefined = isStream
     ? undefined
     : createDeadline(

@@ -59,4 +59,4 @@ async function removeFilesAndSelf(directory: string): Promise<void> {
 }
 
 const ownEntry =
-  /^(admin\.kubeconfig|cluster-edit\.yaml|peers\.json|reserve|database\.id|sim\.json|(api|peer|dial|dqlite)\.sock|dqlite(\..+)?|.+\.new)$/;
+  /^(admin\.kubeconfig|cluster-edit\.yaml|peers\.json|reserve|lxd|database\.id|sim\.json|(api|peer|dial|dqlite)\.sock|dqlite(\..+)?|.+\.new)$/;

@@ -80,7 +80,18 @@ function isValues(value: unknown): value is Values {
   );
 }
 
-export async function readBody(request: IncomingMessage, clock: Clock): Promise<Body> {
+/** `readBytes` replaces the limits here with the listener's. */
+export async function readBody(
+  request: IncomingMessage,
+  clock: Clock,
+  readBytes = () => readWithinLimits(request, clock),
+): Promise<Body> {
+  const json = parseJson((await readBytes()).toString());
+  if (isJsonObject(json)) return new Body(json);
+  throw new LxdError(400, 'The request body must be a JSON object');
+}
+
+async function readWithinLimits(request: IncomingMessage, clock: Clock): Promise<Buffer> {
   const { promise, resolve, reject } = Promise.withResolvers<undefined>();
   const chunks: Buffer[] = [];
   let size = 0;
@@ -101,7 +112,5 @@ export async function readBody(request: IncomingMessage, clock: Clock): Promise<
     cancel();
     request.off('data', take);
   });
-  const json = parseJson(Buffer.concat(chunks).toString());
-  if (isJsonObject(json)) return new Body(json);
-  throw new LxdError(400, 'The request body must be a JSON object');
+  return Buffer.concat(chunks);
 }

@@ -13,12 +13,29 @@ export interface Caller {
   readonly protocol: 'tls' | 'unix';
   /** Opens a connection to this member's Kubernetes API as this caller. */
   readonly connect: () => Duplex;
+  /** Returns the PEM of the client's certificate. */
+  readonly readCertificate?: () => string | undefined;
+  /** Reads the body within the listener's memory budget. */
+  readonly readBytes?: () => Promise<Buffer>;
+  /** Returns the namespaces in which a RoleBinding names the caller, who may not be allowed to list namespaces. */
+  readonly listBoundNamespaces?: () => readonly string[];
 }
 
 /** What this member knows of itself without asking the API. */
 export interface ServerFacts {
   readonly memberName: string;
   readonly version: string;
+  /** Returns undefined while LXD's API is not served over HTTPS. */
+  readonly describeHttps: () => Promise<HttpsFacts | undefined>;
+  /** Adds the certificate to the Identity that waits for this secret, and returns false if none does. The only write that is not the caller's. */
+  readonly redeemToken: (secret: string, certificatePem: string, signal: AbortSignal) => Promise<boolean>;
+}
+
+export interface HttpsFacts {
+  readonly addresses: readonly string[];
+  /** The PEM of the certificate that a new client pins. */
+  readonly certificate: string;
+  readonly fingerprint: string;
 }
 
 /** One request. Its `clusterApi` and `endpoint` act as the caller, and its `namespace` is the project. */

@@ -77,7 +77,7 @@ async function answer(
     ...{ ...exchange, ...scope, server, clock, query, groups, operations, endpoint, clusterApi },
     ...{ lasting: stopping, signal: gone.signal, collection: found.collection },
     param: (name) => found.params.get(name) ?? '',
-    readBody: () => readBody(request, clock),
+    readBody: () => readBody(request, clock, caller.readBytes),
     startOperation(order) {
       const { shown, finished } = operations.start(call, order);
       started.push(finished);

@@ -1,3 +1,4 @@
+import { certificateRoutes } from './access/certificate-routes.ts';
 import type { RouteGroup } from './call.ts';
 import { instanceRoutes } from './instances/instance-routes.ts';
 import { profileRoutes } from './instances/profile-routes.ts';
@@ -18,4 +19,5 @@ export const groups: readonly RouteGroup[] = [
   // Other resources.
   ...resourceGroups,
   // Access.
+  certificateRoutes,
 ];

@@ -42,8 +42,9 @@ async function describeServer(call: Call): Promise<Reply> {
   if (!isTrusted(call)) return sync({ ...common, auth: 'untrusted' });
   const config = showCluster(await findObject(call, clusters, clusterName).catch(ignoreReasons('Forbidden')));
   const { caller, server, namespace } = call;
+  const { addresses = [], certificate = '', fingerprint = '' } = (await server.describeHttps()) ?? {};
   const environment = {
-    ...{ addresses: [], certificate: '', certificate_fingerprint: '' },
+    ...{ addresses, certificate, certificate_fingerprint: fingerprint },
     ...{
       architectures: [machine()],
       kernel: 'Linux',

@@ -77,6 +77,7 @@ export interface ClusterSpec {
   ovn?: ClusterOvn | undefined;
   upgrade?: ClusterUpgrade | undefined;
   oidc?: ClusterOidc | undefined;
+  lxdAPI?: ClusterLxdAPI | undefined;
   proxy?: ClusterProxy | undefined;
 }
 /**
@@ -451,6 +452,15 @@ export interface ClusterOidcGroupMapping {
    * @maxItems 64
    */
   groups: string[];
+}
+/**
+ * LXD's REST API, for lxc, incus and their libraries. Each member always serves it on a Unix socket.
+ */
+export interface ClusterLxdAPI {
+  /**
+   * Also serves /1.0 on the HTTPS port of every member. Default: false. LXD: core.https_address.
+   */
+  https?: boolean | undefined;
 }
 /**
  * The HTTP proxies through which members reach image servers, registries, Git servers, the identity provider, S3 and the ACME CA. Traffic between members and to linked clusters never uses them. LXD: core.proxy_*.

@@ -16,6 +16,12 @@ export interface Identity {
  */
 export interface IdentitySpec {
   /**
+   * Client certificates that log in as this user although the cluster's CA has not signed them, such as the self-signed one of lxc. Adding one requires permission to impersonate the user and its groups. LXD: lxc config trust.
+   *
+   * @maxItems 16
+   */
+  certificates?: IdentityCertificate[] | undefined;
+  /**
    * A free-form description.
    */
   description?: string | undefined;
@@ -25,6 +31,37 @@ export interface IdentitySpec {
    * @maxItems 64
    */
   groups?: string[] | undefined;
+  trustToken?: IdentityTrustToken | undefined;
+}
+/**
+ * A trusted certificate. It can belong to only one Identity.
+ */
+export interface IdentityCertificate {
+  /**
+   * The certificate, in PEM.
+   */
+  certificate: string;
+  /**
+   * The name that lxc config trust list shows.
+   */
+  name?: string | undefined;
+}
+/**
+ * A pending trust token, with which one client can add its certificate to this Identity. It is removed when it is used. Setting it requires the same permissions as adding a certificate. LXD: lxc config trust add.
+ */
+export interface IdentityTrustToken {
+  /**
+   * When the token expires.
+   */
+  expiresAt: string;
+  /**
+   * The name that the client's certificate gets.
+   */
+  name?: string | undefined;
+  /**
+   * The SHA-256 of the token's secret, in lower-case hex.
+   */
+  sha256: string;
 }
 /**
  * Nothing is reported yet.

@@ -1,3 +1,8 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Identity } from '../../api/generated/identity.ts';
+import { identities } from '../../api/generated/resources.ts';
+import { listFingerprints, parseCertificate } from '../../api/access/trusted-certificate.ts';
+import type { StoreReader } from '../../consensus/store/store.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import { isAnswering, linkUserName } from '../../api/link/link.ts';
 import { systemNamespace } from '../../api/names.ts';
@@ -7,18 +12,42 @@ import { checkRight } from '../authz/authorizer.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { accountNameOf } from '../schema/builtin/secret.ts';
 import type { AdmissionRule } from './admission-rule.ts';
+import { viewStore } from './store-view.ts';
 
 /** Who makes a login can use it. So it takes the right to act as that user, and as each of the groups. */
 export const admitIdentity: AdmissionRule = ({ kind, place, user, object, stored }, deps) => {
   const { group, plural } = kind.served;
   if (group !== 'muster.dev' || plural !== 'identities' || object === undefined) return undefined;
-  const before = stored === undefined ? [] : groupsOf(stored);
+  const [identity, old] = [object, stored] as unknown as [Identity, Identity?]; // the schema has checked them
+  const known = listFingerprints(old);
+  const fresh = listFingerprints(identity).filter((one) => !known.includes(one));
+  const { trustToken } = identity.spec;
+  const hasNewToken = trustToken !== undefined && !isDeepStrictEqual(trustToken, old?.spec.trustToken);
+  // A new credential gives its holder every group, including those that the Identity already had.
+  const hasNewCredential = stored === undefined || fresh.length > 0 || hasNewToken;
+  const before = hasNewCredential ? [] : groupsOf(stored);
   const added = groupsOf(object).filter((name) => !before.includes(name));
-  if (stored === undefined || added.length > 0) {
+  if (hasNewCredential || added.length > 0) {
     checkMayActAs(user, { name: place.name, groups: added }, deps.authorizer);
   }
+  const problem = findCertificateProblem(identity, fresh, deps.store);
+  if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
   return undefined;
 };
+
+function findCertificateProblem(
+  { spec }: Identity,
+  fresh: readonly string[],
+  store: StoreReader,
+): string | undefined {
+  const index = (spec.certificates ?? []).findIndex(({ certificate }) => !parseCertificate(certificate));
+  if (index >= 0) return `spec.certificates[${index}].certificate must be one X.509 certificate in PEM`;
+  if (fresh.length === 0) return undefined;
+  const holder = viewStore(store)
+    .list(identities)
+    .find((other) => listFingerprints(other).some((one) => fresh.includes(one)));
+  return holder && `the certificate already belongs to Identity ${holder.metadata.name}`;
+}
 
 /** The same for a link by which somebody logs in here. And the token that a link takes has to be one that its maker may read. */
 export const admitLink: AdmissionRule = ({ kind, place, user, object, stored }, { authorizer }) => {

@@ -8,6 +8,7 @@ import { containFaults } from './contain-faults.ts';
 import { acceptUpgrades, upgradeOptions } from './upgrade.ts';
 
 const userKey = Symbol('user');
+const addressKey = Symbol('address');
 /** The URL of an exec request holds the whole command. */
 const maxHeaderSize = 128 * 1024;
 
@@ -24,10 +25,15 @@ export function findInnerUser(connection: object | undefined): User | undefined 
   return (connection as { [userKey]?: User } | undefined)?.[userKey]; // set in `connect`
 }
 
+/** Returns the address of the client on whose behalf this process opened the connection. */
+export function findInnerAddress(connection: object): string | undefined {
+  return (connection as { [addressKey]?: string })[addressKey]; // set in `connect`
+}
+
 /** The API for components in this process: HTTP with the usual authorization, but without network or TLS. */
 export interface InternalListener {
   /** Returns the client's end of a connection that is authenticated as the certificate's holder, or as that user. */
-  connect(sender: User | X509Certificate): Duplex;
+  connect(sender: User | X509Certificate, address?: string): Duplex;
   close(): void;
 }
 
@@ -40,7 +46,7 @@ export function createInternalListener(
   containFaults(server, logger);
   const open = new Set<Duplex>();
   return {
-    connect(sender) {
+    connect(sender, address) {
       const [client, served] = duplexPair();
       const shown: Certified & { [userKey]?: User } =
         sender instanceof X509Certificate
@@ -53,7 +59,7 @@ export function createInternalListener(
         open.delete(served);
         client.destroy();
       });
-      server.emit('connection', Object.assign(served, shown, likeSocket));
+      server.emit('connection', Object.assign(served, shown, likeSocket, { [addressKey]: address }));
       return client;
     },
     close() {

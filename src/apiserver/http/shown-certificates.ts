@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
-import { memberServerName } from '../../api/names.ts';
+import { lxdServerName, memberServerName } from '../../api/names.ts';
 
 export interface CertificateAndKey {
   /** A chain, the server's own certificate first. */
@@ -14,6 +14,14 @@ export interface IssuedCertificate extends CertificateAndKey {
   readonly except: readonly string[];
 }
 
+/** What lets LXD's clients pin one certificate for the whole cluster; see `src/membership/pki/pinned-certificate.ts`. */
+export interface PinnedCertificates {
+  /** Replaces the member's certificate for clients. */
+  readonly anchor: CertificateAndKey;
+  /** Served to clients that have pinned an anchor, which ask for `lxdServerName`. */
+  readonly leaf: CertificateAndKey;
+}
+
 /** Selects the certificate to serve to a client. */
 export interface ShownCertificates {
   /** Selects by SNI. Returns undefined for the default certificate. */
@@ -24,6 +32,10 @@ export interface ShownCertificates {
   readonly showCustom: (custom: CertificateAndKey | undefined) => void;
   /** Sets the ACME certificate. The custom one takes precedence. */
   readonly showIssued: (issued: IssuedCertificate | undefined) => void;
+  /** Undefined while LXD's API is not served over HTTPS. */
+  readonly showPinned: (pinned: PinnedCertificates | undefined) => void;
+  /** Returns the chain that a client gets if it connects to an IP address. */
+  readonly readDefault: () => string;
 }
 
 export interface ShownCertificatesOptions {
@@ -42,44 +54,69 @@ export function createShownCertificates({
   common,
   setDefault,
 }: ShownCertificatesOptions): ShownCertificates {
-  const build = ({ certPem, keyPem }: CertificateAndKey): SecureContextOptions => ({
-    ...common,
-    cert: certPem,
-    key: keyPem,
-  });
-  const state: { outward: CertificateAndKey; custom?: CertificateAndKey | undefined } = { outward: first };
-  const firstContext = createSecureContext(build(first));
-  const contexts: { member: SecureContext; outward: SecureContext; custom?: SecureContext | undefined } = {
-    member: firstContext,
-    outward: firstContext,
-  };
-  let issued: (IssuedCertificate & { readonly context: SecureContext }) | undefined;
-  const refreshDefault = (): void => {
-    const { outward, custom } = state;
-    setDefault(build(custom !== undefined && carriesAddressesOf(custom, outward) ? custom : outward));
+  let state: Shown = { member: first, outward: first };
+  let contexts = buildContexts(state, common);
+  const change = (changes: Partial<Shown>): void => {
+    contexts = buildContexts({ ...state, ...changes }, common);
+    state = { ...state, ...changes };
+    setDefault(describeContext(chooseDefault(state), state, common));
   };
   return {
     choose(serverName) {
+      const { custom, issued } = state;
       if (serverName === memberServerName) return contexts.member;
-      if (state.custom !== undefined && carriesName(state.custom, serverName)) return contexts.custom;
+      if (serverName === lxdServerName && contexts.pinned !== undefined) return contexts.pinned;
+      if (custom !== undefined && carriesName(custom, serverName)) return contexts.custom;
       if (issued === undefined || issued.except.includes(serverName.toLowerCase())) return contexts.outward;
-      return carriesName(issued, serverName) ? issued.context : contexts.outward;
+      return carriesName(issued, serverName) ? contexts.issued : contexts.outward;
     },
-    showIssued(next) {
-      issued = next && { ...next, context: createSecureContext(build(next)) };
-    },
-    replaceMember(member, outward) {
-      contexts.member = createSecureContext(build(member));
-      contexts.outward = outward === undefined ? contexts.member : createSecureContext(build(outward));
-      state.outward = outward ?? member;
-      refreshDefault();
-    },
-    showCustom(custom) {
-      contexts.custom = custom === undefined ? undefined : createSecureContext(build(custom));
-      state.custom = custom;
-      refreshDefault();
-    },
+    showIssued: (issued) => change({ issued }),
+    replaceMember: (member, outward) => change({ member, outward: outward ?? member }),
+    showCustom: (custom) => change({ custom }),
+    showPinned: (pinned) => change({ pinned }),
+    readDefault: () => chooseDefault(state).certPem,
   };
+}
+
+interface Shown {
+  readonly member: CertificateAndKey;
+  readonly outward: CertificateAndKey;
+  readonly custom?: CertificateAndKey | undefined;
+  readonly issued?: IssuedCertificate | undefined;
+  readonly pinned?: PinnedCertificates | undefined;
+}
+
+type Common = ShownCertificatesOptions['common'];
+
+function chooseDefault({ outward, custom, pinned }: Shown): CertificateAndKey {
+  return custom !== undefined && carriesAddressesOf(custom, outward) ? custom : (pinned?.anchor ?? outward);
+}
+
+function buildContexts(state: Shown, common: Common): Record<keyof Shown, SecureContext | undefined> {
+  const build = (one: CertificateAndKey | undefined): SecureContext | undefined =>
+    one && createSecureContext(describeContext(one, state, common));
+  const member = build(state.member);
+  const outward = state.pinned?.anchor ?? state.outward;
+  return {
+    member,
+    outward: outward === state.member ? member : build(outward),
+    custom: build(state.custom),
+    issued: build(state.issued),
+    pinned: build(state.pinned?.leaf),
+  };
+}
+
+/**
+ * The handshake names the cluster's CA, so that a browser does not offer unrelated client certificates. Go's TLS then
+ * withholds a self-signed one, so the CA is left out with every certificate under which LXD's clients send requests.
+ */
+function describeContext(
+  one: CertificateAndKey,
+  { custom, issued, pinned }: Shown,
+  { ca, ...rest }: Common,
+): SecureContextOptions {
+  const isForLxd = pinned !== undefined && [pinned.leaf, custom, issued].includes(one);
+  return { ...rest, ...(isForLxd ? {} : { ca }), cert: one.certPem, key: one.keyPem };
 }
 
 /** A client may ask for what is no name at all, which Node answers with an exception. */

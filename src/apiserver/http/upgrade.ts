@@ -42,7 +42,7 @@ export function asUpgrade(response: AnyResponse): UpgradeResponse | undefined {
   return response instanceof UpgradeResponse ? response : undefined;
 }
 
-const offered = /^(?:websocket|SPDY\/3\.1)$/i;
+const offered = /^(?:websocket|sftp|SPDY\/3\.1)$/i;
 
 /** Options of the server: it passes over every other offer, as HTTP allows, and answers the request as it is. */
 export const upgradeOptions = {

@@ -30,14 +30,18 @@ const barrierMs = 1_000;
 
 /** The certificate first, then the token, then the cookie: who has proven one identity needs no other. */
 export async function identify(exchange: Exchange, deps: IdentifyDeps): Promise<Sender> {
-  const { request } = exchange;
+  const sender = await identifyWithoutCookie(exchange, deps);
+  if (sender.user !== anonymousUser) return sender;
+  const secret = readCookie(exchange.request.headers, sessionCookie.name);
+  return secret === undefined ? sender : identifyByCookie(exchange, secret, deps);
+}
+
+export async function identifyWithoutCookie({ request }: Exchange, deps: IdentifyDeps): Promise<Sender> {
   const connection = connectionOf(request);
   const certified = findInnerUser(connection) ?? deps.authenticate(connection);
   if (certified !== anonymousUser) return { user: certified };
   const token = bearerTokenOf(request);
-  if (token !== undefined) return { user: await deps.authenticateToken(token), token };
-  const secret = readCookie(request.headers, sessionCookie.name);
-  return secret === undefined ? { user: anonymousUser } : identifyByCookie(exchange, secret, deps);
+  return token === undefined ? { user: anonymousUser } : { user: await deps.authenticateToken(token), token };
 }
 
 async function identifyByCookie(exchange: Exchange, secret: string, deps: IdentifyDeps): Promise<Sender> {

@@ -54,6 +54,7 @@ interface ServerAnswer {
     readonly server_pid: number;
     readonly server_clustered: boolean;
     readonly certificate_fingerprint: string;
+    readonly muster_version?: string;
   };
 }
 
@@ -66,6 +67,8 @@ export async function readInventory(api: LxdApi, signal: AbortSignal): Promise<I
   const { auth, config, environment } = await api.get<ServerAnswer>('', signal);
   if (auth !== 'trusted' || environment === undefined)
     throw new UsageError('it does not trust the certificate; run "lxc config trust add FILE" on its host');
+  if (environment.muster_version !== undefined)
+    throw new UsageError('the source is Muster itself; unset LXD_DIR and INCUS_DIR, or pass --from');
   const { server: product, server_name: name, server_pid: pid, server_clustered: isClustered } = environment;
   const home = await api.get<Described>(`/projects/${defaultProject}`, signal);
   const id = home.config?.[idKey] ?? environment.certificate_fingerprint.slice(0, 12);

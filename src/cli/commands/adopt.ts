@@ -132,7 +132,11 @@ export function confirm(
           await setStage(adoption, instance, 'confirmed', { placement: { member: null } });
         console.error(`${describeGroup(group)}: confirmed; the original stays until you delete it`);
       }),
-    ),
+    ).then(() => {
+      console.error(
+        'To keep lxc and its scripts working, run "muster adopt clients", stop the source, and run "muster adopt socket DIRECTORY".',
+      );
+    }),
   );
 }
 

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { does, doesInCluster, listOption, longestMs, noSizeOption } from './flags.ts';
 
 const load = () => import('../commands/adopt.ts');
+const loadAccess = () => import('../commands/adopt-access.ts');
 const lossesText = 'continue without the settings that Muster does not support';
 
 /** `muster adopt …`: from a running LXD or Incus. */
@@ -48,4 +49,13 @@ export function addAdoptCommands(program: Command): void {
     .option('--accept-losses', lossesText)
     .option('--grant-host-access', 'grant the bridge its raw.dnsmasq')
     .action(doesInCluster(async () => (await load()).takeNetwork, longestMs));
+  add('clients', "trust the source's client certificates, and serve LXD's API over HTTPS").action(
+    doesInCluster(async () => (await loadAccess()).takeClients, longestMs),
+  );
+  adopt
+    .command('socket <directory>')
+    .description("link the socket of a stopped LXD or Incus, such as in /var/lib/lxd, to this member's")
+    .option('--to <socket>', "this member's socket for LXD's API", '/var/lib/muster/lxd/unix.socket')
+    .option('--undo', 'remove the link, so that the original can start again')
+    .action(does(async () => (await loadAccess()).takeSocket));
 }

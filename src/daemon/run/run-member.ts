@@ -90,7 +90,7 @@ export async function startMember(context: MemberContext): Promise<RunningMember
   starting.defer(() => clusterApi.close());
   starting.defer(() => agentApi.close());
 
-  await serveLxd(context, apiServer, starting);
+  await serveLxd({ context, apiServer, clusterApi, store: consensus.store }, starting);
   const stopping = new AbortController();
   const kubeconfig = createKubeconfigEditor(context.dataDir.adminKubeconfig);
   const own = { context, apiServer, clusterApi, kubeconfig };

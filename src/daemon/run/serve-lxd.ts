@@ -1,44 +1,62 @@
-import { once } from 'node:events';
-import { chmod, mkdir, rm } from 'node:fs/promises';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
+import { X509Certificate } from 'node:crypto';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import path from 'node:path';
-import { mastersGroup } from '../../api/names.ts';
+import { roleBindings } from '../../api/builtin.ts';
+import { clientAddressOf } from '../../api/cluster/client-address.ts';
+import { clusters, members } from '../../api/generated/resources.ts';
+import { clusterName, mastersGroup } from '../../api/names.ts';
+import { viewStore } from '../../apiserver/admission/store-view.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
-import { authenticatedGroup } from '../../apiserver/authn/user.ts';
-import { UpgradeResponse } from '../../apiserver/http/upgrade.ts';
+import { anonymousUser, authenticatedGroup, userOfAccount, type User } from '../../apiserver/authn/user.ts';
+import { connectionOf, type Exchange } from '../../apiserver/http/exchange.ts';
+import { readBody } from '../../apiserver/http/request-body.ts';
+import { followEntries } from '../../apiserver/registry/follow-prefix.ts';
+import { prefixOf } from '../../apiserver/registry/storage-key.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
+import type { StoreReader } from '../../consensus/store/store.ts';
+import type { Caller, HttpsFacts, ServerFacts } from '../../lxd-api/call.ts';
 import type { LxdApi } from '../../lxd-api/create-lxd-api.ts';
+import { followPinned } from '../../membership/certificates/follow-pinned.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { redeemTrustToken } from '../../runtime/trusted-clients.ts';
+import { openLxdSocket } from './lxd-socket.ts';
 import type { MemberContext } from './member-context.ts';
+
+export interface ServeLxdDeps {
+  readonly context: MemberContext;
+  readonly apiServer: ApiServer;
+  readonly store: StoreReader;
+  /** Authenticates as a controller. */
+  readonly clusterApi: ClusterApi;
+}
 
 /** Whoever can open the socket is an administrator, as in LXD. */
 const socketUser = { name: 'system:lxd-socket', groups: [mastersGroup, authenticatedGroup] };
-// The kernel's limit for the path of a Unix socket.
-const maxPathBytes = 107;
 
-/** Serves LXD's API on `lxd/unix.socket` in the data directory. The adapter is loaded by the first request. */
-export async function serveLxd(
-  { config, dataDir, version, clock, logger: parent }: MemberContext,
-  apiServer: Pick<ApiServer, 'connectInside'>,
-  starting: AsyncDisposableStack,
-): Promise<void> {
-  const logger = parent.child({ part: 'lxd-api' });
+/** Serves LXD's API on a Unix socket, and on the HTTPS port while the Cluster says so. The adapter is loaded by the first request. */
+export async function serveLxd(deps: ServeLxdDeps, starting: AsyncDisposableStack): Promise<void> {
+  const { context, apiServer, clusterApi } = deps;
+  const { config, dataDir, version, clock } = context;
+  const logger = context.logger.child({ part: 'lxd-api' });
   const stopping = new AbortController();
+  starting.defer(() => stopping.abort(new Error('this member is shutting down')));
   let loading: Promise<LxdApi> | undefined;
   const load = (): Promise<LxdApi> =>
     (loading ??= import('../../lxd-api/create-lxd-api.ts').then(({ createLxdApi }) =>
-      createLxdApi({
-        server: { memberName: config.name, version },
-        clock,
-        logger,
-        stopping: stopping.signal,
-      }),
+      createLxdApi({ server, clock, logger, stopping: stopping.signal }),
     ));
-  const caller = {
+  const server: ServerFacts = {
+    ...{ memberName: config.name, version, describeHttps: serveHttps(deps, load, starting) },
+    redeemToken: (secret, certificate, signal) =>
+      redeemTrustToken({ clusterApi, signal }, { secret, certificate }, clock.now()),
+  };
+  const caller: Caller = {
     ...socketUser,
     protocol: 'unix',
     connect: () => apiServer.connectInside(socketUser),
-  } as const;
+  };
   const serve = (request: IncomingMessage, response: ServerResponse): void => {
     load()
       .then((api) => api.serve(request, response, caller))
@@ -47,31 +65,71 @@ export async function serveLxd(
         response.destroy();
       });
   };
-  // An upload may take hours. The adapter has its own deadline for JSON bodies.
-  const server = createServer(
-    { requestTimeout: 0, headersTimeout: 60_000, keepAliveTimeout: 120_000 },
-    serve,
-  );
-  const connections = new Set<Socket>();
-  server.on('upgrade', (request, _connection, head) => serve(request, new UpgradeResponse(request, head)));
-  server.on('connection', (socket) => {
-    connections.add(socket.on('error', () => undefined).once('close', () => connections.delete(socket)));
+  const place = {
+    directory: path.join(dataDir.root, 'lxd'),
+    group: process.env['MUSTER_LXD_GROUP'] || undefined,
+  };
+  await openLxdSocket(place, serve, starting).catch((error: unknown) => {
+    logger.warn(
+      { ...place, reason: describeError(error) },
+      "cannot open the socket of LXD's API to all its users",
+    );
   });
-  starting.defer(() => {
-    stopping.abort(new Error('this member is shutting down'));
-    server.close();
-    for (const socket of connections) socket.destroy();
+}
+
+function serveHttps(
+  deps: ServeLxdDeps,
+  load: () => Promise<LxdApi>,
+  starting: AsyncDisposableStack,
+): ServerFacts['describeHttps'] {
+  const { context, apiServer, store } = deps;
+  let isEnabled = false;
+  const pinned = followPinned(context, apiServer, () => isEnabled);
+  const readSetting = (): void => {
+    const wasEnabled = isEnabled;
+    isEnabled = viewStore(store).get(clusters, { name: clusterName })?.spec?.lxdAPI?.https === true;
+    if (isEnabled !== wasEnabled) pinned.refresh();
+  };
+  starting.defer(() => pinned.settled());
+  starting.defer(followEntries(store, prefixOf(clusters), { clear: readSetting, put: readSetting }));
+  apiServer.mountLxd({
+    isEnabled: () => isEnabled,
+    refreshCertificates: () => pinned.refresh(),
+    async serve(exchange, user) {
+      // HTTP/2's request and response have the methods of HTTP/1.1's that the adapter uses.
+      const [request, response] = [exchange.request as IncomingMessage, exchange.response as ServerResponse];
+      await (await load()).serve(request, response, describeCaller(deps, exchange, user ?? anonymousUser));
+    },
   });
-  const file = path.join(dataDir.root, 'lxd', 'unix.socket');
-  try {
-    if (Buffer.byteLength(file) > maxPathBytes)
-      throw new Error(`its path is longer than ${maxPathBytes} bytes`);
-    await mkdir(path.dirname(file), { recursive: true, mode: 0o700 });
-    await rm(file, { force: true });
-    await once(server.listen(file), 'listening');
-    server.on('error', () => undefined);
-    await chmod(file, 0o660);
-  } catch (error) {
-    logger.warn({ file, reason: describeError(error) }, "cannot open the socket of LXD's API");
-  }
+  return async (): Promise<HttpsFacts | undefined> => {
+    await pinned.settled();
+    const member = isEnabled ? viewStore(store).get(members, { name: context.config.name }) : undefined;
+    if (member === undefined) return undefined;
+    const certificate = new X509Certificate(apiServer.readDefaultCertificate());
+    const addresses = [clientAddressOf(member)];
+    return { addresses, certificate: certificate.toString(), fingerprint: sha256Hex(certificate.raw) };
+  };
+}
+
+function describeCaller({ apiServer, store }: ServeLxdDeps, exchange: Exchange, user: User): Caller {
+  return {
+    ...{ name: user.name, groups: user.groups, protocol: 'tls' },
+    connect: () => apiServer.connectInside(user, exchange.log.address),
+    readCertificate: () => readPeerCertificate(connectionOf(exchange.request))?.toString(),
+    readBytes: () => readBody(exchange),
+    listBoundNamespaces: () => listBoundNamespaces(store, user),
+  };
+}
+
+function listBoundNamespaces(store: StoreReader, user: User): readonly string[] {
+  const own = viewStore(store)
+    .list(roleBindings)
+    .filter(({ metadata, subjects = [] }) =>
+      subjects.some(({ kind, name, namespace = metadata.namespace ?? '' }) =>
+        kind === 'Group'
+          ? user.groups.includes(name)
+          : user.name === (kind === 'User' ? name : userOfAccount(namespace, name).name),
+      ),
+    );
+  return [...new Set(own.map(({ metadata }) => metadata.namespace ?? ''))];
 }

@@ -16,6 +16,8 @@ export interface DataDir {
   readonly controllerCert: string;
   /** Exists during a CA rotation. */
   readonly exchange: string;
+  /** The certificate that LXD's clients pin. Exists once their API has been served over HTTPS. */
+  readonly lxdCert: string;
   readonly adminKubeconfig: string;
   readonly peers: string;
   readonly database: string;
@@ -42,6 +44,7 @@ export function describeDataDir(dataDir: string): DataDir {
     memberKey: file('member.key'),
     controllerCert: file('controller.crt'),
     exchange: file('authority-exchange.json'),
+    lxdCert: file('lxd-api.crt'),
     adminKubeconfig: file('admin.kubeconfig'),
     peers: file('peers.json'),
     database: file('dqlite'),
@@ -51,8 +54,9 @@ export function describeDataDir(dataDir: string): DataDir {
 
 /** What makes the directory a member: its configuration and its keys. */
 export function listMemberFiles(dataDir: DataDir): readonly string[] {
-  const { config, clusterCert, clusterKey, memberCert, memberKey, controllerCert, exchange } = dataDir;
-  return [config, clusterCert, clusterKey, memberCert, memberKey, controllerCert, exchange];
+  const { config, clusterCert, clusterKey, memberCert, memberKey, controllerCert, exchange, lxdCert } =
+    dataDir;
+  return [config, clusterCert, clusterKey, memberCert, memberKey, controllerCert, exchange, lxdCert];
 }
 
 /** Creates the directory for a new member, closed to other users; refuses one that already holds something. */

@@ -140,6 +140,15 @@ export function signPeerCertificate(
   );
 }
 
+/** A certificate that can only be served, for these names and addresses in this order. */
+export function signServerCertificate(
+  issuer: KeyedCertificate,
+  request: Pick<CertificateRequest, 'commonName' | 'hosts' | 'publicKeyPem'>,
+  nowMs: number,
+): Promise<string> {
+  return sign(issuer, { ...request, organizations: [], usages: ['server'] }, nowMs);
+}
+
 /** Says nothing but that its bearer holds the key: what a host presents before anybody has signed it one. */
 export async function signOwnCertificate(keyPem: string, commonName: string, nowMs: number): Promise<string> {
   const x509 = await loadX509();

@@ -1,0 +1,95 @@
+import { randomBytes } from 'node:crypto';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import type { Identity } from '../../api/generated/identity.ts';
+import { identities } from '../../api/generated/resources.ts';
+import { asObject, parseJson } from '../../base/json-object.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
+import {
+  addTrustedClient,
+  lxdClientLabel,
+  removeTrustedClient,
+  type TrustedClient,
+} from '../../runtime/trusted-clients.ts';
+import type { Call, HttpsFacts, RouteGroup } from '../call.ts';
+import { changeObject, listIfAllowed, listObjects } from '../objects.ts';
+import type { LxdOperation } from '../operations.ts';
+import { LxdError, notFound, sync, type Reply } from '../reply.ts';
+
+const lifeMs = 24 * 3_600_000;
+
+/** Only a hash is stored, so the listed tokens have no usable secret. */
+export const trustTokens: NonNullable<RouteGroup['tokens']> = {
+  async list(call) {
+    const pending = ((await listIfAllowed(call, identities)) ?? []).filter((one) => isPending(call, one));
+    const https = pending.length === 0 ? undefined : await call.server.describeHttps();
+    return pending.map((identity) => describeToken(call, identity, 'hidden', https));
+  },
+  async revoke(call, id) {
+    const identity = (await listObjects(call, identities)).find(({ metadata }) => metadata.uid === id);
+    if (identity === undefined) throw notFound('Operation');
+    await dropCredential(call, identity, ({ trustToken: _revoked, ...spec }) => spec);
+  },
+};
+
+export async function issueToken(call: Call, client: TrustedClient): Promise<Reply> {
+  const https = await call.server.describeHttps();
+  if (https === undefined)
+    throw new LxdError(
+      400,
+      "Can't issue token when server isn't listening on network: set spec.lxdAPI.https of the Cluster",
+    );
+  if (client.name === '') throw new LxdError(400, 'No name provided');
+  const secret = randomBytes(32).toString('hex');
+  const expiresAt = formatTimestamp(call.clock.now() + lifeMs);
+  const trustToken = { name: client.name, sha256: sha256Hex(secret), expiresAt };
+  const token = describeToken(call, await addTrustedClient(call, client, { trustToken }), secret, https);
+  const location = `/1.0/operations/${token.id}`;
+  return { code: 202, metadata: token, operation: location, headers: { location } };
+}
+
+/** The certificate is the one of the TLS handshake, which has proven that the client holds its key. */
+export async function redeemToken({ caller, server, signal }: Call, token: string): Promise<Reply> {
+  const { secret } = asObject(parseJson(Buffer.from(token, 'base64').toString()));
+  const certificate = caller.readCertificate?.();
+  if (typeof secret !== 'string') throw new LxdError(403, 'not authorized');
+  if (certificate === undefined) throw new LxdError(400, 'No client certificate provided');
+  if (await server.redeemToken(secret, certificate, signal)) return sync();
+  throw new LxdError(403, 'No matching certificate add operation found: the token is wrong, used or expired');
+}
+
+/** Deletes an Identity that was created for one client when its last credential goes. Any other Identity stays. */
+export async function dropCredential(
+  call: Call,
+  identity: Identity,
+  without: (spec: Identity['spec']) => Identity['spec'],
+): Promise<void> {
+  const { certificates = [], trustToken } = without(identity.spec);
+  const isUnused = certificates.length === 0 && trustToken === undefined;
+  if (isUnused && identity.metadata.labels?.[lxdClientLabel] !== undefined)
+    await removeTrustedClient(call, identity);
+  else
+    await changeObject(call, identities, identity, (stored) => ({ ...stored, spec: without(stored.spec) }));
+}
+
+function isPending({ clock }: Call, { spec: { trustToken } }: Identity): boolean {
+  return trustToken !== undefined && Date.parse(trustToken.expiresAt) > clock.now();
+}
+
+/** The client builds the token from this operation's metadata. */
+function describeToken(
+  { server }: Call,
+  { metadata: { name, uid = '', creationTimestamp = '' }, spec: { trustToken } }: Identity,
+  secret: string,
+  https: HttpsFacts | undefined,
+): LxdOperation {
+  return {
+    ...{ id: uid, class: 'token', description: 'Certificate add token', location: server.memberName },
+    ...{ created_at: creationTimestamp, updated_at: creationTimestamp, status: 'Running', status_code: 103 },
+    ...{ resources: null, may_cancel: true, err: '' },
+    metadata: {
+      request: { name: trustToken?.name ?? name, type: 'client', token: true },
+      ...{ secret, expiresAt: trustToken?.expiresAt ?? '' },
+      ...{ addresses: [...(https?.addresses ?? [])], fingerprint: https?.fingerprint ?? '' },
+    },
+  };
+}

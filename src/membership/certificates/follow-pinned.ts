@@ -1,0 +1,52 @@
+import { readFile } from 'node:fs/promises';
+import type { ApiServer } from '../../apiserver/api-server.ts';
+import type { PinnedCertificates } from '../../apiserver/http/shown-certificates.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { listHosts } from '../authority/shown-identity.ts';
+import type { OwnMember } from '../files/member-identity.ts';
+import { writeFileAtomically } from '../files/write-file.ts';
+import { deriveAnchorKey, isAnchorCurrent, signAnchor, signLeaf } from '../pki/pinned-certificate.ts';
+
+export interface PinnedFollower {
+  /** Serves the current certificates for LXD's clients, or none if `isEnabled` returns false. */
+  refresh(): void;
+  /** Resolves when the last refresh has finished. */
+  settled(): Promise<void>;
+}
+
+export function followPinned(
+  member: OwnMember,
+  apiServer: Pick<ApiServer, 'showPinned'>,
+  isEnabled: () => boolean,
+): PinnedFollower {
+  let last = Promise.resolve();
+  return {
+    refresh() {
+      last = last
+        .then(async () => apiServer.showPinned(isEnabled() ? await providePinned(member) : undefined))
+        .catch((error: unknown) => {
+          member.logger.warn(
+            { reason: describeError(error) },
+            "cannot sign the certificate for LXD's clients",
+          );
+        });
+    },
+    settled: () => last,
+  };
+}
+
+/** The anchor is kept in a file, because a trust token names its fingerprint and has to survive a restart. */
+async function providePinned({ dataDir, identity, clock }: OwnMember): Promise<PinnedCertificates> {
+  const authority = identity.authority.shown;
+  const memberPem = await readFile(dataDir.memberCert, 'utf8');
+  let certPem = await readFile(dataDir.lxdCert, 'utf8').catch(() => '');
+  if (!isAnchorCurrent(certPem, authority, memberPem)) {
+    certPem = await signAnchor(authority, listHosts(memberPem), clock.now());
+    await writeFileAtomically(dataDir.lxdCert, certPem, 0o644);
+  }
+  const keyPem = deriveAnchorKey(authority);
+  return {
+    anchor: { certPem: certPem + authority.certPem, keyPem },
+    leaf: { certPem: await signLeaf({ certPem, keyPem }, clock.now()), keyPem },
+  };
+}

@@ -1,0 +1,328 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { chmod, mkdir, readFile, readlink, writeFile } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
+import { request, type RequestOptions } from 'node:https';
+import path from 'node:path';
+import { json } from 'node:stream/consumers';
+import { WebSocket } from 'ws';
+
+import { tryCommand, type CommandResult } from '../../../scripts/lab/run-command.ts';
+import { clusterRoleBindings, clusterRoles, namespaces, roleBindings } from '../../../src/api/builtin.ts';
+import { clusters, identities } from '../../../src/api/generated/resources.ts';
+import { clusterName } from '../../../src/api/names.ts';
+import { takeSocket } from '../../../src/cli/commands/adopt-access.ts';
+import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
+import { signOwnCertificate } from '../../../src/membership/pki/certificates.ts';
+import { createPrivateKeyPem } from '../../../src/membership/pki/keys.ts';
+import { eventually } from '../../support/eventually.ts';
+import { createLxdClient, startLxdMember, type LxdMember } from '../../support/lxd-api.ts';
+import { lxdPrograms } from '../../support/old-hosts/old-programs.ts';
+
+interface Login {
+  readonly cert: string;
+  readonly key: string;
+}
+
+interface Answer {
+  readonly code: number;
+  readonly cookie: string;
+  readonly error?: string;
+  readonly status?: { readonly token?: string };
+  readonly metadata?: { readonly auth?: string };
+}
+
+const { signal } = new AbortController();
+const rbacGroup = 'rbac.authorization.k8s.io';
+
+describe("LXD's API: access", function () {
+  this.timeout(120_000);
+  let member: LxdMember;
+  let [address, ca] = ['', ''];
+
+  before(async () => {
+    member = await startLxdMember();
+    address = (await member.cluster.config('n1')).address;
+    ca = await readFile(path.join(member.cluster.dataDir('n1'), 'cluster.crt'), 'utf8');
+    for (const name of ['web', 'db'])
+      await member.api.create(
+        namespaces,
+        { apiVersion: 'v1', kind: 'Namespace', metadata: { name } },
+        signal,
+      );
+  });
+  after(() => member[Symbol.asyncDispose]());
+
+  const lxc = (client: string, ...args: string[]): Promise<CommandResult> =>
+    tryCommand(path.join(lxdPrograms, 'lxc'), args, {
+      env: { LXD_DIR: member.directory, LXD_CONF: path.join(member.cluster.root, `lxc-${client}`) },
+    });
+
+  async function succeed(client: string, ...args: string[]): Promise<string> {
+    const { code, stdout, stderr } = await lxc(client, ...args);
+    assert.equal(code, 0, stderr);
+    return stdout.trim();
+  }
+
+  const issueToken = (name: string, ...args: string[]): Promise<string> =>
+    succeed('admin', 'config', 'trust', 'add', '--quiet', '--name', name, ...args);
+
+  async function ask(line: string, options: RequestOptions = {}, body?: object): Promise<Answer> {
+    const [method, asked = ''] = line.split(' ');
+    const sent = request(`https://${address}${asked}`, { method, ca, agent: false, ...options });
+    sent.on('error', () => undefined).end(body && JSON.stringify(body));
+    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    return {
+      ...((await json(response)) as Answer),
+      code: response.statusCode ?? 0,
+      cookie: response.headers['set-cookie']?.[0]?.split(';')[0] ?? '',
+    };
+  }
+
+  async function createLogin(): Promise<Login> {
+    const key = createPrivateKeyPem();
+    return { key, cert: await signOwnCertificate(key, 'client', Date.now()) };
+  }
+
+  async function trust(name: string, projects: readonly string[]): Promise<Login> {
+    const login = await createLogin();
+    await member.call('POST', '/1.0/certificates', {
+      name,
+      certificate: login.cert,
+      restricted: true,
+      projects,
+    });
+    return login;
+  }
+
+  const authOf = async (options: RequestOptions): Promise<unknown> =>
+    (await ask('GET /1.0', options)).metadata?.auth;
+
+  it('is off on the HTTPS port until the Cluster enables it', async () => {
+    assert.match((await ask('GET /1.0')).error ?? '', /set spec.lxdAPI.https/);
+    assert.match((await lxc('admin', 'config', 'trust', 'add', '--name', 'early')).stderr, /isn't listening/);
+    await eventually('the setting', 30_000, () =>
+      member.api.mergePatch(
+        clusters,
+        { name: clusterName },
+        { spec: { lxdAPI: { https: true } } },
+        {},
+        signal,
+      ),
+    );
+    assert.equal(await authOf({}), 'untrusted');
+  });
+
+  it('lets an untrusted client do nothing but post a token', async () => {
+    const login = await createLogin();
+    assert.equal(await authOf(login), 'untrusted');
+    for (const line of ['GET /1.0/certificates', 'GET /1.0/events', 'GET /1.0/instances', 'PUT /1.0'])
+      assert.equal((await ask(line, login)).code, 403, line);
+    const password = Buffer.from('{"secret":"wrong"}').toString('base64');
+    for (const body of [{ certificate: login.cert }, { name: 'x', token: true }, { password }])
+      assert.equal((await ask('POST /1.0/certificates', login, body)).code, 403);
+    assert.equal((await ask('POST /1.0/certificates', login, { password: 'x'.repeat(70_000) })).code, 413);
+  });
+
+  it("accepts a certificate of the cluster's CA and a bearer token, but not the web page's cookie", async () => {
+    const { certPem: cert, keyPem: key } = readKubeconfig(
+      path.join(member.cluster.dataDir('n1'), 'admin.kubeconfig'),
+    );
+    assert.equal(await authOf({ cert, key }), 'trusted');
+    const headers = { 'content-type': 'application/json' };
+    const accounts = '/api/v1/namespaces/web/serviceaccounts';
+    await ask(
+      `POST ${accounts}`,
+      { cert, key, headers },
+      { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'ci' } },
+    );
+    const order = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} };
+    const token = (await ask(`POST ${accounts}/ci/token`, { cert, key, headers }, order)).status?.token ?? '';
+    assert.equal(await authOf({ headers: { authorization: `Bearer ${token}` } }), 'trusted');
+    const { cookie } = await ask('POST /ui/login', { headers }, { token });
+    assert.equal((await ask('GET /apis', { headers: { cookie } })).code, 200);
+    assert.equal(await authOf({ headers: { cookie } }), 'untrusted');
+  });
+
+  it('adds a remote with a token once, also after a restart', async () => {
+    const token = await issueToken('Laptop 1');
+    const { secret } = JSON.parse(Buffer.from(token, 'base64').toString()) as { secret: string };
+    assert.ok(!JSON.stringify(await member.api.list(identities, {}, signal)).includes(secret));
+    await member.cluster.stop('n1');
+    process.env['MUSTER_LXD_GROUP'] = '4242';
+    await member.cluster.start('n1', [], 'sim').finally(() => {
+      delete process.env['MUSTER_LXD_GROUP'];
+    });
+    assert.match(await succeed('admin', 'config', 'trust', 'list-tokens'), /Laptop 1/);
+    await succeed('laptop', 'remote', 'add', 'prod', token);
+    assert.match(await succeed('laptop', 'info', 'prod:'), /auth_user_name: lxd-laptop-1|auth: trusted/);
+    assert.match(await succeed('laptop', 'config', 'trust', 'list', 'prod:'), /Laptop 1/);
+    assert.match((await lxc('second', 'remote', 'add', 'prod', token)).stderr, /wrong, used or expired/);
+  });
+
+  it('fits every member with one pinned certificate', async () => {
+    const { cluster } = member;
+    assert.equal((await cluster.join('n2', await cluster.token('n1', 'n2'))).code, 0);
+    await cluster.start('n2', [], 'sim');
+    const file = path.join(cluster.root, 'lxc-laptop/config.yml');
+    await writeFile(
+      file,
+      (await readFile(file, 'utf8')).replace(address, (await cluster.config('n2')).address),
+    );
+    await eventually('the second member', 30_000, async () => {
+      assert.match(await succeed('laptop', 'info', 'prod:'), /server_name: n2/);
+    });
+  });
+
+  it('adds a remote by its address, with a restricted token as the password', async () => {
+    const token = await issueToken('tenant', '--restricted', '--projects', 'web');
+    await succeed('tenant', 'remote', 'add', 'prod', address, '--accept-certificate', '--password', token);
+    await succeed('tenant', 'list', 'prod:', '--project', 'web');
+  });
+
+  it('refuses a revoked and an expired token', async () => {
+    const [revoked, expired] = [await issueToken('revoked'), await issueToken('expired')];
+    await succeed('admin', 'config', 'trust', 'revoke-token', 'revoked');
+    assert.equal(await member.api.get(identities, { name: 'lxd-revoked' }, signal), undefined);
+    const spec = { trustToken: { expiresAt: '2020-01-01T00:00:00Z' } };
+    await member.api.mergePatch(identities, { name: 'lxd-expired' }, { spec }, {}, signal);
+    for (const password of [revoked, expired])
+      assert.equal((await ask('POST /1.0/certificates', await createLogin(), { password })).code, 403);
+  });
+
+  it('gives a tenant the same rights below /1.0 as below /apis, and audits it by name and address', async () => {
+    const login = await trust('alice', ['web']);
+    const headers = { 'content-type': 'application/json' };
+    const compare = async (lxd: string, own: string, code: number): Promise<void> => {
+      assert.deepEqual([(await ask(lxd, login)).code, (await ask(own, login)).code], [code, code], lxd);
+    };
+    const base = '/apis/muster.dev/v1alpha1';
+    for (const [project, code] of [
+      ['web', 200],
+      ['db', 403],
+      ['default', 403],
+    ] as const)
+      for (const kind of ['instances', 'profiles'])
+        await compare(
+          `GET /1.0/${kind}?project=${project}`,
+          `GET ${base}/namespaces/${project}/${kind}`,
+          code,
+        );
+    await compare('GET /1.0/instances?all-projects=true', `GET ${base}/instances`, 403);
+    await compare('GET /1.0/certificates', `GET ${base}/identities`, 403);
+    const write = async (line: string, body: object): Promise<number> =>
+      (await ask(line, { ...login, headers }, body)).code;
+    assert.equal(await write('POST /1.0/profiles?project=web', { name: 'small' }), 201);
+    assert.equal(await write('POST /1.0/profiles?project=db', { name: 'small' }), 403);
+    assert.equal(await write('POST /1.0/certificates', { name: 'more', token: true }), 403);
+    assert.equal(await write('PATCH /1.0', { config: { 'cluster.max_standby': '1' } }), 403);
+    await eventually('the audit log', 10_000, async () => {
+      const log = await readFile(path.join(member.cluster.dataDir('n1'), 'audit/audit.log'), 'utf8');
+      const line = log
+        .split('\n')
+        .find((one) => one.includes('/namespaces/web/profiles') && one.includes('"small"'));
+      assert.match(line ?? '', /"username":"lxd-alice".*"sourceIPs":\["127.0.0.1"\]/);
+    });
+  });
+
+  it('changes and removes a certificate with its bindings', async () => {
+    const login = await trust('bob', ['web']);
+    const all = await member.call<{ name: string; fingerprint: string }[]>(
+      'GET',
+      '/1.0/certificates?recursion=1',
+    );
+    const place = `/1.0/certificates/${all.find(({ name }) => name === 'bob')?.fingerprint.slice(0, 12) ?? ''}`;
+    const shown = await member.call<object>('GET', place);
+    await assert.rejects(member.call('PUT', place, { ...shown, projects: ['db', 'missing'] }), /404/);
+    assert.deepEqual(await member.call('GET', place), shown);
+    await member.call('PUT', place, { ...shown, projects: ['db'] });
+    assert.deepEqual(await member.call('GET', place), { ...shown, projects: ['db'] });
+    await assert.rejects(
+      member.call('POST', '/1.0/certificates', { certificate: login.cert }),
+      /409 Certificate already/,
+    );
+    await assert.rejects(
+      member.call('POST', '/1.0/certificates', { certificate: login.cert + login.key }),
+      /400 Invalid/,
+    );
+    await member.call('PATCH', place, { restricted: false });
+    assert.equal((await ask('GET /1.0/certificates', login)).code, 200);
+    await member.call('DELETE', place);
+    assert.equal(await authOf(login), 'untrusted');
+    assert.equal(
+      await member.api.get(roleBindings, { namespace: 'db', name: 'lxd-client:lxd-bob' }, signal),
+      undefined,
+    );
+  });
+
+  it('gives no more than the caller may grant', async () => {
+    const login = await trust('carol', ['web']);
+    const [apiVersion, metadata] = [clusterRoles.apiVersion, { name: 'enroller' }];
+    const rules = [
+      { apiGroups: ['muster.dev'], resources: ['identities'], verbs: ['*'] },
+      { apiGroups: [rbacGroup], resources: ['rolebindings'], verbs: ['create', 'patch', 'list', 'delete'] },
+      { apiGroups: [''], resources: ['users'], verbs: ['impersonate'] },
+    ];
+    await member.api.create(clusterRoles, { apiVersion, kind: 'ClusterRole', metadata, rules }, signal);
+    const roleRef = { apiGroup: rbacGroup, kind: 'ClusterRole', name: 'enroller' } as const;
+    const subjects = [{ kind: 'User' as const, name: 'lxd-carol' }];
+    await member.api.create(
+      clusterRoleBindings,
+      { apiVersion, kind: 'ClusterRoleBinding', metadata, roleRef, subjects },
+      signal,
+    );
+    const add = async (name: string, rights: object): Promise<number> =>
+      (await ask('POST /1.0/certificates', login, { name, token: true, ...rights })).code;
+    assert.equal(await add('root', {}), 403);
+    assert.equal(await add('wider', { restricted: true, projects: ['web', 'db'] }), 403);
+    assert.equal(await member.api.get(identities, { name: 'lxd-wider' }, signal), undefined);
+    assert.equal(await add('same', { restricted: true, projects: ['web'] }), 202);
+    const options = { ...login, headers: { 'content-type': 'application/merge-patch+json' } };
+    for (const spec of [
+      { certificates: [{ certificate: (await createLogin()).cert }] },
+      { trustToken: { expiresAt: '2099-01-01T00:00:00Z', sha256: 'a'.repeat(64) } },
+    ])
+      assert.equal(
+        (await ask('PATCH /apis/muster.dev/v1alpha1/identities/lxd-laptop-1', options, { spec })).code,
+        403,
+      );
+  });
+
+  it("refuses another site's page, accepts pylxd's origin, and closes the websocket of a deleted Identity", async () => {
+    const login = await trust('dave', ['web']);
+    for (const headers of [{ origin: 'https://other.example' }, { 'sec-fetch-site': 'cross-site' }])
+      assert.equal((await ask('GET /1.0', { ...login, headers })).code, 403);
+    const socket = new WebSocket(`wss://${address}/1.0/events?project=web`, {
+      ...login,
+      ca,
+      origin: `wss://${address}`,
+    });
+    await once(socket, 'open');
+    const closed = once(socket, 'close');
+    await member.api.delete(identities, { name: 'lxd-dave' }, {}, signal);
+    assert.equal(await authOf(login), 'untrusted');
+    await closed;
+  });
+
+  it('opens the socket to one group, and to nobody else', async () => {
+    const dataDir = member.cluster.dataDir('n1');
+    await chmod(member.cluster.root, 0o711);
+    const runAs = (gid: number, script: string, file: string): Promise<CommandResult> =>
+      tryCommand('setpriv', ['--reuid=4242', `--regid=${gid}`, '--clear-groups', 'sh', '-c', script, file]);
+    const file = path.join(member.directory, 'unix.socket');
+    assert.equal((await runAs(4242, 'test -w "$0"', file)).code, 0);
+    assert.equal((await runAs(4243, 'test -w "$0"', file)).code, 1);
+    for (const secret of ['.', 'cluster.key', 'admin.kubeconfig'])
+      assert.equal((await runAs(4242, 'test -r "$0"', path.join(dataDir, secret))).code, 1);
+  });
+
+  it('links an old socket path, unless a server still listens there', async () => {
+    const [old, to] = [path.join(member.cluster.root, 'old'), path.join(member.directory, 'unix.socket')];
+    await assert.rejects(takeSocket(path.join(member.cluster.dataDir('n2'), 'lxd'), { to }), /is in use/);
+    await mkdir(old);
+    await takeSocket(old, { to });
+    assert.equal((await createLxdClient(path.join(old, 'unix.socket')).send('GET', '/1.0')).code, 200);
+    await takeSocket(old, { to, undo: true });
+    await assert.rejects(readlink(path.join(old, 'unix.socket')));
+  });
+});
