@@ -1,4 +1,4 @@
-import { apiError } from '../api/api-error.ts';
+import { apiError, isApiError } from '../api/api-error.ts';
 import { channelProtocols } from '../api/formats/channels.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { musterGroup } from '../api/meta.ts';
@@ -38,9 +38,15 @@ export async function serveSftp(
     clock,
     () => checkMs,
     () => {
-      asked.readAgain().then((now) => {
-        if (hasLeft(instance, now as unknown as Instance)) end(); // validated as above
-      }, end);
+      asked.readAgain().then(
+        (now) => {
+          if (hasLeft(instance, now as unknown as Instance)) end(); // validated as above
+        },
+        (error: unknown) => {
+          // An election must not end the session.
+          if (isApiError(error, 'NotFound')) end();
+        },
+      );
     },
   );
   try {
