@@ -8,7 +8,7 @@ import { describeTestDirectory } from '../scripts/lab/checkout.ts';
 import { readFlags } from '../scripts/read-flags.ts';
 import { medianOf } from './kit/latencies.ts';
 import { formatFigure } from './kit/markdown-table.ts';
-import { formPeers } from './peers/form-peers.ts';
+import { formLxdApiPeer, formPeers } from './peers/form-peers.ts';
 import { measureLeaderLoss, measureList, measureWrites } from './peers/measure-api.ts';
 import {
   measureCopies,
@@ -38,6 +38,8 @@ const parts: Readonly<Record<string, (trial: Trial) => Promise<readonly Row[]>>>
   leader: measureLeaderLoss,
   list: measureList,
 };
+/** These also measure Muster through LXD's API. */
+const partsWithLxdApi = ['launch', 'exec', 'write', 'list'];
 const allNames = ['forming', ...Object.keys(parts), 'timeline'];
 const { only, quick } = readFlags({
   only: { type: 'string', default: allNames.join() },
@@ -71,17 +73,27 @@ async function compare(imageFile: string): Promise<{ names: readonly string[]; r
   const { peers, rows: forming } = await formPeers(clusters, isFormingChosen && !quick ? 3 : 1);
   const names = peers.map(({ name }) => name);
   const rows = isFormingChosen ? [...forming] : [];
+  const more = partsWithLxdApi.some((name) => chosen.includes(name)) ? [await formLxdApiPeer(clusters)] : [];
   await Promise.all(
-    peers.map(async (peer) => {
+    [...peers, ...more].map(async (peer) => {
       await peer.addImage(launch.image, imageFile);
       await warmUp(peer, launch);
     }),
   );
   for (const [name, measure] of Object.entries(parts).filter(([one]) => chosen.includes(one))) {
-    const measured = (await attempt(name, () => measure({ peers, launch, directory, isQuick: quick }))) ?? [];
+    const trial = {
+      peers: partsWithLxdApi.includes(name) ? [...peers, ...more] : peers,
+      launch,
+      directory,
+      isQuick: quick,
+    };
+    const measured = (await attempt(name, () => measure(trial))) ?? [];
     for (const { what, samples } of measured)
       console.log(`  ${what}: ${samples.map((own) => formatFigure(medianOf(own))).join(' · ')}`);
-    rows.push(...measured);
+    for (const { samples, ...row } of measured) {
+      const lxdApiSamples = samples[peers.length];
+      rows.push({ ...row, samples: samples.slice(0, peers.length), ...(lxdApiSamples && { lxdApiSamples }) });
+    }
   }
   return { names, rows };
 }

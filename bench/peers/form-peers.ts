@@ -1,11 +1,18 @@
 import { takeTurns } from '../kit/take-turns.ts';
 import { startLxdDaemons } from '../systems/lxd-daemons.ts';
 import { namesOf, type Forming } from '../systems/system.ts';
-import { openLxdPeer } from './lxd-peer.ts';
+import { openLxdApiPeer, openLxdPeer } from './lxd-peer.ts';
 import { formMuster, MusterPeer } from './muster-peer.ts';
 import type { Peer, Row } from './peer.ts';
 
 const memberCount = 3;
+
+/** A second cluster of Muster, so that the same work can use the same names. */
+export async function formLxdApiPeer(stack: AsyncDisposableStack): Promise<Peer> {
+  const muster = stack.use(new MusterPeer(await formMuster(memberCount, { name: 'blxdapi', subnet: 244 })));
+  await muster.addPools();
+  return openLxdApiPeer(muster);
+}
 
 /** Forms each cluster so many times. The last ones stay, until the stack is disposed of. */
 export async function formPeers(

@@ -8,9 +8,20 @@ import { WebSocket } from 'ws';
 
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import type { LabMember } from '../../scripts/lab/spec.ts';
+import { clusters } from '../../src/api/generated/resources.ts';
+import { clusterName } from '../../src/api/names.ts';
 import type { ApiEndpoint } from '../../src/runtime/api-connection.ts';
+import { createClusterApi } from '../../src/runtime/create-cluster-api.ts';
 import { findLxdDaemon, waitForLxdVoters, type LxdDaemons } from '../systems/lxd-daemons.ts';
-import { askForDisks, createClient, createLxdAgent, openLxdSystem } from '../systems/lxd-system.ts';
+import {
+  askForDisks,
+  askLxdApi,
+  createClient,
+  createLxdAgent,
+  openLxdSystem,
+} from '../systems/lxd-system.ts';
+import { patienceMs, type DiskSystem } from '../systems/system.ts';
+import type { MusterPeer } from './muster-peer.ts';
 import type { Peer } from './peer.ts';
 
 /** As far as they are read here. */
@@ -25,8 +36,38 @@ interface LxdEvent {
 
 /** LXD or Incus. */
 export async function openLxdPeer(daemons: LxdDaemons, client: ApiEndpoint): Promise<Peer> {
-  const system = await openLxdSystem(daemons, client);
   const first = daemons.members[0] ?? assert.fail('the cluster has no member');
+  return {
+    ...(await askAsPeer(await openLxdSystem(daemons, client), client)),
+    async waitForLeader() {
+      const leader = await waitForLxdVoters(first);
+      return daemons.members.find(({ name }) => name === leader) ?? assert.fail(`${leader} is no member`);
+    },
+    findDaemon: findLxdDaemon,
+    revive: (member) => daemons.revive(member),
+  };
+}
+
+/** A cluster of Muster, asked by the same code as LXD. */
+export async function openLxdApiPeer(muster: MusterPeer): Promise<Peer> {
+  const { members, endpoint, client } = muster;
+  using api = createClusterApi(endpoint);
+  const patch = { spec: { lxdAPI: { https: true } } };
+  await api.mergePatch(clusters, { name: clusterName }, patch, {}, AbortSignal.timeout(patienceMs));
+  const system = await askLxdApi({ kind: 'lxd', members }, endpoint);
+  return {
+    ...(await askAsPeer({ ...system, client, name: "Muster through LXD's API" }, endpoint)),
+    waitForLeader: (former) => muster.waitForLeader(former),
+    findDaemon: (member) => muster.findDaemon(member),
+    revive: (member) => muster.revive(member),
+  };
+}
+
+async function askAsPeer(
+  system: DiskSystem,
+  client: ApiEndpoint,
+): Promise<Omit<Peer, 'findDaemon' | 'revive' | 'waitForLeader'>> {
+  const first = system.members[0] ?? assert.fail('the cluster has no member');
   const agent = await createLxdAgent(first, client);
   const callOf = ({ address }: LabMember) =>
     createClient({ ...urlToHttpOptions(new URL(`https://${address}`)), agent }).call;
@@ -55,12 +96,6 @@ export async function openLxdPeer(daemons: LxdDaemons, client: ApiEndpoint): Pro
       await once(socket, 'open');
       return { [Symbol.dispose]: () => socket.terminate() };
     },
-    async waitForLeader() {
-      const leader = await waitForLxdVoters(first);
-      return daemons.members.find(({ name }) => name === leader) ?? assert.fail(`${leader} is no member`);
-    },
-    findDaemon: findLxdDaemon,
-    revive: (member) => daemons.revive(member),
     // Neither offers QEMU without KVM.
     hasKvm: async () => (await call('GET', '/1.0')).environment?.driver.includes('qemu') === true,
     addMachineImage: async (name, qcow2) => system.addImage(name, await wrapMachineImage(qcow2)),

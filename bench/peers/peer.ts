@@ -29,6 +29,8 @@ export interface Row {
   readonly unit: '% of a core' | 'MB' | 'ms';
   /** Of each system, Muster first; none where it cannot. */
   readonly samples: readonly (readonly number[])[];
+  /** Of Muster through LXD's API, where that is measured. */
+  readonly lxdApiSamples?: readonly number[];
 }
 
 /** What each part of the benchmark works with. */

@@ -7,17 +7,20 @@ const clearlyAhead = 0.8;
 
 /** `names` are those of the systems, Muster first. */
 export function formatFigures(names: readonly string[], rows: readonly Row[]): string {
+  const hasLxdApi = rows.some((row) => row.lxdApiSamples !== undefined);
   const header = [
     '',
     'unit',
     ...names,
     ...names.slice(1).map((name) => `÷ ${name.split(' ')[0] ?? ''}`),
     'samples',
+    ...(hasLxdApi ? ["Muster through LXD's API", '÷ LXD'] : []),
   ];
   const cells = rows.map((row) => [
     ...[row.what, row.unit, ...row.samples.map(formatSamples)],
-    ...ratiosOf(row).map((ratio) => (Number.isFinite(ratio) ? ratio.toFixed(2) : formatFigure(NaN))),
+    ...ratiosOf(row).map(formatRatio),
     `${row.samples[0]?.length ?? 0}`,
+    ...(hasLxdApi ? formatLxdApi(row) : []),
   ]);
   const missed = findNotAhead(rows).join('; ') || 'none';
   return `${formatMarkdownTable(header, cells)}\n\nRows in which Muster needs more than ${clearlyAhead} of the figure of LXD or Incus: ${missed}.`;
@@ -55,6 +58,14 @@ function findNotAhead(rows: readonly Row[]): readonly string[] {
 function ratiosOf({ samples }: Row): readonly number[] {
   const [ours = NaN, ...theirs] = samples.map(medianOf);
   return theirs.map((figure) => ours / figure);
+}
+
+function formatLxdApi({ lxdApiSamples = [], samples: [, ofLxd = []] }: Row): readonly string[] {
+  return [formatSamples(lxdApiSamples), formatRatio(medianOf(lxdApiSamples) / medianOf(ofLxd))];
+}
+
+function formatRatio(ratio: number): string {
+  return Number.isFinite(ratio) ? ratio.toFixed(2) : formatFigure(NaN);
 }
 
 function formatSamples(samples: readonly number[]): string {

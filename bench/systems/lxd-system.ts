@@ -72,6 +72,16 @@ export async function openLxdSystem(
   const [first] = members;
   assert(first !== undefined);
   await furnish(first, members, client.certPem ?? '');
+  const [program = '', ...words] = findOldPrograms(kind).client;
+  return { ...(await askLxdApi({ kind, members }, client)), client: [program, ...words, '--help'] };
+}
+
+/** Any server of LXD's API that has the pools and trusts the client. */
+export async function askLxdApi(
+  { kind, members }: { readonly kind: OldKind; readonly members: readonly LabMember[] },
+  client: ApiEndpoint,
+): Promise<Omit<DiskSystem, 'client'>> {
+  const first = members[0] ?? assert.fail('the cluster has no member');
   const agent = await createLxdAgent(first, client);
   const { call, finish, send } = createClient({
     ...urlToHttpOptions(new URL(`https://${first.address}`)),
@@ -82,12 +92,10 @@ export async function openLxdSystem(
     await call('PUT', `/1.0/instances/${name}/state`, { action, timeout: 60 });
   };
   const version = (await call('GET', '/1.0')).environment?.server_version ?? '';
-  const [program = '', ...words] = findOldPrograms(kind).client;
   return {
     name: `${kind === 'lxd' ? 'LXD' : 'Incus'} ${version}`,
     members,
     ...disks,
-    client: [program, ...words, '--help'],
     // As the client of each does it.
     async launch(name, { image, pool, member = '' }) {
       await disks.create(name, { image, pool, member }, kind === 'incus' ? { start: true } : {});

@@ -4,6 +4,8 @@ import { statfs, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { images, instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
+import { signOwnCertificate } from '../../src/membership/pki/certificates.ts';
+import { createPrivateKeyPem } from '../../src/membership/pki/keys.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { readNic, useAdopt } from '../support/old-hosts/adopt-prompt.ts';
@@ -183,6 +185,20 @@ for (const kind of ['lxd', 'incus'] as const) {
         assert.equal(await lxc(`network get ${bridge} ipv4.address`), flag === '' ? 'none' : '10.200.0.1/24');
       }
       await refused('undo web', /--undo" first/);
+    });
+
+    it('keeps a trusted client working, with its projects', async () => {
+      const file = path.join(cluster().directory, 'client.crt');
+      await writeFile(file, await signOwnCertificate(createPrivateKeyPem(), 'ci', Date.now()));
+      await lxc(
+        `config trust ${kind === 'incus' ? 'add-certificate' : 'add'} ${file} --name ci --restricted --projects default`,
+      );
+      assert.match(await adopt('clients'), /ci: trusted as Identity lxd-ci, operator of default/);
+      assert.match(await adopt('clients'), /ci: already trusted/);
+      assert.equal(
+        await cluster().kubectl(['auth', 'can-i', 'create', 'instances', '--as', 'lxd-ci']),
+        'yes\n',
+      );
     });
 
     it('has no undo after the confirmation, has deleted nothing, and needs the old side no more', async () => {

@@ -82,13 +82,13 @@ async function listProjects(call: Call): Promise<Reply> {
   return replyWithList(call, views, locate);
 }
 
-/** The API does not list a tenant's namespaces, so this tries the requested one, `default`, and the caller's name and groups. */
+/** The API does not list a tenant's namespaces, so this reads those in which the caller has a RoleBinding. */
 async function findOwnNamespaces(call: Call): Promise<readonly Namespace[]> {
-  const words = [call.caller.name, ...call.caller.groups].flatMap((name) => name.split(/[:@]/));
-  const names = [...new Set([call.namespace, defaultNamespace, ...words])].slice(0, 32);
-  const found = await Promise.all(
-    names.map((name) => findObject(call, namespaces, name).catch(ignoreReasons('Forbidden'))),
-  );
+  const bound = call.caller.listBoundNamespaces?.() ?? [];
+  const names = [...new Set([call.namespace, defaultNamespace, ...bound])].sort();
+  const found = [];
+  for (const name of names)
+    found.push(await findObject(call, namespaces, name).catch(ignoreReasons('Forbidden')));
   return found.filter((one) => one !== undefined);
 }
 

@@ -139,7 +139,7 @@ describe("LXD's API: access", function () {
     const order = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} };
     const token = (await ask(`POST ${accounts}/ci/token`, { cert, key, headers }, order)).status?.token ?? '';
     assert.equal(await authOf({ headers: { authorization: `Bearer ${token}` } }), 'trusted');
-    const { cookie } = await ask('POST /ui/login', { headers }, { token });
+    const { cookie } = await ask('POST /ui/session', { headers }, { token });
     assert.equal((await ask('GET /apis', { headers: { cookie } })).code, 200);
     assert.equal(await authOf({ headers: { cookie } }), 'untrusted');
   });
@@ -177,7 +177,8 @@ describe("LXD's API: access", function () {
   it('adds a remote by its address, with a restricted token as the password', async () => {
     const token = await issueToken('tenant', '--restricted', '--projects', 'web');
     await succeed('tenant', 'remote', 'add', 'prod', address, '--accept-certificate', '--password', token);
-    await succeed('tenant', 'list', 'prod:', '--project', 'web');
+    assert.match(await succeed('tenant', 'project', 'list', 'prod:', '-f', 'csv'), /^web \(current\),.*$/);
+    await succeed('tenant', 'list', 'prod:');
   });
 
   it('refuses a revoked and an expired token', async () => {

@@ -32,6 +32,12 @@ describe('bench/peers/write-page', () => {
     assert.doesNotMatch(drawFigures(names, rows), /NaN|machine/);
   });
 
+  it("adds Muster through LXD's API, divided by LXD", () => {
+    const measured = rows.map((row) => (row.what === 'launch' ? { ...row, lxdApiSamples: [240] } : row));
+    const table = formatFigures(names, measured).replaceAll(/ +/g, ' ');
+    assert.match(table, /^\| launch .* 3 \| 240 \| 0.30 \|\n\| join .* 1 \| – \| – \|$/m);
+  });
+
   it('asks for a paragraph where Muster is not clearly ahead of either', () => {
     assert.deepEqual(findUnexplained('A join is quick.', rows), ['join']);
     assert.deepEqual(findUnexplained('**Join** waits for a token.', rows), []);

@@ -1,0 +1,190 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+
+import { imageFile } from '../../scripts/demo/demo-lab.ts';
+import { tryCommand } from '../../scripts/lab/run-command.ts';
+import { images, instances } from '../../src/api/generated/resources.ts';
+import { useTestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { findOldPrograms, lxdPrograms } from '../support/old-hosts/old-programs.ts';
+
+/** Debian 13 has neither pylxd nor Packer. */
+const isDebian12 = readFileSync('/etc/debian_version', 'utf8').startsWith('12.');
+
+const pylxdJob = `
+import sys, pylxd
+client = pylxd.Client()
+if len(sys.argv) > 1:
+    endpoint, token, cert, key, ca = sys.argv[1:]
+    client = pylxd.Client(endpoint=endpoint, cert=(cert, key), verify=ca)
+    assert not client.trusted
+    client.authenticate(token)
+    assert client.trusted
+box = client.containers.create({'name': 'py', 'source': {'type': 'image', 'alias': 'base'}}, wait=True)
+box.start(wait=True)
+box.files.put('/root/note', b'from pylxd')
+assert box.files.get('/root/note') == b'from pylxd'
+result = box.execute(['sh', '-c', 'cat /root/note; echo oops >&2; exit 3'])
+assert tuple(result) == (3, 'from pylxd', 'oops\\n'), result
+box.config['limits.memory'] = '256MiB'
+box.save(wait=True)
+assert client.containers.get('py').config['limits.memory'] == '256MiB'
+box.snapshots.create('first', wait=True)
+assert [one.name for one in box.snapshots.all()] == ['first']
+box.stop(wait=True)
+box.delete(wait=True)
+assert not client.containers.exists('py')
+`;
+
+describe("long: other clients of LXD's API", function () {
+  this.timeout(300_000);
+  const cluster = useTestCluster({ name: 'lxdcli', subnet: 245, members: 1 });
+  const lxdDirectory = (): string => path.join(cluster().lab.member(1).dataDirectory, 'lxd');
+  const fileOf = (name: string): string => path.join(cluster().directory, name);
+  const socketUrl = (): string => `unix:${lxdDirectory()}/unix.socket`;
+
+  async function run(...[program = '', ...args]: readonly string[]): Promise<string> {
+    const env = {
+      ...{ HOME: cluster().directory, PATH: `${lxdPrograms}:/usr/bin:/bin`, LC_ALL: 'C.UTF-8' },
+      ...{
+        LXD_DIR: lxdDirectory(),
+        LXD_CONF: fileOf('lxc'),
+        INCUS_DIR: lxdDirectory(),
+        INCUS_CONF: fileOf('incus'),
+      },
+      // Packer would ask its makers for a newer release.
+      CHECKPOINT_DISABLE: '1',
+    };
+    const { code, stdout, stderr } = await tryCommand(program, args, { env, input: '', timeoutMs: 240_000 });
+    assert.equal(code, 0, `${args.join(' ')}: ${stdout}${stderr}`);
+    return stdout.trim();
+  }
+  const lxc = (line: string): Promise<string> => run(path.join(lxdPrograms, 'lxc'), ...line.split(' '));
+  const incus = (line: string): Promise<string> =>
+    run(...findOldPrograms('incus').client, ...line.split(' '));
+  const issueToken = (name: string): Promise<string> => lxc(`config trust add --quiet --name ${name}`);
+
+  async function save(name: string, content: object | string): Promise<string> {
+    await writeFile(fileOf(name), typeof content === 'string' ? content : JSON.stringify(content));
+    return fileOf(name);
+  }
+
+  before(async () => {
+    await cluster().kubectl([
+      'patch',
+      'cluster/cluster',
+      '--type=merge',
+      '-p',
+      '{"spec":{"lxdAPI":{"https":true}}}',
+    ]);
+    await lxc(`image import ${imageFile} --alias base`);
+  });
+
+  for (const remote of ['local', 'prod']) {
+    it(`incus runs an instance through its life, ${remote === 'local' ? 'on the socket' : 'over HTTPS'}`, async () => {
+      if (remote !== 'local') await incus(`remote add ${remote} ${await issueToken('incus')}`);
+      const box = `${remote}:box`;
+      await incus(`launch ${remote}:base ${box} -c limits.memory=128MiB`);
+      assert.equal(await incus(`list ${box} -c ns -f csv`), 'box,RUNNING');
+      await incus(`file push ${await save('note', 'before')} ${box}/root/note`);
+      assert.equal(await incus(`exec ${box} -- cat /root/note`), 'before');
+      await incus(`snapshot create ${box} first`);
+      await incus(`file push ${await save('note', 'after')} ${box}/root/note`);
+      await incus(`snapshot restore ${box} first`);
+      await incus(`file pull ${box}/root/note ${fileOf('pulled')}`);
+      assert.equal(await readFile(fileOf('pulled'), 'utf8'), 'before');
+      await incus(`config set ${box} user.owner=me`);
+      assert.equal((await cluster().get(instances, 'box')).spec.config?.['user.owner'], 'me');
+      assert.match(await incus(`info ${box}`), /Status: RUNNING/);
+      await incus(`delete --force ${box}`);
+      assert.deepEqual(await cluster().list(instances), []);
+    });
+  }
+
+  it('Ansible creates a container, changes nothing in a second run, and finds it in its inventory', async () => {
+    const container = {
+      ...{ url: socketUrl(), name: 'web', state: 'started', wait_for_ipv4_addresses: true, timeout: 120 },
+      ...{ source: { type: 'image', alias: 'base' }, profiles: ['default'], ignore_volatile_options: true },
+      config: { 'limits.memory': '256MiB', 'limits.cpu': '1', 'user.role': 'web' },
+      devices: { scratch: { type: 'none' } },
+    };
+    const play = async (changes: object): Promise<string | undefined> => {
+      const tasks = [{ 'community.general.lxd_container': { ...container, ...changes } }];
+      const playbook = await save('play.yml', [
+        { hosts: 'localhost', connection: 'local', gather_facts: false, tasks },
+      ]);
+      return /changed=(\d+)/.exec(await run('ansible-playbook', playbook))?.[1];
+    };
+    assert.deepEqual([await play({}), await play({})], ['1', '0']);
+    const config = { ...container.config, 'limits.memory': '300MB' };
+    assert.deepEqual([await play({ config }), await play({ config })], ['1', '0']);
+
+    const source = await save('lxd.yml', { plugin: 'community.general.lxd', url: socketUrl() });
+    const host = JSON.parse(await run('ansible-inventory', '-i', source, '--host', 'web')) as Record<
+      string,
+      unknown
+    >;
+    const address = await eventually('an address', 30_000, async () => {
+      const { status } = await cluster().get(instances, 'web');
+      return status?.addresses?.find(({ family }) => family === 'inet')?.address ?? assert.fail('none');
+    });
+    assert.deepEqual([host['ansible_host'], host['ansible_lxd_state']], [address, 'running']);
+    assert.equal(await play({ state: 'absent' }), '1');
+    assert.deepEqual(await cluster().list(instances), []);
+  });
+
+  if (!isDebian12) return;
+
+  it('pylxd runs an instance through its life, on the socket', async () => {
+    await run('/usr/bin/python3', await save('job.py', pylxdJob));
+  });
+
+  it('pylxd does the same over HTTPS, after it has presented a token', async () => {
+    const [cert, key] = [fileOf('py.crt'), fileOf('py.key')];
+    await run(
+      'openssl',
+      ...'req -x509 -newkey rsa:2048 -nodes -subj /CN=py'.split(' '),
+      '-out',
+      cert,
+      '-keyout',
+      key,
+    );
+    const { address, dataDirectory } = cluster().lab.member(1);
+    const login = [
+      `https://${address}`,
+      await issueToken('py'),
+      cert,
+      key,
+      path.join(dataDirectory, 'cluster.crt'),
+    ];
+    await run('/usr/bin/python3', await save('job.py', pylxdJob), ...login);
+  });
+
+  it('Packer builds an image from which an instance starts', async () => {
+    const builder = {
+      type: 'lxd',
+      image: 'base',
+      output_image: 'baked',
+      init_sleep: '1',
+      publish_properties: { description: 'Baked' },
+    };
+    const provisioners = [
+      { type: 'file', source: await save('payload', 'uploaded'), destination: '/root/payload' },
+      { type: 'shell', inline: ['echo provisioned > /root/marker'] },
+    ];
+    const before = await cluster().list(images);
+    await run(
+      'packer',
+      'build',
+      '-color=false',
+      await save('packer.json', { builders: [builder], provisioners }),
+    );
+    assert.deepEqual(await cluster().list(instances), []);
+    assert.equal((await cluster().list(images)).length, before.length + 1);
+    await lxc('launch baked fresh');
+    assert.equal(await lxc('exec fresh -- cat /root/marker /root/payload'), 'provisioned\nuploaded');
+    await lxc('delete --force fresh');
+  });
+});
