@@ -15,6 +15,10 @@ export interface Caller {
   readonly connect: () => Duplex;
   /** Returns the PEM of the client's certificate. */
   readonly readCertificate?: () => string | undefined;
+  /** Returns a check of whether the caller's credential is still valid, which outlasts the request. */
+  readonly keepCredential?: () => () => Promise<boolean>;
+  /** Has the listener cut this request once that check of another request's credential fails. */
+  readonly dependOnCredential?: (check: () => Promise<boolean>) => void;
   /** Reads the body within the listener's memory budget. */
   readonly readBytes?: () => Promise<Buffer>;
   /** Returns the namespaces in which a RoleBinding names the caller, who may not be allowed to list namespaces. */

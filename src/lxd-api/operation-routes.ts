@@ -1,6 +1,6 @@
 import { createDeadline } from '../base/deadline.ts';
 import { orAborted } from '../base/or-aborted.ts';
-import type { Call, RouteGroup } from './call.ts';
+import { isTrusted, type Call, type RouteGroup } from './call.ts';
 import { isSet } from './collection.ts';
 import { serveEvents } from './events.ts';
 import type { LxdOperation, Tracked } from './operations.ts';
@@ -28,7 +28,7 @@ export const operationRoutes: RouteGroup = {
     },
     { method: 'DELETE', path: '/operations/:id', handle: cancelOperation },
     { method: 'GET', path: '/operations/:id/wait', handle: waitForOperation },
-    { method: 'GET', path: '/operations/:id/websocket', handle: connectToOperation },
+    { method: 'GET', path: '/operations/:id/websocket', isPublic: true, handle: connectToOperation },
   ],
 };
 
@@ -83,8 +83,17 @@ async function waitForOperation(call: Call): Promise<Reply> {
   return sync(tracked.shown);
 }
 
+/** pylxd sends no certificate with its websockets. The secret then stands for the owner, while the owner's credential is valid. */
+async function findBySecret({ operations, caller, param }: Call): Promise<Tracked> {
+  const tracked = operations.findOfAnybody(param('id'));
+  if (tracked?.isOwnerValid === undefined || !(await tracked.isOwnerValid()))
+    throw new LxdError(403, 'not authorized');
+  caller.dependOnCredential?.(tracked.isOwnerValid);
+  return tracked;
+}
+
 async function connectToOperation(call: Call): Promise<undefined> {
-  const tracked = findTracked(call);
+  const tracked = isTrusted(call) ? findTracked(call) : await findBySecret(call);
   if (tracked === undefined) throw notFound('Operation');
   if (tracked.connect === undefined) throw new LxdError(400, 'Only websocket operations can be connected');
   if (tracked.shown.status !== 'Running') throw new LxdError(400, 'Only running operations can be connected');

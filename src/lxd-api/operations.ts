@@ -41,6 +41,8 @@ export interface Tracked {
   readonly owner: string;
   readonly project: string;
   readonly connect: OperationOrder['connect'];
+  /** Only for a websocket operation that was started over HTTPS. */
+  readonly isOwnerValid: (() => Promise<boolean>) | undefined;
   readonly cancel: () => void;
   readonly finished: Promise<void>;
   shown: LxdOperation;
@@ -95,6 +97,7 @@ export class Operations {
     };
     const tracked: Tracked = {
       ...{ owner, project: call.namespace, connect: order.connect, shown: this.#describe(order) },
+      isOwnerValid: order.connect && call.caller.keepCredential?.(),
       cancel: () => cancelled.abort(new Error('Operation cancelled')),
       finished: Promise.resolve().then(work),
     };
@@ -111,6 +114,11 @@ export class Operations {
   find(caller: Caller, id: string): Tracked | undefined {
     const tracked = this.#all.get(id);
     return tracked !== undefined && maySee(caller, tracked) ? tracked : undefined;
+  }
+
+  /** For a caller whose only credential is one of the operation's secrets, which `connect` verifies. */
+  findOfAnybody(id: string): Tracked | undefined {
+    return this.#all.get(id);
   }
 
   /** Returns a function that unsubscribes. */

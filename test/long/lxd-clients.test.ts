@@ -1,11 +1,18 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
+import { request } from 'node:https';
 import path from 'node:path';
+import { json } from 'node:stream/consumers';
+import { WebSocket } from 'ws';
 
 import { imageFile } from '../../scripts/demo/demo-lab.ts';
 import { tryCommand } from '../../scripts/lab/run-command.ts';
-import { images, instances } from '../../src/api/generated/resources.ts';
+import { instances } from '../../src/api/generated/resources.ts';
+import { signOwnCertificate } from '../../src/membership/pki/certificates.ts';
+import { createPrivateKeyPem } from '../../src/membership/pki/keys.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { findOldPrograms, lxdPrograms } from '../support/old-hosts/old-programs.ts';
@@ -135,6 +142,39 @@ describe("long: other clients of LXD's API", function () {
     assert.deepEqual(await cluster().list(instances), []);
   });
 
+  it('ties a websocket that has only a secret to the Identity that started the command', async () => {
+    await lxc('launch base held');
+    const { address, dataDirectory } = cluster().lab.member(1);
+    const key = createPrivateKeyPem();
+    const cert = await signOwnCertificate(key, 'eve', Date.now());
+    await lxc(`config trust add ${await save('eve.crt', cert)} --name eve --restricted --projects default`);
+    const ca = await readFile(path.join(dataDirectory, 'cluster.crt'), 'utf8');
+    const sent = request(`https://${address}/1.0/instances/held/exec`, {
+      method: 'POST',
+      ca,
+      cert,
+      key,
+      agent: false,
+    });
+    sent.end(JSON.stringify({ command: ['sleep', '600'], interactive: true, 'wait-for-websocket': true }));
+    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    const { operation, metadata } = (await json(response)) as {
+      operation: string;
+      metadata: { metadata: { fds: Record<string, string> } };
+    };
+    const open = async (secret = ''): Promise<WebSocket> => {
+      const socket = new WebSocket(`wss://${address}${operation}/websocket?secret=${secret}`, { ca });
+      await once(socket, 'open');
+      return socket;
+    };
+    await assert.rejects(open('wrong'), /403/);
+    const closed = once(await open(metadata.metadata.fds['0']), 'close');
+    await cluster().kubectl(['delete', 'identity', 'lxd-eve']);
+    await assert.rejects(open(metadata.metadata.fds['control']), /403/);
+    await closed;
+    await lxc('delete --force held');
+  });
+
   if (!isDebian12) return;
 
   it('pylxd runs an instance through its life, on the socket', async () => {
@@ -174,7 +214,6 @@ describe("long: other clients of LXD's API", function () {
       { type: 'file', source: await save('payload', 'uploaded'), destination: '/root/payload' },
       { type: 'shell', inline: ['echo provisioned > /root/marker'] },
     ];
-    const before = await cluster().list(images);
     await run(
       'packer',
       'build',
@@ -182,7 +221,7 @@ describe("long: other clients of LXD's API", function () {
       await save('packer.json', { builders: [builder], provisioners }),
     );
     assert.deepEqual(await cluster().list(instances), []);
-    assert.equal((await cluster().list(images)).length, before.length + 1);
+    assert.equal(await lxc('image list baked -c ld -f csv'), 'baked,Baked');
     await lxc('launch baked fresh');
     assert.equal(await lxc('exec fresh -- cat /root/marker /root/payload'), 'provisioned\nuploaded');
     await lxc('delete --force fresh');

@@ -3,13 +3,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { apiError, ignoreReasons } from '../../api/api-error.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { isCrossSite } from '../../base/net/is-cross-site.ts';
+import type { Certified } from '../../base/net/read-peer-certificate.ts';
+import { serverNameOf } from '../authn/links.ts';
 import { impersonate } from '../authn/impersonation.ts';
 import { type User, anonymousUser } from '../authn/user.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { FlowControl } from '../flow/flow-control.ts';
 import { type Answer, jsonAnswer } from '../http/answer.ts';
 import { statusOfError } from '../http/error-status.ts';
-import { type Exchange, breakOff } from '../http/exchange.ts';
+import { type Exchange, breakOff, connectionOf } from '../http/exchange.ts';
 import type { RequestInfo } from '../http/request-info.ts';
 import { asUpgrade } from '../http/upgrade.ts';
 import type { FirstSight } from '../registry/fresh-state.ts';
@@ -23,7 +25,18 @@ export interface LxdHandler {
   /** Called after the member's certificate or the CA has changed. */
   refreshCertificates(): void;
   /** Writes the response. `user` is undefined for an untrusted client. */
-  serve(exchange: Exchange, user: User | undefined): Promise<void>;
+  serve(exchange: Exchange, user: User | undefined, checks: CredentialChecks): Promise<void>;
+}
+
+/** Resolves with whether a credential is still valid, with the same groups. */
+type CredentialCheck = () => Promise<boolean>;
+
+/** Ties a websocket that was opened with only an operation's secret to the credential that started the operation. */
+export interface CredentialChecks {
+  /** Returns a check of this request's credential that still works after its connection has closed. */
+  readonly keepCredential: () => CredentialCheck;
+  /** Cuts this request when that check fails. */
+  readonly dependOnCredential: (check: CredentialCheck) => void;
 }
 
 interface LxdDeps extends IdentifyDeps {
@@ -89,8 +102,12 @@ async function admit(
 }
 
 /** Returns undefined for a client without a valid credential, which LXD's clients expect to be told as `untrusted`. */
-async function authenticate(exchange: Exchange, deps: LxdDeps): Promise<User | undefined> {
-  const sender = await identifyWithoutCookie(exchange, deps).catch(ignoreReasons('Unauthorized'));
+async function authenticate(
+  exchange: Exchange,
+  deps: LxdDeps,
+  connection?: Certified,
+): Promise<User | undefined> {
+  const sender = await identifyWithoutCookie(exchange, deps, connection).catch(ignoreReasons('Unauthorized'));
   if (sender === undefined || sender.user === anonymousUser) return undefined;
   exchange.log.sender = sender.user;
   const user = impersonate(sender.user, exchange.request, deps.authorizer);
@@ -105,17 +122,34 @@ async function serve(
   lxd: LxdHandler,
   deps: LxdDeps,
 ): Promise<void> {
-  const { request, response, signal } = exchange;
-  const isStillAllowed = async (): Promise<boolean> =>
-    lxd.isEnabled() && isDeepStrictEqual(await authenticate(exchange, deps).catch(() => null), user);
+  const { request, response, signal, log } = exchange;
+  const checkOn = (connection?: Certified) => async (): Promise<boolean> =>
+    lxd.isEnabled() &&
+    isDeepStrictEqual(await authenticate(exchange, deps, connection).catch(() => null), user);
+  let check = checkOn();
+  const isStillAllowed = (): Promise<boolean> => check();
+  const checks: CredentialChecks = {
+    keepCredential: () => checkOn(copyHandshake(connectionOf(request))),
+    dependOnCredential(other) {
+      check = other;
+      // With the right secret it is no longer a stranger's request. The limit on a user's operations bounds these.
+      asUpgrade(response)?.once('taken', () => log.leave?.());
+    },
+  };
   const stop = endWhenForbidden(deps.clock, { isStillAllowed }, () => {
     if (asUpgrade(response) === undefined) breakOff(response);
     else request.socket.destroy();
   });
   try {
-    await lxd.serve(exchange, user);
+    await lxd.serve(exchange, user, checks);
     if (!signal.aborted) await once(signal, 'abort');
   } finally {
     stop();
   }
+}
+
+/** Returns what authentication reads from a connection, which a closed one no longer has. */
+function copyHandshake(connection: Certified | undefined): Certified & { readonly servername: string } {
+  const certificate = connection?.getPeerCertificate() ?? null;
+  return { getPeerCertificate: () => certificate, servername: serverNameOf(connection) };
 }

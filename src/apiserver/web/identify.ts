@@ -36,8 +36,11 @@ export async function identify(exchange: Exchange, deps: IdentifyDeps): Promise<
   return secret === undefined ? sender : identifyByCookie(exchange, secret, deps);
 }
 
-export async function identifyWithoutCookie({ request }: Exchange, deps: IdentifyDeps): Promise<Sender> {
-  const connection = connectionOf(request);
+export async function identifyWithoutCookie(
+  { request }: Exchange,
+  deps: IdentifyDeps,
+  connection = connectionOf(request),
+): Promise<Sender> {
   const certified = findInnerUser(connection) ?? deps.authenticate(connection);
   if (certified !== anonymousUser) return { user: certified };
   const token = bearerTokenOf(request);

@@ -95,10 +95,12 @@ function serveHttps(
   apiServer.mountLxd({
     isEnabled: () => isEnabled,
     refreshCertificates: () => pinned.refresh(),
-    async serve(exchange, user) {
+    async serve(exchange, user, checks) {
       // HTTP/2's request and response have the methods of HTTP/1.1's that the adapter uses.
       const [request, response] = [exchange.request as IncomingMessage, exchange.response as ServerResponse];
-      await (await load()).serve(request, response, describeCaller(deps, exchange, user ?? anonymousUser));
+      await (
+        await load()
+      ).serve(request, response, { ...describeCaller(deps, exchange, user ?? anonymousUser), ...checks });
     },
   });
   return async (): Promise<HttpsFacts | undefined> => {

@@ -116,7 +116,13 @@ describe("LXD's API: access", function () {
   it('lets an untrusted client do nothing but post a token', async () => {
     const login = await createLogin();
     assert.equal(await authOf(login), 'untrusted');
-    for (const line of ['GET /1.0/certificates', 'GET /1.0/events', 'GET /1.0/instances', 'PUT /1.0'])
+    for (const line of [
+      'GET /1.0/certificates',
+      'GET /1.0/events',
+      'GET /1.0/operations/x/websocket?secret=y',
+      'GET /1.0/instances',
+      'PUT /1.0',
+    ])
       assert.equal((await ask(line, login)).code, 403, line);
     const password = Buffer.from('{"secret":"wrong"}').toString('base64');
     for (const body of [{ certificate: login.cert }, { name: 'x', token: true }, { password }])
