@@ -7,6 +7,7 @@ import type { Profile } from '../../api/generated/profile.ts';
 import type { RestrictionSpec } from '../../api/generated/restriction.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
+import { defaultNamespace } from '../../api/names.ts';
 import { asText } from '../../base/json-object.ts';
 import { projectForm } from '../../lxd/forms/project-form.ts';
 import { flag, list, profileKeys, text } from '../../lxd/key-tables.ts';
@@ -26,7 +27,7 @@ const descriptionAnnotation = 'muster.dev/description';
 const instanceCount = 'count/instances.muster.dev';
 /** True of every namespace. */
 const features = Object.fromEntries(
-  ['images', 'profiles', 'storage.buckets', 'storage.volumes'].map((name) => [`features.${name}`, 'true']),
+  ['images', 'profiles', 'storage.volumes'].map((name) => [`features.${name}`, 'true']),
 );
 const usualDevices = ['disk', 'nic', 'tpm'] as const;
 const otherDevices = ['gpu', 'pci', 'proxy', 'unix-block', 'unix-char', 'usb'] as const;
@@ -88,7 +89,8 @@ function flatten({ namespace: { metadata }, hard, restriction }: Project) {
 
 export function showProject(project: Project) {
   const { name, annotations } = project.namespace.metadata;
-  const config = { ...features, ...showConfig(rules, flatten(project)) };
+  const ofDefault = name === defaultNamespace && { 'features.networks': 'true' };
+  const config = { ...features, ...ofDefault, ...showConfig(rules, flatten(project)) };
   return { name, description: annotations?.[descriptionAnnotation] ?? '', config };
 }
 

@@ -74,7 +74,7 @@ function within(call: Call, { metadata }: Namespace): Call {
 
 async function listProjects(call: Call): Promise<Reply> {
   const all = (await listIfAllowed(call, namespaces)) ?? (await findOwnNamespaces(call));
-  const shown = all.filter(({ metadata }) => metadata.name !== systemNamespace);
+  const shown = all.filter(({ metadata }) => ![systemNamespace, 'kube-system'].includes(metadata.name));
   const locate = ({ name }: { readonly name: string }): string => pathOf(['projects', name]);
   if (call.recursion === 0) return sync(shown.map(({ metadata }) => locate(metadata)));
   const views = [];

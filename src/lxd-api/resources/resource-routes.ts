@@ -1,4 +1,5 @@
 import type { RouteGroup } from '../call.ts';
+import { aclRoutes } from './acls.ts';
 import { clusterRoutes } from './cluster/cluster-routes.ts';
 import { imageRoutes } from './images/image-routes.ts';
 import { networkRoutes } from './networks.ts';
@@ -10,6 +11,7 @@ export const resourceGroups: readonly RouteGroup[] = [
   { routes: imageRoutes, extensions: ['image_create_aliases', 'image_force_refresh', 'image_types'] },
   projectRoutes,
   networkRoutes,
+  aclRoutes,
   poolRoutes,
   volumeRoutes,
   clusterRoutes,

@@ -28,7 +28,7 @@ export const clusterRoutes: RouteGroup = {
       'clustering_join_token',
       'clustering_evacuation',
     ],
-    ...['clustering_evacuation_mode', 'resources'],
+    ...['clustering_evacuation_mode', 'resources', 'resources_v2'],
   ],
   routes: [
     { method: 'GET', path: '/cluster', handle: showCluster },

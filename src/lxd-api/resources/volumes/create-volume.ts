@@ -14,7 +14,7 @@ import { diskPatienceMs } from '../../instances/follow.ts';
 import { changeObject, checkName, findObject, getObject, listObjects } from '../../objects.ts';
 import { created, LxdError, notSupported, type Reply } from '../../reply.ts';
 import { waitUntil } from '../../wait.ts';
-import { build, create, discard, remove, runOperation, waitUntilReady } from '../writes.ts';
+import { build, create, removeAndWait, remove, runOperation, waitUntilReady } from '../writes.ts';
 import { listUsers } from '../users.ts';
 import {
   getSnapshot,
@@ -53,7 +53,7 @@ export async function createVolume(call: Call): Promise<Reply> {
   });
   if (volume.spec.member !== undefined)
     await waitUntilReady(call, storageVolumes, volume).catch(async (error: unknown) => {
-      await discard(call, storageVolumes, volume);
+      await removeAndWait({ ...call, signal: call.lasting }, storageVolumes, volume).catch(() => undefined);
       throw error;
     });
   return created(locateVolume(volume));
