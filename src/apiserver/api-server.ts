@@ -185,14 +185,7 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
     connectInside: (sender, address) =>
       inside.connect(typeof sender === 'string' ? new X509Certificate(sender) : sender, address),
     mountLxd: (handler) => void (lxd = handler),
-    replaceCertificate(tls, outward) {
-      shown.replaceMember(tls, outward);
-      lxd?.refreshCertificates();
-    },
-    showCustom: shown.showCustom,
-    showIssued: shown.showIssued,
-    showPinned: shown.showPinned,
-    readDefaultCertificate: shown.readDefault,
+    ...exposeCertificates(shown, () => lxd?.refreshCertificates()),
     closeRevokedLogins() {
       connections.cut((socket) => !hasGoodLogin(socket, shared));
     },
@@ -222,6 +215,23 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
       shared.registry.close();
       shared.policies.close();
       shared.quotas.close();
+    },
+  };
+}
+
+function exposeCertificates(
+  shown: ShownCertificates,
+  replaced: () => void,
+): Pick<
+  ApiServer,
+  'readDefaultCertificate' | 'replaceCertificate' | 'showCustom' | 'showIssued' | 'showPinned'
+> {
+  const { showCustom, showIssued, showPinned, readDefault: readDefaultCertificate } = shown;
+  return {
+    ...{ showCustom, showIssued, showPinned, readDefaultCertificate },
+    replaceCertificate(tls, outward) {
+      shown.replaceMember(tls, outward);
+      replaced();
     },
   };
 }

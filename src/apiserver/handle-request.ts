@@ -42,15 +42,21 @@ export interface RequestDeps extends DispatchDeps, Pick<IdentifyDeps, 'authentic
   readonly queries: ReadonlyMap<string, Query>;
 }
 
-/**
- * The stages that every request passes, in this order. A refusal is thrown at the stage that decides it.
- * Undefined means that the handler has written the response itself.
- */
+/** Undefined means that the handler has written the response itself. */
 export async function handleRequest(exchange: Exchange, deps: RequestDeps): Promise<Answer | undefined> {
-  const { info, log, body } = exchange;
+  const { info } = exchange;
   if (info === undefined) return unknownPath;
   const lxd = isLxdPath(info.path) ? deps.findLxd() : undefined;
-  if (lxd !== undefined) return serveLxdRequest(exchange, info, lxd, deps);
+  return lxd === undefined ? runStages(exchange, info, deps) : serveLxdRequest(exchange, info, lxd, deps);
+}
+
+/** The stages that every request passes, in this order. A refusal is thrown at the stage that decides it. */
+async function runStages(
+  exchange: Exchange,
+  info: RequestInfo,
+  deps: RequestDeps,
+): Promise<Answer | undefined> {
+  const { log, body } = exchange;
   refuseCrossSite(exchange);
   const route = findRoute(exchange, info, deps);
   if (route?.isPublic === true) {
