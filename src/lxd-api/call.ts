@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
+import type { ImageRemote } from '../api/generated/image-remote.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Client } from '../export/client.ts';
 import type { Body } from './body.ts';
@@ -29,6 +30,8 @@ export interface Caller {
 export interface ServerFacts {
   readonly memberName: string;
   readonly version: string;
+  /** A tenant may download from any ImageRemote by its name without being allowed to list them, but clients send the URL. */
+  readonly listImageRemotes: () => readonly ImageRemote[];
   /** Returns undefined while LXD's API is not served over HTTPS. */
   readonly describeHttps: () => Promise<HttpsFacts | undefined>;
   /** Adds the certificate to the Identity that waits for this secret, and returns false if none does. The only write that is not the caller's. */

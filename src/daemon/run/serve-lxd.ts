@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import path from 'node:path';
 import { roleBindings } from '../../api/builtin.ts';
 import { clientAddressOf } from '../../api/cluster/client-address.ts';
-import { clusters, members } from '../../api/generated/resources.ts';
+import { clusters, imageRemotes, members } from '../../api/generated/resources.ts';
 import { clusterName, mastersGroup } from '../../api/names.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
@@ -49,6 +49,7 @@ export async function serveLxd(deps: ServeLxdDeps, starting: AsyncDisposableStac
     ));
   const server: ServerFacts = {
     ...{ memberName: config.name, version, describeHttps: serveHttps(deps, load, starting) },
+    listImageRemotes: () => viewStore(deps.store).list(imageRemotes),
     redeemToken: (secret, certificate, signal) =>
       redeemTrustToken({ clusterApi, signal }, { secret, certificate }, clock.now()),
   };

@@ -3,12 +3,12 @@ import { ignoreReasons } from '../../api/api-error.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { imageType } from '../../api/defaults.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { imageRemotes, images } from '../../api/generated/resources.ts';
+import { images } from '../../api/generated/resources.ts';
 import { nameRemoteImage, typeFor } from '../../api/image/remote-word.ts';
 import { createImage, findAlias, findByPrefix, readCatalog, waitForImage } from './images/image-access.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
-import { listIfAllowed, listObjects } from '../objects.ts';
+import { listObjects } from '../objects.ts';
 import { LxdError } from '../reply.ts';
 import { discard } from './writes.ts';
 
@@ -42,10 +42,10 @@ async function findLocal(call: Call, source: Body): Promise<Image> {
 }
 
 /** Returns `spec.source` for an image of a server. Members download only from servers that an ImageRemote names. */
-export async function findRemoteSource(
+export function findRemoteSource(
   call: Call,
   source: Body,
-): Promise<{ readonly remote: string; readonly alias: string }> {
+): { readonly remote: string; readonly alias: string } {
   const [server, protocol] = [source.text('server') ?? '', source.text('protocol') ?? 'lxd'];
   const alias = source.text('alias') ?? source.text('fingerprint') ?? '';
   if (!['', 'pull'].includes(source.text('mode') ?? ''))
@@ -56,18 +56,14 @@ export async function findRemoteSource(
       `The image protocol "${protocol}" is not supported: export the image, and import it`,
     );
   if (alias === '') throw new LxdError(400, 'Must specify one of alias or fingerprint');
-  const known = await listIfAllowed(call, imageRemotes);
   const isSame = (url: string): boolean => url.replace(/\/$/, '') === server.replace(/\/$/, '');
-  const found = known?.find(
-    ({ spec }) => isSame(spec.url) && (spec.protocol ?? 'simplestreams') === protocol,
-  );
+  const found = call.server
+    .listImageRemotes()
+    .find(({ spec }) => isSame(spec.url) && (spec.protocol ?? 'simplestreams') === protocol);
   if (found !== undefined) return { remote: found.metadata.name, alias };
-  if (known === undefined)
-    throw new LxdError(403, `Downloading from ${server} requires permission to list imageremotes.muster.dev`);
-  const urls = known.map(({ spec }) => spec.url).join(', ') || 'none';
   throw new LxdError(
     400,
-    `No ImageRemote has the ${protocol} server ${server}; create one, or use a known server (${urls})`,
+    `No ImageRemote has the ${protocol} server ${server}; an administrator can create one with that spec.url`,
   );
 }
 
@@ -78,7 +74,7 @@ async function pullCached(
   type: ImageType | undefined,
   progress?: (text: string) => void,
 ): Promise<Image> {
-  const source = await findRemoteSource(call, given);
+  const source = findRemoteSource(call, given);
   const vm = type === 'virtual-machine';
   const all = await listObjects(call, images);
   const known = all.find(

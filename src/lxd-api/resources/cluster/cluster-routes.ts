@@ -1,3 +1,4 @@
+import { freemem, totalmem } from 'node:os';
 import type { HostResources } from '../../../api/cluster/host-resources.ts';
 import { members, networks, storagePools } from '../../../api/generated/resources.ts';
 import { resourcePath } from '../../../api/resource.ts';
@@ -40,7 +41,7 @@ export const clusterRoutes: RouteGroup = {
   tokens: joinTokens,
 };
 
-/** `member_config` lists the keys that some member has set, and that a new one is therefore asked for. */
+/** `member_config` lists the source of each local pool, and the keys of networks that some member has set. */
 async function showCluster(call: Call): Promise<Reply> {
   const ask = (entity: string, name: string, key: string) => ({
     ...{ entity, name, key, value: '' },
@@ -81,7 +82,10 @@ async function showResources(call: Call): Promise<Reply> {
     }));
   return sync({
     cpu: { architecture: status?.architecture ?? '', sockets: [], total: status?.capacity?.cpus ?? 0 },
-    memory: { total: status?.capacity?.memoryBytes ?? 0 },
+    memory: {
+      total: status?.capacity?.memoryBytes ?? 0,
+      ...(metadata.name === call.server.memberName && { used: totalmem() - freemem() }),
+    },
     storage: { disks, total: disks.length },
   });
 }

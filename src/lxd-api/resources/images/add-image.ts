@@ -1,9 +1,11 @@
+import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import type { Image } from '../../../api/generated/image.ts';
 import { images, instances } from '../../../api/generated/resources.ts';
 import { typeFor } from '../../../api/image/remote-word.ts';
 import { resourcePath } from '../../../api/resource.ts';
 import { nameSnapshot, parseSnapshotWord } from '../../../api/storage/snapshot-names.ts';
+import { createDeadline } from '../../../base/deadline.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import type { Values } from '../../../lxd/lxd-objects.ts';
 import { withQuery } from '../../../runtime/request.ts';
@@ -27,10 +29,11 @@ interface Details extends Pick<ImageNotes, 'expiresAt' | 'filename'> {
 }
 
 const description = 'Downloading image';
+const firstByteMs = 30_000;
 
 /** `POST /images`: an upload, a download, or a publication. */
 export async function addImage(call: Call): Promise<Reply> {
-  if (!call.request.headers['content-type']?.startsWith('application/json')) return upload(call);
+  if (!(await hasJsonBody(call))) return upload(call);
   const body = await call.readBody();
   const source = body.object('source');
   requirePrivate(body.flag('public') === true);
@@ -46,7 +49,7 @@ export async function addImage(call: Call): Promise<Reply> {
     return publish(call, source.text('name') ?? '', details);
   if (type !== 'image' && type !== 'url') throw new LxdError(400, `Invalid image source type "${type}"`);
   const spec = {
-    source: type === 'url' ? { url: source.text('url') ?? '' } : await findRemoteSource(call, source),
+    source: type === 'url' ? { url: source.text('url') ?? '' } : findRemoteSource(call, source),
     ...typeFor({ vm: (source.text('image_type') ?? '') === 'virtual-machine' }),
     ...(body.flag('auto_update') === true && { autoUpdate: true }),
   };
@@ -56,6 +59,19 @@ export async function addImage(call: Call): Promise<Reply> {
     run: (inner, report) =>
       finish(inner, image, { ...details, mayExist: true }, (text) => report({ download_progress: text })),
   });
+}
+
+/** Like LXD, goes by the content, because curl and Ansible do not declare JSON. */
+async function hasJsonBody({ request, clock, signal }: Call): Promise<boolean> {
+  if (request.headers['content-type']?.startsWith('application/json') === true) return true;
+  using deadline = createDeadline(clock, firstByteMs, 'reading the request', signal);
+  await once(request, 'readable', { signal: deadline.signal }).catch(() => {
+    throw new LxdError(408, `The request body did not arrive within ${firstByteMs / 1_000} s`);
+  });
+  const first = request.read(1) as Buffer | null; // it has no encoding
+  if (first === null) throw new LxdError(400, 'The request has no body');
+  request.unshift(first);
+  return first.toString() === '{';
 }
 
 export function requirePrivate(isPublic: boolean): void {

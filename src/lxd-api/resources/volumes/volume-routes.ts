@@ -45,6 +45,7 @@ export const volumeRoutes: RouteGroup = {
       'volume_snapshot_scheduling',
       'storage_volume_project_move',
       'storage_volumes_all_projects',
+      'storage_volume_state',
     ],
   ],
   routes: [
@@ -58,6 +59,15 @@ export const volumeRoutes: RouteGroup = {
       handle: async (call) => show(viewVolume(await getVolume(call), await listUsers(call, listObjects))),
     },
     ...updateRoutes(volumePath, updateVolume, ['restore']),
+    {
+      method: 'GET',
+      path: `${volumePath}/state`,
+      async handle(call) {
+        // Members report the size of block volumes only.
+        const used = (await getVolume(call)).status?.diskBytes;
+        return sync({ usage: used === undefined ? null : { used } });
+      },
+    },
     { method: 'POST', path: volumePath, handle: moveVolume },
     { method: 'DELETE', path: volumePath, handle: deleteVolume },
     {
