@@ -2,9 +2,9 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { ImageRemote } from '../api/generated/image-remote.ts';
 import type { Clock } from '../base/clock.ts';
+import type { JsonObject } from '../base/json-object.ts';
 import type { Client } from '../export/client.ts';
 import type { Body } from './body.ts';
-import type { LxdOperation, OperationOrder, Operations } from './operations.ts';
 import type { Reply } from './reply.ts';
 
 /** Who sends a request. */
@@ -62,7 +62,7 @@ export interface Call extends Client {
   /** `instances`, or one of its older names, which select one type. */
   readonly collection: 'containers' | 'instances' | 'virtual-machines';
   readonly groups: readonly RouteGroup[];
-  readonly operations: Operations;
+  readonly operations: OperationRegistry;
   /** Reads the JSON body. */
   readonly readBody: () => Promise<Body>;
   /** Starts work that outlives the request. `run` gets a `Call` whose signal aborts if the operation is cancelled. */
@@ -89,6 +89,58 @@ export interface RouteGroup {
     readonly list: (call: Call) => Promise<readonly LxdOperation[]>;
     readonly revoke: (call: Call, id: string) => Promise<void>;
   };
+}
+
+/** As LXD sends it. */
+export interface LxdOperation {
+  readonly id: string;
+  readonly class: 'task' | 'token' | 'websocket';
+  readonly description: string;
+  readonly created_at: string;
+  readonly updated_at: string;
+  readonly status: 'Cancelled' | 'Failure' | 'Running' | 'Success';
+  readonly status_code: number;
+  readonly resources: Readonly<Record<string, readonly string[]>> | null;
+  readonly metadata: JsonObject | null;
+  readonly may_cancel: boolean;
+  readonly err: string;
+  readonly location: string;
+}
+
+export interface OperationOrder {
+  readonly description: string;
+  /** Paths by kind, such as `{ instances: ['/1.0/instances/web'] }`. */
+  readonly resources?: Readonly<Record<string, readonly string[]>>;
+  readonly metadata?: JsonObject;
+  readonly mayCancel?: boolean;
+  /** Handles `GET /operations/ID/websocket?secret=`, and gives the operation the class `websocket`. */
+  readonly connect?: (call: Call, secret: string) => Promise<void>;
+  /** What it returns, or passes to `report`, is merged into the metadata. */
+  readonly run: (
+    call: Call,
+    report: (metadata: JsonObject) => void,
+  ) => Promise<JsonObject | undefined> | Promise<void>;
+}
+
+export interface Tracked {
+  readonly owner: string;
+  readonly project: string;
+  readonly connect: OperationOrder['connect'];
+  /** Only for a websocket operation that was started over HTTPS. */
+  readonly isOwnerValid: (() => Promise<boolean>) | undefined;
+  readonly cancel: () => void;
+  readonly finished: Promise<void>;
+  shown: LxdOperation;
+}
+
+/** Shows a caller only the operations that they may see. */
+export interface OperationRegistry {
+  list(caller: Caller): readonly Tracked[];
+  find(caller: Caller, id: string): Tracked | undefined;
+  /** For a caller whose only credential is one of the operation's secrets, which `connect` verifies. */
+  findOfAnybody(id: string): Tracked | undefined;
+  /** Returns a function that unsubscribes. */
+  subscribe(caller: Caller, changed: (tracked: Tracked) => void): () => void;
 }
 
 export const anonymousName = 'system:anonymous';

@@ -1,9 +1,8 @@
 import { createDeadline } from '../base/deadline.ts';
 import { orAborted } from '../base/or-aborted.ts';
-import { isTrusted, type Call, type RouteGroup } from './call.ts';
+import { isTrusted, type Call, type LxdOperation, type RouteGroup, type Tracked } from './call.ts';
 import { isSet } from './collection.ts';
 import { serveEvents } from './events.ts';
-import type { LxdOperation, Tracked } from './operations.ts';
 import { LxdError, notFound, sync, type Reply } from './reply.ts';
 
 /** Bounds a wait without a timeout. An interactive session may really last that long. */

@@ -3,50 +3,8 @@ import { mastersGroup } from '../api/names.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { JsonObject } from '../base/json-object.ts';
-import type { Call, Caller } from './call.ts';
+import type { Call, Caller, LxdOperation, OperationOrder, OperationRegistry, Tracked } from './call.ts';
 import { LxdError } from './reply.ts';
-
-/** As LXD sends it. */
-export interface LxdOperation {
-  readonly id: string;
-  readonly class: 'task' | 'token' | 'websocket';
-  readonly description: string;
-  readonly created_at: string;
-  readonly updated_at: string;
-  readonly status: 'Cancelled' | 'Failure' | 'Running' | 'Success';
-  readonly status_code: number;
-  readonly resources: Readonly<Record<string, readonly string[]>> | null;
-  readonly metadata: JsonObject | null;
-  readonly may_cancel: boolean;
-  readonly err: string;
-  readonly location: string;
-}
-
-export interface OperationOrder {
-  readonly description: string;
-  /** Paths by kind, such as `{ instances: ['/1.0/instances/web'] }`. */
-  readonly resources?: Readonly<Record<string, readonly string[]>>;
-  readonly metadata?: JsonObject;
-  readonly mayCancel?: boolean;
-  /** Handles `GET /operations/ID/websocket?secret=`, and gives the operation the class `websocket`. */
-  readonly connect?: (call: Call, secret: string) => Promise<void>;
-  /** What it returns, or passes to `report`, is merged into the metadata. */
-  readonly run: (
-    call: Call,
-    report: (metadata: JsonObject) => void,
-  ) => Promise<JsonObject | undefined> | Promise<void>;
-}
-
-export interface Tracked {
-  readonly owner: string;
-  readonly project: string;
-  readonly connect: OperationOrder['connect'];
-  /** Only for a websocket operation that was started over HTTPS. */
-  readonly isOwnerValid: (() => Promise<boolean>) | undefined;
-  readonly cancel: () => void;
-  readonly finished: Promise<void>;
-  shown: LxdOperation;
-}
 
 const codes = { Running: 103, Success: 200, Failure: 400, Cancelled: 401 } as const;
 /** Long enough for a client that reconnects to read the result. */
@@ -55,7 +13,7 @@ const maxRunningPerCaller = 1_000;
 const maxFinished = 5_000;
 
 /** The operations that this member follows. They only observe: the work itself is stored in objects, and survives a restart. */
-export class Operations {
+export class Operations implements OperationRegistry {
   readonly #clock: Clock;
   readonly #location: string;
   readonly #all = new Map<string, Tracked>();
@@ -116,12 +74,10 @@ export class Operations {
     return tracked !== undefined && maySee(caller, tracked) ? tracked : undefined;
   }
 
-  /** For a caller whose only credential is one of the operation's secrets, which `connect` verifies. */
   findOfAnybody(id: string): Tracked | undefined {
     return this.#all.get(id);
   }
 
-  /** Returns a function that unsubscribes. */
   subscribe(caller: Caller, changed: (tracked: Tracked) => void): () => void {
     const listener = (tracked: Tracked): void => {
       if (maySee(caller, tracked)) changed(tracked);

@@ -15,19 +15,20 @@ const retryMs = 300;
 
 /**
  * Follows an object from the version that the caller has. Returns undefined once it is deleted. Gives up when `check` has
- * said the same for `patienceMs`.
+ * said the same for `patience` milliseconds.
  */
 export async function waitFor<T extends KubernetesObject>(
   waiter: Waiter,
   resource: Resource<T>,
   given: T,
   check: Check<T>,
-  patienceMs = defaultPatienceMs,
+  patience: number | ((object: T) => number | undefined) = defaultPatienceMs,
 ): Promise<T | undefined> {
   let current = given as T | undefined;
   while (current !== undefined) {
     const state = check(current);
     if (state === true) return current;
+    const patienceMs = typeof patience === 'number' ? patience : (patience(current) ?? defaultPatienceMs);
     using deadline = createDeadline(waiter.clock, patienceMs, 'waiting', waiter.signal);
     const until = { ...waiter, signal: deadline.signal };
     current = await nextChange(until, resource, current, (next) => check(next) !== state).catch(

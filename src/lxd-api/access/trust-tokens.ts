@@ -10,9 +10,8 @@ import {
   removeTrustedClient,
   type TrustedClient,
 } from '../../runtime/trusted-clients.ts';
-import type { Call, HttpsFacts, RouteGroup } from '../call.ts';
+import type { Call, HttpsFacts, RouteGroup, LxdOperation } from '../call.ts';
 import { changeObject, listIfAllowed, listObjects } from '../objects.ts';
-import type { LxdOperation } from '../operations.ts';
 import { LxdError, notFound, sync, type Reply } from '../reply.ts';
 
 const lifeMs = 24 * 3_600_000;

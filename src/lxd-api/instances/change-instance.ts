@@ -57,7 +57,7 @@ async function applyBody(call: Call, stored: Instance, body: Body, isPatch: bool
 }
 
 /** In LXD a change that fails is not stored, so one that the cluster cannot resolve is taken back. */
-async function followChange(call: Call, before: Instance, changed: Instance): Promise<void> {
+export async function followChange(call: Call, before: Instance, changed: Instance): Promise<void> {
   if (changed.metadata.generation === before.metadata.generation) return;
   const after = await followInstance(call, changed, evaluateChange);
   const problem = after && findUnresolved(after);
@@ -117,7 +117,9 @@ export async function deleteInstance(call: Call): Promise<Reply> {
   return call.startOperation({
     description: 'Deleting instance',
     resources: resourcesOf(call, name),
-    run: async (lasting) => void (await followInstance(lasting, instance, evaluate)),
+    async run(lasting) {
+      await followInstance(lasting, instance, evaluate);
+    },
   });
 }
 

@@ -105,12 +105,7 @@ async function carryOut(call: Call, instance: Instance, change: StateChange): Pr
   if (!isConcerned(instance, change)) throw new Error(describeRefusal(instance, action));
   if (action === 'restart')
     return followOperation(call, await createOperation(call, instance, { action: 'Restart', force }));
-  if (action === 'freeze')
-    return void (await followInstance(
-      call,
-      await patch(call, instance, { spec: { frozen: true } }),
-      evaluateFrozen,
-    ));
+  if (action === 'freeze') return freeze(call, instance);
   return action === 'stop' ? stop(call, instance, change) : start(call, instance);
 }
 
@@ -120,6 +115,10 @@ function describeRefusal(instance: Instance, action: StateChange['action']): str
   return action === 'unfreeze' && status === 'Running'
     ? 'The container is already running'
     : actions[action].refusal;
+}
+
+async function freeze(call: Call, instance: Instance): Promise<void> {
+  await followInstance(call, await patch(call, instance, { spec: { frozen: true } }), evaluateFrozen);
 }
 
 async function stop(call: Call, instance: Instance, change: StateChange): Promise<void> {

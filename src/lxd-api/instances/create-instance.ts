@@ -3,26 +3,23 @@ import { imageType } from '../../api/defaults.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { clusterGroups, instances, members } from '../../api/generated/resources.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
-import { withoutIdentity } from '../../api/instance/without-history.ts';
 import { defaultProfile } from '../../api/names.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { namespaces } from '../../api/builtin.ts';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { instanceRules } from '../../lxd/instance-settings.ts';
 import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
-import { showWritable, type Surroundings } from '../../lxd/views/instance-view.ts';
-import { pickSpellings } from '../../lxd/views/spellings.ts';
-import { buildCopyTarget } from '../../operations/plan-copy.ts';
+import { type Surroundings } from '../../lxd/views/instance-view.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
-import { changeObject, checkName, findObject, getObject } from '../objects.ts';
-import { LxdError, notFound, notSupported, type Reply } from '../reply.ts';
+import { checkName, findObject, getObject } from '../objects.ts';
+import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { importBackup } from '../streams/backups.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
 import { waitFor } from '../wait.ts';
-import { createOperation, diskPatienceMs, followInstance, followOperation, resourcesOf } from './follow.ts';
+import { copyInstance } from './copy-instance.ts';
+import { diskPatienceMs, followInstance, resourcesOf } from './follow.ts';
 import { readSurroundings } from './read-surroundings.ts';
-import { getSnapshot } from './snapshot-routes.ts';
 import { readLayer, refuseVolatileHwaddr, writeInstance } from './write-layer.ts';
 
 const cleanUpMs = 5_000;
@@ -137,51 +134,4 @@ async function followCreation(call: Call, created: Instance): Promise<void> {
     }
     throw error;
   }
-}
-
-async function copyInstance(call: Call, body: Body, empty: Instance): Promise<Reply> {
-  const source = body.object('source');
-  const [name = '', snapshotName] = (source.text('source') ?? '').split('/');
-  if ((source.text('project') ?? call.namespace) !== call.namespace)
-    throw notSupported('A copy from another project');
-  source.finish(['type', 'base-image', 'live', 'instance_only', 'container_only', 'allow_inconsistent']);
-  if (empty.spec.running === true) throw notSupported('Starting a copy within its creation');
-  const original = await findObject(call, instances, name);
-  if (original === undefined) throw notFound('Instance');
-  const snapshot = snapshotName === undefined ? undefined : await getSnapshot(call, original, snapshotName);
-  const around = await readSurroundings(call, [original]);
-  const like = {
-    ...empty,
-    metadata: { ...empty.metadata, annotations: pickSpellings(original) },
-    spec: { ...withoutIdentity(original.spec), ...empty.spec },
-  };
-  const shown = showWritable(like, around);
-  // The body's keys and devices are added to the original's.
-  const wanted = {
-    ...readLayer(body, shown),
-    ephemeral: body.flag('ephemeral') ?? false,
-    profiles: body.texts('profiles') ?? shown.profiles,
-  };
-  body.finish(['architecture', 'type', 'stateful']);
-  const draft = await writeInstance(call, like, wanted, { around, shown });
-  const to = buildCopyTarget(original, empty.metadata.name, withoutIdentity(draft.spec));
-  const operation = await createOperation(call, original, {
-    action: 'Copy',
-    snapshot: snapshot?.metadata.name,
-    to,
-  });
-  return call.startOperation({
-    description: 'Creating instance',
-    resources: resourcesOf(call, to.name),
-    async run(lasting) {
-      await followOperation(lasting, operation);
-      await changeObject(lasting, instances, await getObject(lasting, instances, to.name), (copy) => ({
-        ...copy,
-        metadata: {
-          ...copy.metadata,
-          annotations: { ...copy.metadata.annotations, ...draft.metadata.annotations },
-        },
-      }));
-    },
-  });
 }

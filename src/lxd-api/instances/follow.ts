@@ -6,13 +6,15 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { findUnplaced, type Progress } from '../../api/instance/instance-progress.ts';
 import { buildOperation, type OperationRequest } from '../../api/operation.ts';
 import { hasFinished } from '../../operations/advance-operation.ts';
-import type { Call } from '../call.ts';
+import type { Call, OperationOrder } from '../call.ts';
 import { pathOf } from '../collection.ts';
-import type { OperationOrder } from '../operations.ts';
 import { waitFor, waitUntil } from '../wait.ts';
 
 /** A disk that is being written reports no progress. */
 export const diskPatienceMs = 3 * 3_600_000;
+
+/** A pool or network that was just created takes moments, but capacity does not appear by itself. */
+const placementPatienceMs = 10_000;
 
 export function resourcesOf(call: Call, name: string): NonNullable<OperationOrder['resources']> {
   // Without `?project=`, as in LXD 5.0: clients take the name from the end of the path.
@@ -32,9 +34,11 @@ export function followInstance(
     if (progress.isMemberOffline)
       throw new Error(`Cluster member "${current.status?.member ?? ''}" is offline`);
     if (progress.isStalled) throw new Error(findUnplaced(current) ?? progress.message);
-    return progress.message;
+    return findUnplaced(current) ?? progress.message;
   };
-  return waitFor(call, instances, instance, check, patienceMs);
+  const patience = (current: Instance): number | undefined =>
+    findUnplaced(current) === undefined ? patienceMs : placementPatienceMs;
+  return waitFor(call, instances, instance, check, patience);
 }
 
 export function createOperation(

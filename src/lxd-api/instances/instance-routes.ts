@@ -30,7 +30,13 @@ export const instanceRoutes: RouteGroup = {
       'container_protection_delete',
       'cloud_init',
     ],
-    'container_only_migration',
+    ...[
+      'container_only_migration',
+      'cluster_internal_copy',
+      'container_copy_project',
+      'instance_project_move',
+      'instance_pool_move',
+    ],
   ],
   routes: [
     { method: 'GET', path: '/instances', handle: listInstances },

@@ -7,6 +7,7 @@ import { buildCancelPatch, describeMove } from '../../api/placement/move.ts';
 import type { Call } from '../call.ts';
 import { checkName, findObject } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
+import { runTransfer } from '../run-transfer.ts';
 import { waitFor } from '../wait.ts';
 import { isUp } from './change-instance.ts';
 import { readPlacement } from './create-instance.ts';
@@ -17,9 +18,35 @@ import { getInstance } from './read-surroundings.ts';
 export async function moveInstance(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
   const [name = instance.metadata.name, isMigration] = [body.text('name'), body.flag('migration')];
+  const [project, pool] = [body.text('project'), body.text('pool')];
+  const withoutSnapshots = [body.flag('instance_only'), body.flag('container_only')].includes(true);
   // `migration.stateful` decides whether a VM moves live.
   body.finish(['live', 'allow_inconsistent']);
   if (isMigration !== true) return rename(call, instance, checkName('instance', body.text('name')));
+  if (project !== undefined || pool !== undefined) {
+    const targetNamespace = checkName('project', project ?? call.namespace);
+    const wanted = {
+      mode: 'Move',
+      name: checkName('instance', name),
+      targetNamespace,
+      pool,
+      member: call.target,
+      withoutSnapshots,
+    } as const;
+    const isInPlace = targetNamespace === call.namespace && name === instance.metadata.name;
+    if (isInPlace)
+      throw new LxdError(
+        501,
+        'To move an instance to another pool under the same name, use "muster move --storage"',
+      );
+    const run = (lasting: Call): Promise<void> => runTransfer(lasting, instance, wanted);
+    return call.startOperation({
+      description: 'Migrating instance',
+      resources: resourcesOf(call, instance.metadata.name),
+      run,
+    });
+  }
+  if (withoutSnapshots) throw notSupported('A move to another member without snapshots');
   if (call.target === undefined) throw notSupported('A migration to another server');
   if (name !== instance.metadata.name) throw notSupported('A rename during a move');
   return move(call, instance, call.target);
@@ -33,7 +60,7 @@ async function rename(call: Call, former: Instance, name: string): Promise<Reply
     resources: resourcesOf(call, former.metadata.name),
     async run(lasting) {
       const { clusterApi, signal } = lasting;
-      if (isUp(former)) throw new Error('Renaming of running instance not allowed');
+      if (isUp(former)) throw new Error('Renaming of running container not allowed');
       const created = await clusterApi.create(instances, buildRenamed(former, name), signal);
       await followInstance(lasting, created, classifyProgress);
       await waitFor(lasting, instances, former, () => 'deleting the former name');

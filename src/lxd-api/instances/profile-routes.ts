@@ -54,7 +54,7 @@ async function listProfiles(given: Call): Promise<Reply> {
 
 async function readProfile(call: Call): Promise<Reply> {
   const [profile, users] = await Promise.all([
-    getObject(call, profiles, call.param('name')),
+    getObject(call, profiles, call.param('name'), 'Fetch profile: Profile'),
     listIfAllowed(call, instances),
   ]);
   const shown = showProfile(profile, { poolsOfVolumes: await readPoolsOfVolumes(call, [profile]) });

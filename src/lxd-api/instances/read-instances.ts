@@ -2,8 +2,8 @@ import { isApiError } from '../../api/api-error.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, members, networks, snapshots } from '../../api/generated/resources.ts';
 import { keyBeside, keyOf, resourcePath } from '../../api/resource.ts';
-import { selectSnapshots } from '../../api/storage/snapshot-names.ts';
 import {
+  selectShownSnapshots,
   showInstance,
   showSnapshot,
   showWritable,
@@ -61,9 +61,7 @@ async function showFull(
     readUsages(call, all),
     readNetworks(call),
   ]);
-  const byInstance = Map.groupBy(selectSnapshots(taken, 'Instance'), (one) =>
-    keyBeside(one, one.spec.of.name),
-  );
+  const byInstance = Map.groupBy(selectShownSnapshots(taken), (one) => keyBeside(one, one.spec.of.name));
   return all.map((instance) => {
     const view = showInstance(instance, around);
     const state = showState(instance, view, usages.get(instance.metadata.uid), lans);

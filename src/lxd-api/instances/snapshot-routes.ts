@@ -4,8 +4,8 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
-import { chooseName, nameSnapshot, selectSnapshots, shortNameOf } from '../../api/storage/snapshot-names.ts';
-import { showInstance, showSnapshot } from '../../lxd/views/instance-view.ts';
+import { chooseName, nameSnapshot, shortNameOf } from '../../api/storage/snapshot-names.ts';
+import { selectShownSnapshots, showInstance, showSnapshot } from '../../lxd/views/instance-view.ts';
 import type { Body } from '../body.ts';
 import type { Call, Route } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
@@ -33,8 +33,8 @@ export const snapshotRoutes: readonly Route[] = [
   { method: 'DELETE', path: one, handle: deleteSnapshot },
 ];
 
-async function listSnapshots(call: Call, { metadata }: Instance): Promise<readonly Snapshot[]> {
-  return selectSnapshots(await listObjects(call, snapshots, `spec.of.name=${metadata.name}`), 'Instance');
+export async function listSnapshots(call: Call, { metadata }: Instance): Promise<readonly Snapshot[]> {
+  return selectShownSnapshots(await listObjects(call, snapshots, `spec.of.name=${metadata.name}`));
 }
 
 export async function getSnapshot(call: Call, instance: Instance, name: string): Promise<Snapshot> {
@@ -147,7 +147,8 @@ async function deleteSnapshot(call: Call): Promise<Reply> {
   return call.startOperation({
     description: 'Deleting snapshot',
     resources: resourcesOf(call, instance.metadata.name),
-    run: async (lasting) =>
-      void (await waitFor(lasting, snapshots, snapshot, () => 'waiting for its member')),
+    async run(lasting) {
+      await waitFor(lasting, snapshots, snapshot, () => 'waiting for its member');
+    },
   });
 }

@@ -4,8 +4,9 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { nicHwaddr } from '../../api/instance/device-names.ts';
+import { transferLabel } from '../../api/link/replica.ts';
 import { keyBeside } from '../../api/resource.ts';
-import { shortNameOf } from '../../api/storage/snapshot-names.ts';
+import { selectSnapshots, shortNameOf } from '../../api/storage/snapshot-names.ts';
 import { instanceRules, profileRules } from '../instance-settings.ts';
 import type { LxdDevices, Values } from '../lxd-objects.ts';
 import { showConfig } from './config-view.ts';
@@ -116,6 +117,13 @@ export function showInstance(instance: Instance, around: Surroundings): Instance
     expanded_config: Object.assign({}, ...layers.map(({ config }) => config), state) as Values,
     expanded_devices: devices,
   };
+}
+
+/** Returns the snapshots of instances, oldest first, without the temporary ones of a Transfer. */
+export function selectShownSnapshots(all: readonly Snapshot[]): readonly Snapshot[] {
+  return selectSnapshots(all, 'Instance').filter(
+    ({ metadata }) => metadata.labels?.[transferLabel] === undefined,
+  );
 }
 
 /** A snapshot holds only the disk, so its settings are those that the instance has now. */

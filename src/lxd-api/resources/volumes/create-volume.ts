@@ -1,8 +1,6 @@
 import { ignoreReasons, isApiError } from '../../../api/api-error.ts';
-import { findCondition } from '../../../api/conditions.ts';
-import { members, storageVolumes, transfers } from '../../../api/generated/resources.ts';
+import { members, storageVolumes } from '../../../api/generated/resources.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
-import type { Transfer, TransferSpec } from '../../../api/generated/transfer.ts';
 import { knownOf } from '../../../base/json-object.ts';
 import { rememberConfig, writeConfig } from '../../../lxd/views/config-view.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
@@ -10,11 +8,10 @@ import { volumeRules } from '../../../lxd/volume-settings.ts';
 import { buildCopyTarget } from '../../../operations/plan-copy.ts';
 import type { Body } from '../../body.ts';
 import type { Call } from '../../call.ts';
-import { diskPatienceMs } from '../../instances/follow.ts';
 import { changeObject, checkName, findObject, getObject, listObjects } from '../../objects.ts';
 import { created, LxdError, notSupported, type Reply } from '../../reply.ts';
-import { waitUntil } from '../../wait.ts';
-import { build, create, removeAndWait, remove, runOperation, waitUntilReady } from '../writes.ts';
+import { runTransfer } from '../../run-transfer.ts';
+import { build, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
 import { listUsers } from '../users.ts';
 import {
   getSnapshot,
@@ -100,7 +97,7 @@ async function copyVolume(call: Call, source: Body, wanted: StorageVolume): Prom
         });
         await runOperation(inner, original, { action: 'Copy', snapshot: snapshot?.metadata.name, to });
       } else
-        await transfer(inner, original, {
+        await runTransfer(inner, original, {
           mode: 'Copy',
           name: copy,
           pool,
@@ -131,30 +128,9 @@ export async function moveVolume(call: Call): Promise<Reply> {
   if (viewVolume(volume, await listUsers(call, listObjects)).used_by.length > 0)
     throw new LxdError(400, 'The storage volume is still in use: detach it before renaming or moving it');
   const run = (inner: Call): Promise<void> =>
-    transfer(inner, volume, { mode: 'Move', name, pool, targetNamespace });
+    runTransfer(inner, volume, { mode: 'Move', name, pool, targetNamespace });
   if (pool !== volume.spec.pool || targetNamespace !== call.namespace)
     return call.startOperation({ description: 'Moving storage volume', run });
   await run(call);
   return created(locateVolume({ ...volume, metadata: { ...volume.metadata, name }, spec: { pool } }));
-}
-
-async function transfer(
-  call: Call,
-  { metadata }: StorageVolume,
-  wanted: Omit<TransferSpec, 'of'>,
-): Promise<void> {
-  const from = { ...call, namespace: metadata.namespace ?? '' };
-  const spec = { ...wanted, of: { kind: 'StorageVolume', name: metadata.name } } as const;
-  const begun = await create(
-    from,
-    transfers,
-    { name: `${metadata.name.slice(0, 50)}-${crypto.randomUUID().slice(0, 6)}` },
-    { spec },
-  );
-  const check = ({ status }: Transfer): string | true =>
-    ['Completed', 'Failed'].includes(status?.phase ?? '') || (findCondition(status, 'Ready')?.message ?? '');
-  const { status } = await waitUntil(from, transfers, begun, check, diskPatienceMs);
-  await remove(from, transfers, begun);
-  if (status?.phase === 'Failed')
-    throw new LxdError(400, findCondition(status, 'Ready')?.message ?? 'The transfer failed');
 }

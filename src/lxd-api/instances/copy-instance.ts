@@ -1,0 +1,100 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances } from '../../api/generated/resources.ts';
+import { withoutIdentity } from '../../api/instance/without-history.ts';
+import { applyMergePatch } from '../../base/merge-patch.ts';
+import { showWritable } from '../../lxd/views/instance-view.ts';
+import { pickSpellings } from '../../lxd/views/spellings.ts';
+import { buildCopyTarget } from '../../operations/plan-copy.ts';
+import { mergeDiff } from '../../runtime/commit.ts';
+import type { Body } from '../body.ts';
+import type { Call } from '../call.ts';
+import { changeObject, checkName, getObject } from '../objects.ts';
+import { notSupported, type Reply } from '../reply.ts';
+import { runTransfer } from '../run-transfer.ts';
+import { followChange } from './change-instance.ts';
+import { createOperation, followOperation, resourcesOf } from './follow.ts';
+import { readSurroundings } from './read-surroundings.ts';
+import { getSnapshot, listSnapshots } from './snapshot-routes.ts';
+import { readLayer, writeInstance } from './write-layer.ts';
+
+/** `empty` has the copy's name and placement. */
+export async function copyInstance(call: Call, body: Body, empty: Instance): Promise<Reply> {
+  const source = body.object('source');
+  const [name = '', snapshotName] = (source.text('source') ?? '').split('/');
+  const there = { ...call, namespace: checkName('project', source.text('project') ?? call.namespace) };
+  const isBare = [
+    source.flag('instance_only'),
+    source.flag('container_only'),
+    snapshotName !== undefined,
+  ].includes(true);
+  source.finish(['type', 'base-image', 'live', 'allow_inconsistent']);
+  if (empty.spec.running === true) throw notSupported('Starting a copy within its creation');
+  const original = await getObject(there, instances, name);
+  const snapshot = snapshotName === undefined ? undefined : await getSnapshot(there, original, snapshotName);
+  const isElsewhere = there.namespace !== call.namespace;
+  if (isElsewhere && snapshot !== undefined) throw notSupported('A copy of a snapshot to another project');
+  const draft = await describeCopy(call, body, { empty, original });
+  // An Operation copies one disk, at once where the pool can clone it. A Transfer also takes snapshots, and leaves the project.
+  const needsTransfer = isElsewhere || (!isBare && (await listSnapshots(there, original)).length > 0);
+  const to = buildCopyTarget(original, empty.metadata.name, draft.spec);
+  return call.startOperation({
+    description: 'Creating instance',
+    resources: resourcesOf(call, to.name),
+    async run(lasting) {
+      if (needsTransfer) await transferCopy(lasting, original, draft, isBare);
+      else
+        await followOperation(
+          lasting,
+          await createOperation(lasting, original, { action: 'Copy', snapshot: snapshot?.metadata.name, to }),
+        );
+      const copy = await getObject(lasting, instances, to.name);
+      const overrides =
+        (needsTransfer ? mergeDiff(withoutIdentity(original.spec), draft.spec) : undefined) ?? {};
+      const changed = await changeObject(lasting, instances, copy, (stored) => ({
+        ...stored,
+        metadata: {
+          ...stored.metadata,
+          annotations: { ...stored.metadata.annotations, ...draft.metadata.annotations },
+        },
+        spec: applyMergePatch(stored.spec, overrides) as Instance['spec'], // the API checks it
+      }));
+      await followChange(lasting, copy, changed);
+    },
+  });
+}
+
+/** The body's keys and devices are added to the original's. */
+async function describeCopy(
+  call: Call,
+  body: Body,
+  { empty, original }: Readonly<Record<'empty' | 'original', Instance>>,
+): Promise<Instance> {
+  const like = {
+    ...empty,
+    metadata: { ...empty.metadata, annotations: pickSpellings(original) },
+    spec: { ...original.spec, ...empty.spec },
+  };
+  const around = await readSurroundings(call, [like]);
+  const shown = showWritable(like, around);
+  const wanted = {
+    ...readLayer(body, shown),
+    ephemeral: body.flag('ephemeral') ?? false,
+    profiles: body.texts('profiles') ?? shown.profiles,
+  };
+  body.finish(['architecture', 'type', 'stateful']);
+  const draft = await writeInstance(call, like, wanted, { around, shown });
+  return { ...draft, spec: withoutIdentity(draft.spec) };
+}
+
+function transferCopy(
+  call: Call,
+  original: Instance,
+  { metadata: { name }, spec }: Instance,
+  withoutSnapshots: boolean,
+): Promise<void> {
+  if (spec.placement?.clusterGroup !== undefined)
+    throw notSupported('A copy with snapshots to a cluster group');
+  const pool = Object.values(spec.devices ?? {}).find(({ disk }) => disk?.path === '/')?.disk?.pool;
+  const place = { targetNamespace: call.namespace, member: spec.placement?.member, pool };
+  return runTransfer(call, original, { mode: 'Copy', name, withoutSnapshots, ...place });
+}

@@ -1,0 +1,36 @@
+import { randomBytes } from 'node:crypto';
+import { findCondition, isTrue } from '../api/conditions.ts';
+import type { Instance } from '../api/generated/instance.ts';
+import { transfers } from '../api/generated/resources.ts';
+import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import type { Transfer, TransferSpec } from '../api/generated/transfer.ts';
+import { referToTarget } from '../api/operation.ts';
+import type { Call } from './call.ts';
+import { diskPatienceMs } from './instances/follow.ts';
+import { LxdError } from './reply.ts';
+import { waitUntil } from './wait.ts';
+
+/** Copies or moves an instance or volume with its snapshots, also to another project. */
+export async function runTransfer(
+  call: Call,
+  source: Instance | StorageVolume,
+  wanted: Omit<TransferSpec, 'of'>,
+): Promise<void> {
+  const { clusterApi, signal } = call;
+  const { apiVersion, kind } = transfers;
+  const { name, namespace = '' } = source.metadata;
+  const metadata = { namespace, name: `${name.slice(0, 50)}-${randomBytes(3).toString('hex')}` };
+  const spec = { ...wanted, of: referToTarget(source) };
+  const created = await clusterApi.create(transfers, { apiVersion, kind, metadata, spec }, signal);
+  const check = ({ status }: Transfer): string | true => {
+    const { message = '' } = findCondition(status, 'Ready') ?? {};
+    if (status?.phase === 'Failed' || isTrue(status, 'Stalled')) throw new LxdError(400, message);
+    return status?.phase === 'Completed' || message;
+  };
+  try {
+    await waitUntil(call, transfers, created, check, diskPatienceMs);
+  } finally {
+    // This cancels one that has stalled. A member that stops leaves it running.
+    if (!call.lasting.aborted) await clusterApi.delete(transfers, metadata, {}, call.lasting);
+  }
+}
