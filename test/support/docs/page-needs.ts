@@ -19,7 +19,7 @@ import { applyImage } from '../workloads/instances.ts';
 import { furnish } from '../old-hosts/furnish.ts';
 import { joinAll } from '../old-hosts/lxd-cluster.ts';
 import { startOldDaemon, type OldDaemon } from '../old-hosts/old-daemon.ts';
-import type { OldKind } from '../old-hosts/old-programs.ts';
+import { lxdPrograms, type OldKind } from '../old-hosts/old-programs.ts';
 import { busyboxLayer, login, startRegistry } from '../servers/registry.ts';
 
 /** What a page can ask for with `<!-- needs: … -->`, besides "3 members". */
@@ -36,9 +36,17 @@ export const pageNeeds: ReadonlyMap<string, (stage: Stage) => Promise<void>> = n
   ['Pebble', servePebble],
   ['remote docker', serveRegistry],
   ['remote images', serveImages],
+  ['lxc', pointLxcAtMuster],
   ['LXD', (stage: Stage) => startOldCluster(stage, 'lxd', '10.200.0.1/24')],
   ['Incus', (stage: Stage) => startOldCluster(stage, 'incus', '10.201.0.1/24')],
 ]);
+
+function pointLxcAtMuster({ cluster, directory, programDirectories, variables }: Stage): Promise<void> {
+  programDirectories.push(lxdPrograms);
+  variables['LXD_DIR'] = path.join(cluster.lab.member(1).dataDirectory, 'lxd');
+  variables['LXD_CONF'] = path.join(directory, 'lxc');
+  return Promise.resolve();
+}
 
 /** No test reaches the public remote: its images are busybox here. */
 async function serveImages({ cluster, started }: Stage): Promise<void> {
