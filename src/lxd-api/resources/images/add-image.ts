@@ -17,12 +17,20 @@ import { readExpiry } from '../requests.ts';
 import { discard, runOperation } from '../writes.ts';
 import { findRemoteSource } from '../resolve-image.ts';
 import { addAlias, note, requireFreeAlias, type Alias } from './aliases.ts';
-import { fingerprintOf, generateImageName, ownProperties, type ImageNotes } from './catalog.ts';
+import {
+  fingerprintOf,
+  generateImageName,
+  ownProperties,
+  type CatalogEntry,
+  type ImageNotes,
+} from './catalog.ts';
 import { createImage, findByPrefix, readCatalog, waitForImage } from './image-access.ts';
 import { readSplitUpload, type Upload } from './read-upload.ts';
 
 interface Details extends Pick<ImageNotes, 'expiresAt' | 'filename'> {
   readonly aliases: readonly Alias[];
+  /** As it was before the request. Two equal images that arrive together are both kept, and listed as one. */
+  readonly catalog: readonly CatalogEntry[];
   readonly properties: Values;
   /** Downloading an image again is no error. */
   readonly mayExist?: boolean;
@@ -43,14 +51,19 @@ export async function addImage(call: Call): Promise<Reply> {
   }));
   const catalog = await readCatalog(call);
   for (const { name } of aliases) requireFreeAlias(catalog, name);
-  const details = { aliases, properties: body.values('properties') ?? {}, expiresAt: readExpiry(body) };
+  const details = {
+    aliases,
+    catalog,
+    properties: body.values('properties') ?? {},
+    expiresAt: readExpiry(body),
+  };
   const type = source.text('type') ?? '';
   if (['container', 'instance', 'snapshot', 'virtual-machine'].includes(type))
     return publish(call, source.text('name') ?? '', details);
   if (type !== 'image' && type !== 'url') throw new LxdError(400, `Invalid image source type "${type}"`);
   const spec = {
     source: type === 'url' ? { url: source.text('url') ?? '' } : findRemoteSource(call, source),
-    ...typeFor({ vm: (source.text('image_type') ?? '') === 'virtual-machine' }),
+    ...typeFor({ vm: source.text('image_type') === 'virtual-machine' }),
     ...(body.flag('auto_update') === true && { autoUpdate: true }),
   };
   const image = await createImage(call, spec);
@@ -127,7 +140,7 @@ async function upload(call: Call): Promise<Reply> {
     throw error;
   }
   const properties = Object.fromEntries(new URLSearchParams(header('properties')));
-  const details = { aliases, properties, filename: header('filename') || undefined };
+  const details = { aliases, catalog, properties, filename: header('filename') || undefined };
   return call.startOperation({ description, run: (inner) => finish(inner, image, details) });
 }
 
@@ -135,7 +148,7 @@ async function upload(call: Call): Promise<Reply> {
 async function finish(
   call: Call,
   image: Image,
-  { aliases, properties, mayExist, ...notes }: Details,
+  { aliases, catalog, properties, mayExist, ...notes }: Details,
   progress?: (text: string) => void,
 ): Promise<JsonObject> {
   const ready = await waitForImage(call, image, progress).catch(async (error: unknown) => {
@@ -143,8 +156,9 @@ async function finish(
     throw error;
   });
   const fingerprint = fingerprintOf(ready);
+  const earlier = new Set(catalog.flatMap((entry) => entry.images.map(({ metadata }) => metadata.uid)));
   const older = findByPrefix(await readCatalog(call), fingerprint).images.find(
-    (one) => one.spec.cached !== true && arrivalOf(one) < arrivalOf(ready),
+    (one) => one.spec.cached !== true && earlier.has(one.metadata.uid),
   );
   if (older === undefined) {
     const changed = Object.keys(properties).length > 0 && {
@@ -158,9 +172,4 @@ async function finish(
   for (const alias of aliases)
     await addAlias(call, findByPrefix(await readCatalog(call), fingerprint), alias);
   return { fingerprint, size: String(ready.status?.sizeBytes ?? 0) };
-}
-
-/** Orders duplicates, so that only one of two that arrive together gives way. */
-function arrivalOf({ metadata: { creationTimestamp = '', resourceVersion = '' } }: Image): string {
-  return `${creationTimestamp} ${resourceVersion.padStart(20, '0')}`;
 }

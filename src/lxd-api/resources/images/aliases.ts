@@ -142,7 +142,9 @@ export async function addAlias(call: Call, entry: CatalogEntry, alias: Alias): P
 
 /** The Image stays without an alias if it is the only one with its content, or in use. */
 async function removeAlias(call: Call, entry: CatalogEntry, image: Image): Promise<void> {
-  const hasReadyTwin = entry.images.some((one) => one !== image && isTrue(one.status, 'Ready'));
+  const hasReadyTwin = entry.images.some(
+    (one) => one !== image && one.spec.cached !== true && isTrue(one.status, 'Ready'),
+  );
   const users = await listObjects(call, instances);
   if (hasReadyTwin && !users.some(({ spec }) => spec.image === image.metadata.name))
     await remove(call, images, image);

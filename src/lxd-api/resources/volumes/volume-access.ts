@@ -2,6 +2,7 @@ import { ignoreReasons } from '../../../api/api-error.ts';
 import { snapshots, storagePools, storageVolumes } from '../../../api/generated/resources.ts';
 import type { Snapshot } from '../../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
+import { transferLabel } from '../../../api/link/replica.ts';
 import { nameInPool } from '../../../api/storage/name-in-pool.ts';
 import { selectSnapshots, shortNameOf } from '../../../api/storage/snapshot-names.ts';
 import { showConfig } from '../../../lxd/views/config-view.ts';
@@ -50,7 +51,10 @@ export async function getVolume(
 
 export async function listSnapshots(call: Call, volume?: StorageVolume): Promise<readonly Snapshot[]> {
   const all = selectSnapshots(await listObjects(call, snapshots), storageVolumes.kind);
-  return all.filter(({ spec }) => volume === undefined || spec.of.name === volume.metadata.name);
+  // Those of a Transfer are temporary.
+  return all
+    .filter(({ metadata }) => metadata.labels?.[transferLabel] === undefined)
+    .filter(({ spec }) => volume === undefined || spec.of.name === volume.metadata.name);
 }
 
 export async function getSnapshot(call: Call, volume: StorageVolume, name: string): Promise<Snapshot> {
