@@ -2,6 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { classifyProgress, evaluateChange, findUnresolved } from '../../api/instance/instance-progress.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
+import { asObject } from '../../base/json-object.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
 import { showInstance, showStatus, showWritable } from '../../lxd/views/instance-view.ts';
 import type { Body } from '../body.ts';
@@ -56,9 +57,15 @@ async function applyBody(call: Call, stored: Instance, body: Body, isPatch: bool
   return writeInstance(call, stored, wanted, { around, shown });
 }
 
+/** A description has no effect on the host, and `user.*` and `environment.*` keys have none until the next start. */
+function needsMember(before: Instance, changed: Instance): boolean {
+  const inert = isUp(changed) ? ['description'] : ['description', 'config'];
+  return Object.keys(asObject(mergeDiff(before.spec, changed.spec))).some((field) => !inert.includes(field));
+}
+
 /** In LXD a change that fails is not stored, so one that the cluster cannot resolve is taken back. */
 export async function followChange(call: Call, before: Instance, changed: Instance): Promise<void> {
-  if (changed.metadata.generation === before.metadata.generation) return;
+  if (!needsMember(before, changed)) return;
   const after = await followInstance(call, changed, evaluateChange);
   const problem = after && findUnresolved(after);
   if (after === undefined || problem === undefined || problem === findUnresolved(before)) return;
