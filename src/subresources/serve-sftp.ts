@@ -24,6 +24,8 @@ export async function serveSftp(
 ): Promise<void> {
   const { files } = driver;
   const { request, query, verb } = asked;
+  // SPDY upgrades any method, and a DELETE has been authorized to delete, not to read.
+  if (verb === 'delete') throw apiError('BadRequest', 'an SFTP session cannot be opened with DELETE');
   if (files === undefined) throw apiError('BadRequest', 'instances on this member have no files');
   const response = requireUpgrade(asked);
   const protocol = chooseProtocol(request, channelProtocols);
