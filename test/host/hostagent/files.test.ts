@@ -175,6 +175,32 @@ describe('host: files of a container', function () {
         assert.match(String((await work({ action: 'look', path: link.path })).output), /^symlink .*\0file$/);
       });
 
+      it('shows SFTP nothing of the host, also not through its own process', async () => {
+        assert(host.instances.files !== undefined);
+        const sftp = { action: 'sftp', path: '/', isReadOnly: false } as const;
+        const { stdin, stdout, stderr, ended } = await host.instances.files(name, sftp, signal);
+        stderr.resume();
+        const replies = stdout.iterator();
+        const int = (value: number) => Buffer.from(value.toString(16).padStart(8, '0'), 'hex');
+        const ask = async (type: number, ...fields: Buffer[]) => {
+          const packet = Buffer.concat([Buffer.of(type), ...fields]);
+          stdin.write(Buffer.concat([int(packet.length), packet]));
+          return ((await replies.next()).value as Buffer)[4];
+        };
+        const [init, open, handle] = [1, 3, 102];
+        const canRead = async (path: string) =>
+          (await ask(open, int(1), int(path.length), Buffer.from(path), int(1), int(0))) === handle;
+        await ask(init, int(3));
+        const outside = join(test.dataDir, 'outside');
+        writeFileSync(outside, '', { mode: 0o644 });
+        const own = ['environ', 'mem', 'fd/3', `root${outside}`].map((entry) => `/proc/self/${entry}`);
+        for (const path of [`/../../../../../../../..${outside}`, ...own])
+          assert(!(await canRead(path)), path);
+        assert(await canRead('/etc/passwd'));
+        stdin.end();
+        await ended;
+      });
+
       it('takes and gives trees as tar has them', async () => {
         const tree = join(test.dataDir, `tree-${state}`);
         const long = 'long-'.repeat(45);
