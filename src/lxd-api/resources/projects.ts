@@ -1,10 +1,13 @@
 import { ignoreReasons } from '../../api/api-error.ts';
-import { namespaces, resourceQuotas, type Namespace } from '../../api/builtin.ts';
+import { configMaps, namespaces, resourceQuotas, secrets, type Namespace } from '../../api/builtin.ts';
 import {
+  gitRepositories,
   images,
   instances,
+  instanceSets,
   networkACLs,
   profiles,
+  replicators,
   restrictions,
   storageVolumes,
 } from '../../api/generated/resources.ts';
@@ -27,6 +30,14 @@ import { showProject, showUsage, translateProject, type Project } from './projec
 const path = '/projects/:name';
 /** The ResourceQuota that holds a project's `limits.*`. Other quotas apply too, and are left alone. */
 const quotaName = 'lxd';
+/** What would be deleted with a namespace although no client of LXD's API shows it. */
+const unseenKinds: readonly Resource<KubernetesObject>[] = [
+  configMaps,
+  gitRepositories,
+  instanceSets,
+  replicators,
+  secrets,
+];
 
 export const projectRoutes: RouteGroup = {
   extensions: [
@@ -199,6 +210,12 @@ async function deleteProject(call: Call): Promise<Reply> {
   await Promise.all([listObjects(inside, instances), listObjects(inside, storageVolumes)]);
   if ((await listContents(inside)).some((one) => one !== pathOf(['profiles', defaultProfile], name)))
     throw new LxdError(400, 'Only empty projects can be removed');
+  for (const resource of unseenKinds) {
+    const all = await listObjects(inside, resource);
+    const held = all.find(({ metadata }) => metadata.deletionTimestamp === undefined)?.metadata.name;
+    if (held !== undefined)
+      throw new LxdError(400, `Only empty projects can be removed: it has the ${resource.kind} ${held}`);
+  }
   await removeAndWait(call, namespaces, namespace);
   return sync();
 }

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 
 import { imageFile } from '../../../scripts/demo/demo-lab.ts';
-import { resourceQuotas } from '../../../src/api/builtin.ts';
+import { resourceQuotas, secrets } from '../../../src/api/builtin.ts';
 import { decodeJoinToken, encodeJoinToken, type JoinToken } from '../../../src/api/formats/join-token.ts';
 import {
   images,
@@ -102,6 +102,10 @@ describe("LXD's API: resources", function () {
     await member.call('POST', '/1.0/network-acls?project=blue', { name: 'held' });
     await assert.rejects(member.call('DELETE', '/1.0/projects/blue'), /Only empty projects/);
     await member.call('DELETE', '/1.0/network-acls/held?project=blue');
+    const metadata = { namespace: 'blue', name: 'key' };
+    await member.api.create(secrets, { apiVersion: 'v1', kind: 'Secret', metadata }, signal);
+    await assert.rejects(member.call('DELETE', '/1.0/projects/blue'), /it has the Secret key/);
+    await member.api.delete(secrets, metadata, {}, signal);
     await member.call('DELETE', '/1.0/projects/blue');
     assert.deepEqual(await member.call('GET', '/1.0/projects'), ['/1.0/projects/default']);
   });
