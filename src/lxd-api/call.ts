@@ -10,6 +10,8 @@ import type { Reply } from './reply.ts';
 /** Who sends a request. */
 export interface Caller {
   readonly name: string;
+  /** Of the Identity or ServiceAccount, whose name somebody else may get later. */
+  readonly uid?: string | undefined;
   readonly groups: readonly string[];
   readonly protocol: 'tls' | 'unix';
   /** Opens a connection to this member's Kubernetes API as this caller. */
@@ -123,6 +125,7 @@ export interface OperationOrder {
 }
 
 export interface Tracked {
+  /** See `keyOfCaller`. */
   readonly owner: string;
   readonly project: string;
   readonly connect: OperationOrder['connect'];
@@ -144,6 +147,10 @@ export interface OperationRegistry {
 }
 
 export const anonymousName = 'system:anonymous';
+
+export function keyOfCaller({ name, uid = '' }: Caller): string {
+  return JSON.stringify([name, uid]);
+}
 
 export function isTrusted({ caller }: Pick<Call, 'caller'>): boolean {
   return caller.name !== anonymousName;

@@ -94,7 +94,7 @@ async function findBySecret({ operations, caller, param }: Call): Promise<Tracke
 async function connectToOperation(call: Call): Promise<undefined> {
   const tracked = isTrusted(call) ? findTracked(call) : await findBySecret(call);
   if (tracked === undefined) throw notFound('Operation');
-  if (tracked.connect === undefined) throw new LxdError(400, 'Only websocket operations can be connected');
   if (tracked.shown.status !== 'Running') throw new LxdError(400, 'Only running operations can be connected');
+  if (tracked.connect === undefined) throw new LxdError(400, 'Only websocket operations can be connected');
   await tracked.connect(call, call.query.get('secret') ?? '');
 }

@@ -3,7 +3,15 @@ import { mastersGroup } from '../api/names.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { JsonObject } from '../base/json-object.ts';
-import type { Call, Caller, LxdOperation, OperationOrder, OperationRegistry, Tracked } from './call.ts';
+import {
+  keyOfCaller,
+  type Call,
+  type Caller,
+  type LxdOperation,
+  type OperationOrder,
+  type OperationRegistry,
+  type Tracked,
+} from './call.ts';
 import { LxdError } from './reply.ts';
 
 const codes = { Running: 103, Success: 200, Failure: 400, Cancelled: 401 } as const;
@@ -11,6 +19,14 @@ const codes = { Running: 103, Success: 200, Failure: 400, Cancelled: 401 } as co
 const keptMs = 60_000;
 const maxRunningPerCaller = 1_000;
 const maxFinished = 5_000;
+/** Both limits count an operation once more for each this many characters, because an exec shows its whole environment. */
+const charsPerUnit = 4_096;
+const inert = {
+  connect: undefined,
+  isOwnerValid: undefined,
+  cancel: (): void => undefined,
+  finished: Promise.resolve(),
+};
 
 /** The operations that this member follows. They only observe: the work itself is stored in objects, and survives a restart. */
 export class Operations implements OperationRegistry {
@@ -18,7 +34,8 @@ export class Operations implements OperationRegistry {
   readonly #location: string;
   readonly #all = new Map<string, Tracked>();
   /** When each finished one is forgotten, oldest first. */
-  readonly #expiries = new Map<string, number>();
+  readonly #expiries = new Map<string, { readonly atMs: number; readonly units: number }>();
+  #finishedUnits = 0;
   readonly #runningCounts = new Map<string, number>();
   readonly #listeners = new Set<(tracked: Tracked) => void>();
 
@@ -28,13 +45,12 @@ export class Operations implements OperationRegistry {
   }
 
   start(call: Call, order: OperationOrder): Tracked {
-    const owner = call.caller.name;
+    const owner = keyOfCaller(call.caller);
     if ((this.#runningCounts.get(owner) ?? 0) >= maxRunningPerCaller)
-      throw new LxdError(
-        429,
-        `You have ${maxRunningPerCaller} running operations on this member; wait for some to finish`,
-      );
-    this.#count(owner, 1);
+      throw new LxdError(429, 'You have too many running operations on this member; wait for some to finish');
+    const shown = this.#describe(order);
+    const units = countUnits(shown);
+    this.#count(owner, units);
     const cancelled = new AbortController();
     const report = (metadata: JsonObject): void =>
       this.#update(tracked, { metadata: { ...tracked.shown.metadata, ...metadata } });
@@ -51,10 +67,12 @@ export class Operations implements OperationRegistry {
         this.#finish(tracked, cancelled.signal.aborted ? 'Cancelled' : 'Failure', {
           err: describeError(error) || 'Failed',
         });
+      } finally {
+        this.#count(owner, -units);
       }
     };
     const tracked: Tracked = {
-      ...{ owner, project: call.namespace, connect: order.connect, shown: this.#describe(order) },
+      ...{ owner, project: call.namespace, connect: order.connect, shown },
       isOwnerValid: order.connect && call.caller.keepCredential?.(),
       cancel: () => cancelled.abort(new Error('Operation cancelled')),
       finished: Promise.resolve().then(work),
@@ -97,10 +115,14 @@ export class Operations implements OperationRegistry {
   }
 
   #finish(tracked: Tracked, status: keyof typeof codes, fields: Partial<LxdOperation>): void {
-    this.#count(tracked.owner, -1);
-    this.#expiries.set(tracked.shown.id, this.#clock.monotonicMs() + keptMs);
-    this.#forgetOld();
     this.#update(tracked, { ...fields, status, status_code: codes[status], may_cancel: false });
+    const { owner, project, shown } = tracked;
+    // The functions of a running operation hold its request, body and connection.
+    this.#all.set(shown.id, { ...inert, owner, project, shown });
+    const units = countUnits(shown);
+    this.#expiries.set(shown.id, { atMs: this.#clock.monotonicMs() + keptMs, units });
+    this.#finishedUnits += units;
+    this.#forgetOld();
   }
 
   #update(tracked: Tracked, fields: Partial<LxdOperation>): void {
@@ -115,15 +137,20 @@ export class Operations implements OperationRegistry {
   }
 
   #forgetOld(): void {
-    for (const [id, atMs] of this.#expiries) {
-      if (atMs > this.#clock.monotonicMs() && this.#expiries.size <= maxFinished) return;
+    for (const [id, { atMs, units }] of this.#expiries) {
+      if (atMs > this.#clock.monotonicMs() && this.#finishedUnits <= maxFinished) return;
+      this.#finishedUnits -= units;
       this.#expiries.delete(id);
       this.#all.delete(id);
     }
   }
 }
 
+function countUnits(shown: LxdOperation): number {
+  return Math.ceil(JSON.stringify(shown).length / charsPerUnit);
+}
+
 /** An operation holds the secrets of its websockets, and runs with its owner's rights. */
-function maySee({ name, groups }: Caller, { owner }: Tracked): boolean {
-  return name === owner || groups.includes(mastersGroup);
+function maySee(caller: Caller, { owner }: Tracked): boolean {
+  return keyOfCaller(caller) === owner || caller.groups.includes(mastersGroup);
 }

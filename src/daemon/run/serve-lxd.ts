@@ -116,7 +116,7 @@ function serveHttps(
 
 function describeCaller({ apiServer, store }: ServeLxdDeps, exchange: Exchange, user: User): Caller {
   return {
-    ...{ name: user.name, groups: user.groups, protocol: 'tls' },
+    ...{ name: user.name, uid: user.uid, groups: user.groups, protocol: 'tls' },
     connect: () => apiServer.connectInside(user, exchange.log.address),
     readCertificate: () => readPeerCertificate(connectionOf(exchange.request))?.toString(),
     readBytes: () => readBody(exchange),

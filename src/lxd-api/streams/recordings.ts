@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { Writable } from 'node:stream';
-import type { Call } from '../call.ts';
+import { keyOfCaller, type Call } from '../call.ts';
 import { pathOf } from '../collection.ts';
 import { LxdError } from '../reply.ts';
 
@@ -102,5 +102,5 @@ export function recordingsOf({ operations, lasting }: Call): Recordings {
 }
 
 function scopeOf({ caller, namespace, param }: Call): string {
-  return JSON.stringify([caller.name, namespace, param('name')]);
+  return JSON.stringify([keyOfCaller(caller), namespace, param('name')]);
 }
