@@ -13,8 +13,8 @@ import { waitFor, waitUntil } from '../wait.ts';
 /** A disk that is being written reports no progress. */
 export const diskPatienceMs = 3 * 3_600_000;
 
-/** A pool or network that was just created takes moments, but capacity does not appear by itself. */
-const placementPatienceMs = 10_000;
+/** Enough for a pool or network that was just created, or for a few retries. Muster itself would keep trying. */
+const troublePatienceMs = 10_000;
 
 export function resourcesOf(call: Call, name: string): NonNullable<OperationOrder['resources']> {
   // Without `?project=`, as in LXD 5.0: clients take the name from the end of the path.
@@ -37,8 +37,13 @@ export function followInstance(
     return findUnplaced(current) ?? progress.message;
   };
   const patience = (current: Instance): number | undefined =>
-    findUnplaced(current) === undefined ? patienceMs : placementPatienceMs;
+    findUnplaced(current) !== undefined || isFailing(current) ? troublePatienceMs : patienceMs;
   return waitFor(call, instances, instance, check, patience);
+}
+
+function isFailing({ metadata, status }: Instance): boolean {
+  const { reason, observedGeneration } = findCondition(status, 'Ready') ?? {};
+  return reason === 'Failed' && observedGeneration === metadata.generation;
 }
 
 export function createOperation(
