@@ -77,6 +77,11 @@ describe("LXD's API: resources", function () {
     await assert.rejects(member.call('POST', '/1.0/images', { source }), /No ImageRemote has/);
   });
 
+  it('refuses the settings of a new image that would have no effect', async () => {
+    for (const [key, value] of Object.entries({ profiles: ['web'], compression_algorithm: 'xz' }))
+      await assert.rejects(member.call('POST', '/1.0/images', { [key]: value }), new RegExp(`key "${key}"`));
+  });
+
   it("keeps a project's limits in a quota and a Restriction, and shows them as written", async () => {
     const config = {
       'limits.memory': '1GiB',

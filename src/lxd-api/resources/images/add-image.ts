@@ -10,6 +10,7 @@ import type { JsonObject } from '../../../base/json-object.ts';
 import type { Values } from '../../../lxd/lxd-objects.ts';
 import { withQuery } from '../../../runtime/request.ts';
 import { sendContent } from '../../../runtime/send-content.ts';
+import type { Body } from '../../body.ts';
 import type { Call } from '../../call.ts';
 import { getObject } from '../../objects.ts';
 import { LxdError, type Reply } from '../../reply.ts';
@@ -44,11 +45,8 @@ export async function addImage(call: Call): Promise<Reply> {
   if (!(await hasJsonBody(call))) return upload(call);
   const body = await call.readBody();
   const source = body.object('source');
-  requirePrivate(body.flag('public') === true);
-  const aliases = (body.objects('aliases') ?? []).map((alias) => ({
-    name: alias.text('name') ?? '',
-    description: alias.text('description') ?? '',
-  }));
+  refuseUnsupported(body);
+  const aliases = readAliases(body);
   const catalog = await readCatalog(call);
   for (const { name } of aliases) requireFreeAlias(catalog, name);
   const details = {
@@ -87,7 +85,25 @@ async function hasJsonBody({ request, clock, signal }: Call): Promise<boolean> {
   return first.toString() === '{';
 }
 
-export function requirePrivate(isPublic: boolean): void {
+function readAliases(body: Body): readonly Alias[] {
+  return (body.objects('aliases') ?? []).map((alias) => ({
+    name: alias.text('name') ?? '',
+    description: alias.text('description') ?? '',
+  }));
+}
+
+export function refuseUnsupported(body: Body): void {
+  requirePrivate(body.flag('public') === true);
+  if (body.text('compression_algorithm') !== undefined)
+    throw new LxdError(400, 'The key "compression_algorithm" of an image is not supported');
+  if (body.texts('profiles')?.some((name) => name !== 'default') === true)
+    throw new LxdError(
+      400,
+      'The key "profiles" of an image is not supported: name the profiles of each instance',
+    );
+}
+
+function requirePrivate(isPublic: boolean): void {
   if (isPublic)
     throw new LxdError(400, 'The key "public" is not supported: images are served only to trusted clients');
 }

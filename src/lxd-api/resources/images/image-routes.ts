@@ -11,7 +11,7 @@ import { LxdError, sync } from '../../reply.ts';
 import { waitUntil } from '../../wait.ts';
 import { readExpiry, show, updateRoutes } from '../requests.ts';
 import { remove } from '../writes.ts';
-import { addImage, requirePrivate } from './add-image.ts';
+import { addImage, refuseUnsupported } from './add-image.ts';
 import { aliasRoutes, note } from './aliases.ts';
 import { ownProperties, viewImage, type CatalogEntry } from './catalog.ts';
 import { exportImage } from './export-image.ts';
@@ -36,12 +36,7 @@ export const imageRoutes: readonly Route[] = [
   ...updateRoutes(path, async (call, merge) => {
     const entry = await getEntry(call);
     const body = merge(viewImage(entry));
-    requirePrivate(body.flag('public') === true);
-    if (body.texts('profiles')?.some((name) => name !== 'default') === true)
-      throw new LxdError(
-        400,
-        'The key "profiles" of an image is not supported: name the profiles of each instance',
-      );
+    refuseUnsupported(body);
     const [properties, expiresAt] = [body.values('properties') ?? {}, readExpiry(body)];
     for (const image of entry.images) {
       const isOwn = isDeepStrictEqual(properties, ownProperties(image));
