@@ -1,6 +1,12 @@
+import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { classifyProgress, evaluateChange, findUnresolved } from '../../api/instance/instance-progress.ts';
+import {
+  classifyProgress,
+  evaluateChange,
+  findUnresolved,
+  type Progress,
+} from '../../api/instance/instance-progress.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import { asObject } from '../../base/json-object.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
@@ -8,7 +14,7 @@ import { showInstance, showStatus, showWritable } from '../../lxd/views/instance
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { checkEtag, etagOf } from '../etag.ts';
-import { changeObject } from '../objects.ts';
+import { changeObject, getObject } from '../objects.ts';
 import { LxdError, notSupported, sync, type Reply } from '../reply.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
 import { createOperation, followInstance, followOperation, resourcesOf } from './follow.ts';
@@ -63,11 +69,16 @@ function needsMember(before: Instance, changed: Instance): boolean {
   return Object.keys(asObject(mergeDiff(before.spec, changed.spec))).some((field) => !inert.includes(field));
 }
 
-/** In LXD a change that fails is not stored, so one that the cluster cannot resolve is taken back. */
+/** In LXD a change that fails is not stored, so one that the cluster cannot resolve, or that the member fails to apply, is taken back. */
 export async function followChange(call: Call, before: Instance, changed: Instance): Promise<void> {
   if (!needsMember(before, changed)) return;
-  const after = await followInstance(call, changed, evaluateChange);
-  const problem = after && findUnresolved(after);
+  const findNewFailure = (current: Instance) => (findFailure(before) ? undefined : findFailure(current));
+  const after = await followInstance(call, changed, evaluateApplied).catch(async (error: unknown) => {
+    const current = await getObject(call, instances, changed.metadata.name);
+    if (findNewFailure(current) === undefined) throw error;
+    return current;
+  });
+  const problem = after && (findUnresolved(after) ?? findNewFailure(after));
   if (after === undefined || problem === undefined || problem === findUnresolved(before)) return;
   const undo = mergeDiff(changed.spec, before.spec) ?? {};
   await changeObject(call, instances, after, (stored) =>
@@ -76,6 +87,18 @@ export async function followChange(call: Call, before: Instance, changed: Instan
       : stored,
   );
   throw new Error(problem);
+}
+
+/** As in LXD, this does not wait for an address: most guests do not configure a NIC that is added. */
+function evaluateApplied(current: Instance): Progress {
+  const { reason, observedGeneration } = findCondition(current.status, 'Ready') ?? {};
+  const isApplied = reason === 'NoAddress' && observedGeneration === current.metadata.generation;
+  return isApplied ? { kind: 'done' } : evaluateChange(current);
+}
+
+function findFailure({ status }: Instance): string | undefined {
+  const { reason, message } = findCondition(status, 'Ready') ?? {};
+  return reason === 'Failed' ? message : undefined;
 }
 
 async function restoreInstance(call: Call, instance: Instance, name: string): Promise<Reply> {
