@@ -123,14 +123,16 @@ async function freeze(call: Call, instance: Instance): Promise<void> {
 
 async function stop(call: Call, instance: Instance, change: StateChange): Promise<void> {
   const changed = await patch(call, instance, buildRunPatch(instance, false, change));
-  const stopped = await followInstance(
-    call,
-    changed,
-    (current) => evaluateRunning(current, false),
-    change.timeoutMs,
-  );
+  const stopped = await followInstance(call, changed, evaluateStop, change.timeoutMs);
   if (stopped?.spec.ephemeral === true)
     await waitFor(call, instances, stopped, () => 'deleting the ephemeral instance');
+}
+
+/** A failed instance that does not run counts as stopped. Otherwise `lxc delete --force`, which stops it first, could not delete it. */
+function evaluateStop(current: Instance): Progress {
+  const running = findCondition(current.status, 'Running');
+  const isDown = running?.status === 'False' && running.observedGeneration === current.metadata.generation;
+  return isDown && current.status?.state === 'Error' ? { kind: 'done' } : evaluateRunning(current, false);
 }
 
 /** In LXD an instance that fails to start stays stopped, so the request is taken back. */
