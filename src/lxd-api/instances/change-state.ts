@@ -14,7 +14,7 @@ import { showStatus } from '../../lxd/views/instance-view.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { listObjects } from '../objects.ts';
-import { LxdError, type Reply } from '../reply.ts';
+import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { waitFor } from '../wait.ts';
 import { createOperation, followInstance, followOperation, resourcesOf } from './follow.ts';
 import { getInstance } from './read-surroundings.ts';
@@ -87,6 +87,7 @@ function readChange(body: Body): StateChange {
   if (!Object.hasOwn(actions, action)) throw new LxdError(400, `Unknown action: "${action}"`);
   const [force = false, stateful = false] = [body.flag('force'), body.flag('stateful')];
   body.finish();
+  if (stateful && action === 'restart') throw notSupported('A stateful restart');
   const timeoutMs = timeout > 0 && !force ? Math.min(timeout, 86_400) * 1_000 : undefined;
   // An explicit timeout of 0 kills, as in LXD.
   return { action: action as StateChange['action'], force: force || timeout === 0, stateful, timeoutMs };
@@ -103,8 +104,10 @@ function isConcerned(instance: Instance, { action }: StateChange): boolean {
 async function carryOut(call: Call, instance: Instance, change: StateChange): Promise<void> {
   const { action, force } = change;
   if (!isConcerned(instance, change)) throw new Error(describeRefusal(instance, action));
-  if (action === 'restart')
-    return followOperation(call, await createOperation(call, instance, { action: 'Restart', force }));
+  if (action === 'restart') {
+    const operation = await createOperation(call, instance, { action: 'Restart', force });
+    return followOperation(call, operation, change.timeoutMs);
+  }
   if (action === 'freeze') return freeze(call, instance);
   return action === 'stop' ? stop(call, instance, change) : start(call, instance);
 }

@@ -55,7 +55,11 @@ export function createOperation(
 }
 
 /** Throws unless the Operation succeeds. */
-export async function followOperation(call: Call, created: Operation): Promise<void> {
+export async function followOperation(
+  call: Call,
+  created: Operation,
+  patienceMs = diskPatienceMs,
+): Promise<void> {
   const check = (current: Operation): string | true => {
     if (hasFinished(current)) return true;
     const { reason = 'Running', message = '' } = findCondition(current.status, 'Ready') ?? {};
@@ -64,6 +68,6 @@ export async function followOperation(call: Call, created: Operation): Promise<v
     return current.status?.progress ?? 'waiting for a controller';
   };
   const { phase, message } =
-    (await waitUntil(call, operations, created, check, diskPatienceMs)).status?.outcome ?? {};
+    (await waitUntil(call, operations, created, check, patienceMs)).status?.outcome ?? {};
   if (phase !== 'Succeeded') throw new Error(message);
 }

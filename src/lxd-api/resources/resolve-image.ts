@@ -14,6 +14,18 @@ import { discard } from './writes.ts';
 
 type ImageType = NonNullable<Image['spec']['type']>;
 
+/** A server's `certificate` is not used: its ImageRemote decides what is trusted. */
+export const sourceFields = [
+  'type',
+  'alias',
+  'fingerprint',
+  'project',
+  'server',
+  'protocol',
+  'mode',
+  'certificate',
+];
+
 /** Returns the usable Image that LXD's `source` means. An image of a server is downloaded first, and cached. */
 export async function resolveImage(
   call: Call,
@@ -21,6 +33,7 @@ export async function resolveImage(
   type: ImageType | undefined,
   progress?: (text: string) => void,
 ): Promise<Image> {
+  source.finish(sourceFields);
   if (source.text('server') !== undefined) return pullCached(call, source, type, progress);
   const image = await findLocal(call, source);
   if (type !== undefined && imageType(image) !== type)

@@ -178,6 +178,7 @@ describe("lxd-api: instances through LXD's API", function () {
       [{ devices: { eth0: { type: 'nic', network: 'nowhere' } } }, /^400 .*"nowhere" does not exist/],
       [{ profiles: ['nothing'] }, /^400 Requested profile "nothing"/],
       [{ instance_type: 't2.micro' }, /^400 The field "instance_type" is not supported/],
+      [{ source: { type: 'image', alias: 'box', properties: { os: 'x' } } }, /"properties" is not supported/],
       [{ source: { type: 'migration' } }, /^501 .*"migration"/],
     ] as const;
     for (const [body, message] of refused) await assert.rejects(create('refused', body), { message });

@@ -16,7 +16,7 @@ import { getObject } from '../../objects.ts';
 import { LxdError, type Reply } from '../../reply.ts';
 import { readExpiry } from '../requests.ts';
 import { discard, runOperation } from '../writes.ts';
-import { findRemoteSource } from '../resolve-image.ts';
+import { findRemoteSource, sourceFields } from '../resolve-image.ts';
 import { addAlias, note, requireFreeAlias, type Alias } from './aliases.ts';
 import {
   fingerprintOf,
@@ -55,6 +55,7 @@ export async function addImage(call: Call): Promise<Reply> {
     properties: body.values('properties') ?? {},
     expiresAt: readExpiry(body),
   };
+  source.finish([...sourceFields, 'image_type', 'name', 'url']);
   const type = source.text('type') ?? '';
   if (['container', 'instance', 'snapshot', 'virtual-machine'].includes(type))
     return publish(call, source.text('name') ?? '', details);
