@@ -3,6 +3,7 @@ import { describeAwaitedBackup } from '../../../api/cluster/backup.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
+import { isHeld } from '../../../api/placement/evacuation.ts';
 import { formatKey } from '../../../api/resource.ts';
 import { exportedAnnotation, idCountProperty } from '../../../api/storage/snapshot-content.ts';
 import type { Clock } from '../../../base/clock.ts';
@@ -182,7 +183,11 @@ async function trySizing(
     await sizing;
     return true;
   } catch (error) {
-    if (isHostError(error, 'NoSpace') && !shouldRun(stored)) {
+    const isStopping = stored.status?.pid !== undefined && (!shouldRun(stored) || isHeld(stored));
+    if (
+      !isHostError(error, 'Busy') &&
+      (isStopping || (isHostError(error, 'NoSpace') && !shouldRun(stored)))
+    ) {
       events.record(stored, 'Warning', 'ResizeFailed', describeError(error));
       return false;
     }
