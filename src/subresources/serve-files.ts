@@ -146,8 +146,8 @@ async function sendEntry(session: Session, work: FileWork, response: ServerRespo
     return;
   }
   response.setHeader('content-type', 'application/octet-stream');
-  // What /proc has is said to be empty, whatever is in it.
-  if (entry.sizeBytes === 0) return sendToEnd(session, response);
+  // Files of the kernel and of lxcfs report a size that has nothing to do with their content.
+  if (entry.sizeBytes === 0 || /^\/(proc|sys)\//.test(work.path)) return sendToEnd(session, response);
   response.setHeader('content-length', `${entry.sizeBytes}`);
   // A file that grows meanwhile would run into the next answer; one that shrinks breaks the connection off.
   await pipeline(
