@@ -10,7 +10,7 @@ import {
 import { mergeDiff } from '../../runtime/commit.ts';
 import { asObject } from '../../base/json-object.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
-import { showInstance, showStatus, showWritable } from '../../lxd/views/instance-view.ts';
+import { showInstance, showStatus, showWritable, type Surroundings } from '../../lxd/views/instance-view.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { checkEtag, etagOf } from '../etag.ts';
@@ -21,6 +21,8 @@ import { createOperation, followInstance, followOperation, resourcesOf } from '.
 import { getInstance, readSurroundings } from './read-surroundings.ts';
 import { getSnapshot } from './snapshot-routes.ts';
 import { readLayer, readOnlyFields, refuseVolatileHwaddr, writeInstance } from './write-layer.ts';
+
+const nothingAround: Surroundings = { profiles: new Map(), images: new Map(), poolsOfVolumes: new Map() };
 
 /** A PUT replies with an operation, and a PATCH when it is done. */
 export async function changeInstance(call: Call): Promise<Reply> {
@@ -46,7 +48,8 @@ export async function changeInstance(call: Call): Promise<Reply> {
 }
 
 async function applyBody(call: Call, stored: Instance, body: Body, isPatch: boolean): Promise<Instance> {
-  const around = await readSurroundings(call, [stored]);
+  const around =
+    isPatch && isSelfContained(call, body) ? nothingAround : await readSurroundings(call, [stored]);
   const shown = showWritable(stored, around);
   checkEtag(call, etagOf(shown));
   const kept = isPatch ? shown : undefined;
@@ -61,6 +64,15 @@ async function applyBody(call: Call, stored: Instance, body: Body, isPatch: bool
   body.finish(readOnlyFields);
   refuseVolatileHwaddr(wanted.config, showInstance(stored, around).config);
   return writeInstance(call, stored, wanted, { around, shown });
+}
+
+/** A patch of an instance's own keys depends on no profile, image or volume, and reading those would double its requests. */
+function isSelfContained({ request }: Call, body: Body): boolean {
+  return (
+    !request.headers['if-match'] &&
+    Object.keys(body.json).every((field) => field === 'config' || field === 'description') &&
+    !Object.keys(body.values('config') ?? {}).some((key) => key.startsWith('volatile.'))
+  );
 }
 
 /** A description has no effect on the host, and `user.*` and `environment.*` keys have none until the next start. */
