@@ -81,6 +81,27 @@ describe("long: exec, files, backups and the guest socket of LXD's API", functio
     );
   });
 
+  it('pulls a file whose reported size is not its length', async () => {
+    assert.equal(await run('lxc file pull far/sys/class/net/lo/mtu -'), '65536');
+  });
+
+  it('restarts an instance that has a NIC without an address, twice', async () => {
+    await cluster().apply(buildInstance('spare', { placement: { member: 'n1' } }));
+    await waitUntilReady(cluster(), ['spare']);
+    await run('lxc network attach musterbr0 spare eth7 eth7');
+    const pid = () => run('lxc info spare | grep PID');
+    const before = await pid();
+    await run('lxc restart -f spare; lxc restart -f spare; lxc exec spare -- ip link show eth7');
+    assert.notEqual(await pid(), before);
+  });
+
+  it('stops an instance whose disk cannot get the size in its spec', async () => {
+    const devices = { root: { type: 'disk', disk: { path: '/', pool: 'local', size: '1Gi' } } } as const;
+    await cluster().apply(buildInstance('spare', { placement: { member: 'n1' }, devices }));
+    await run('lxc delete -f spare');
+    assert.equal(await run('lxc list -f csv spare'), '');
+  });
+
   it('records output up to its limit', async () => {
     const record = (...command: readonly string[]) =>
       client().call<{ output: Record<string, string> }>('POST', '/1.0/instances/far/exec', {

@@ -1,5 +1,6 @@
+import { ignoreReasons } from '../../api/api-error.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { instances } from '../../api/generated/resources.ts';
+import { instances, operations } from '../../api/generated/resources.ts';
 import {
   evaluateFrozen,
   evaluateRunning,
@@ -13,7 +14,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { showStatus } from '../../lxd/views/instance-view.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
-import { listObjects } from '../objects.ts';
+import { getObject, listObjects } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { waitFor } from '../wait.ts';
 import { createOperation, followInstance, followOperation, resourcesOf } from './follow.ts';
@@ -47,6 +48,7 @@ const actions = {
   unfreeze: { description: 'Unfreezing instance', from: ['Frozen'], refusal: "The container isn't running" },
 } as const;
 const changesAtOnce = 16;
+const addressPatienceMs = 3_000;
 
 export async function changeState(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
@@ -102,12 +104,9 @@ function isConcerned(instance: Instance, { action }: StateChange): boolean {
 }
 
 async function carryOut(call: Call, instance: Instance, change: StateChange): Promise<void> {
-  const { action, force } = change;
+  const { action } = change;
   if (!isConcerned(instance, change)) throw new Error(describeRefusal(instance, action));
-  if (action === 'restart') {
-    const operation = await createOperation(call, instance, { action: 'Restart', force });
-    return followOperation(call, operation, change.timeoutMs);
-  }
+  if (action === 'restart') return restart(call, instance, change);
   if (action === 'freeze') return freeze(call, instance);
   return action === 'stop' ? stop(call, instance, change) : start(call, instance);
 }
@@ -118,6 +117,17 @@ function describeRefusal(instance: Instance, action: StateChange['action']): str
   return action === 'unfreeze' && status === 'Running'
     ? 'The container is already running'
     : actions[action].refusal;
+}
+
+/** The Operation also waits for addresses, which may never come. LXD does not, so the Operation is then cancelled. */
+async function restart(call: Call, instance: Instance, { force, timeoutMs }: StateChange): Promise<void> {
+  const operation = await createOperation(call, instance, { action: 'Restart', force });
+  await followOperation(call, operation, timeoutMs, ({ status }) => status?.applied === true);
+  const ended = await getObject(call, instances, instance.metadata.name);
+  await followInstance(call, ended, (current) => evaluateStart(current, instance));
+  await followOperation(call, operation, addressPatienceMs).catch(() =>
+    call.clusterApi.delete(operations, operation.metadata, {}, call.signal).catch(ignoreReasons('Forbidden')),
+  );
 }
 
 async function freeze(call: Call, instance: Instance): Promise<void> {

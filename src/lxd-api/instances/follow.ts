@@ -54,20 +54,21 @@ export function createOperation(
   return call.clusterApi.create(operations, buildOperation(target, request) as Operation, call.signal); // the server generates its name
 }
 
-/** Throws unless the Operation succeeds. */
+/** Throws unless the Operation succeeds, or gets as far as `isEnough` asks. */
 export async function followOperation(
   call: Call,
   created: Operation,
   patienceMs = diskPatienceMs,
+  isEnough: (current: Operation) => boolean = () => false,
 ): Promise<void> {
   const check = (current: Operation): string | true => {
-    if (hasFinished(current)) return true;
+    if (hasFinished(current) || isEnough(current)) return true;
     const { reason = 'Running', message = '' } = findCondition(current.status, 'Ready') ?? {};
     if (current.status?.outcome === undefined && reason !== 'Running' && reason !== 'Changed')
       throw new Error(`${message}; Operation ${created.metadata.name} continues once that is fixed`);
     return current.status?.progress ?? 'waiting for a controller';
   };
-  const { phase, message } =
-    (await waitUntil(call, operations, created, check, patienceMs)).status?.outcome ?? {};
-  if (phase !== 'Succeeded') throw new Error(message);
+  const last = await waitUntil(call, operations, created, check, patienceMs);
+  const { phase, message } = last.status?.outcome ?? {};
+  if (hasFinished(last) && phase !== 'Succeeded') throw new Error(message);
 }
