@@ -110,7 +110,7 @@ export function formatDevice(
 ): Values {
   const fields = asObject(valueAt(device, [partOf(device.type)]));
   const entries = Object.entries(fieldsOf.get(device.type) ?? {}).flatMap(([key, field]) =>
-    fields[field] === undefined ? [] : [[key, [fields[field]].flat().join(',')] as const],
+    fields[field] === undefined ? [] : [[key, [fields[field]].flat().map(String).join(',')] as const],
   );
   const { volume, ...values } = Object.fromEntries(entries);
   const ofVolume = volume === undefined ? {} : { source: volume, pool: findPool(volume) ?? '' };
