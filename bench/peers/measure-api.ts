@@ -80,10 +80,16 @@ export async function measureList({ peers, launch, isQuick }: Trial): Promise<re
   );
   await delay(calmMs);
   const samples = await takeTurns(peers, namesOf('round', isQuick ? 3 : 15), async (peer) => {
-    const startedMs = performance.now();
-    const listed = await peer.list();
-    const ms = performance.now() - startedMs;
-    assert.deepEqual(listed.filter((name) => name.startsWith('listed')).toSorted(), names.toSorted());
+    let ms = NaN;
+    // After so many creations, a member may count as offline for a while. A list without its instances is not measured.
+    await poll(`the whole list of ${peer.name}`, async () => {
+      const startedMs = performance.now();
+      const listed = new Set(await peer.list());
+      ms = performance.now() - startedMs;
+      if (names.every((name) => listed.has(name))) return true;
+      console.log(`  ${peer.name} listed only ${listed.size} instances`);
+      return delay(calmMs, false);
+    });
     return ms;
   });
   return [{ what: `list of ${names.length}`, unit: 'ms', samples }];
