@@ -1,5 +1,7 @@
 import type { IncomingMessage } from 'node:http';
+import { finished } from 'node:stream/promises';
 import type { Clock } from '../base/clock.ts';
+import { createDeadline } from '../base/deadline.ts';
 import { isJsonObject, ownProperty, parseJson, type JsonObject } from '../base/json-object.ts';
 import { briefLine } from '../base/plain-line.ts';
 import { maxFileBytes } from '../documents/limits.ts';
@@ -7,6 +9,7 @@ import type { LxdDevices, Values } from '../lxd/lxd-objects.ts';
 import { LxdError } from './reply.ts';
 
 const bodyMs = 30_000;
+const discardMs = 5_000;
 
 /** A JSON object from a client. Go sends unset fields as null or as empty values, so a getter treats null as absent. */
 export class Body {
@@ -89,6 +92,16 @@ export async function readBody(
   const json = parseJson((await readBytes()).toString());
   if (isJsonObject(json)) return new Body(json);
   throw new LxdError(400, 'The request body must be a JSON object');
+}
+
+/** Go's client reads no reply while it writes: without this, a refused upload shows "broken pipe" instead of the reason. */
+export async function discardUpload(request: IncomingMessage, clock: Clock): Promise<void> {
+  const isUpload = /^(application\/octet-stream|multipart\/)/.test(request.headers['content-type'] ?? '');
+  if (!isUpload || request.complete || request.destroyed) return;
+  using deadline = createDeadline(clock, discardMs, 'discarding an upload');
+  // An iterator that was given up still listens, and would keep the stream paused.
+  request.unpipe().removeAllListeners('readable').resume();
+  await finished(request, { signal: deadline.signal }).catch(() => undefined);
 }
 
 async function readWithinLimits(request: IncomingMessage, clock: Clock): Promise<Buffer> {

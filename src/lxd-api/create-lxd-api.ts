@@ -5,7 +5,7 @@ import { describeStack } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { briefLine } from '../base/plain-line.ts';
 import { createClusterApi } from '../runtime/create-cluster-api.ts';
-import { readBody } from './body.ts';
+import { discardUpload, readBody } from './body.ts';
 import { isTrusted, type Call, type Caller, type ServerFacts } from './call.ts';
 import { findRoute } from './find-route.ts';
 import { Operations } from './operations.ts';
@@ -38,6 +38,7 @@ export function createLxdApi(deps: LxdApiDeps): LxdApi {
         const reply = await answer(deps, operations, { request, response, caller });
         if (reply !== undefined) sendReply(response, reply);
       } catch (error) {
+        if (isTrusted({ caller }) && !response.headersSent) await discardUpload(request, deps.clock);
         const isOver = response.headersSent || response.statusCode === 101 || request.socket.destroyed;
         const known = toLxdError(error);
         if (isOver) response.destroy();

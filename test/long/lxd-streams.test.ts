@@ -127,6 +127,7 @@ describe("long: exec, files, backups and the guest socket of LXD's API", functio
       /Cannot read the backup/,
     );
     assert.equal((await client().send('GET', '/1.0/instances/cut')).code, 404);
+    assert.match((await attempt('lxc import -q big junk')).stderr, /^Error: cannot import the file/);
   });
 
   it('serves SFTP with the rights of instances/files, also of a stopped container', async () => {

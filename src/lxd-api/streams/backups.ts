@@ -105,15 +105,25 @@ export async function importBackup(call: Call): Promise<Reply> {
 }
 
 /** The `import` subresource takes only a plain tar archive. */
-async function* decompress(upload: Readable): AsyncGenerator<Buffer> {
+export async function* decompress(upload: Readable): AsyncGenerator<Buffer> {
   // Destroying the request would also destroy the reply that says why.
   const reader = createByteReader(upload.iterator({ destroyOnReturn: false }));
   try {
     const magic = await reader.peek(2);
     const content = Readable.from(readSome(reader));
-    yield* magic.equals(gzipMagic) ? content.compose(createGunzip()) : content;
+    yield* magic.equals(gzipMagic) ? gunzip(content) : content;
   } catch (error) {
     throw new LxdError(400, `Cannot read the backup: ${describeError(error)}`);
+  }
+}
+
+/** Not `compose()`: it stops listening when the input has ended, and the error of a truncated file would end the process. */
+async function* gunzip(content: Readable): AsyncGenerator<Buffer> {
+  const output = createGunzip().on('error', () => undefined);
+  try {
+    yield* content.on('error', (error) => output.destroy(error)).pipe(output);
+  } finally {
+    content.destroy();
   }
 }
 
