@@ -120,7 +120,8 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       async start(): Promise<string | undefined> {
         const resolution = { kind: 'resolved', parts: { devices: [{ type: 'disk', spec: device }] } };
         const plan = { steps: [{ action: 'start', name }] };
-        const pass = { stored: web, hostName: name, resolution, plan } as unknown as Pass; // likewise
+        const world = { getProfile: ignore };
+        const pass = { stored: web, hostName: name, resolution, plan, world } as unknown as Pass; // likewise
         await takeSteps(deps, pass, signal);
         return pass.resolution.kind === 'blocked' ? pass.resolution.message : undefined;
       },

@@ -68,7 +68,7 @@ describe('daemon: a member removed as compromised', function () {
     await cluster.api('n1').create(secrets, await buildTrustPasswordSecret(password), signal);
     tokens.set('n4', await cluster.token('n1', 'n4'));
     // Sockets are no part of what somebody takes along.
-    const filter = (file: string): boolean => !file.endsWith('.sock');
+    const filter = (file: string): boolean => !/\.sock(et)?$/.test(file);
     await cp(cluster.dataDir('n3'), cluster.dataDir('thief'), { recursive: true, filter });
     listeners = await findListeners(tokens);
     // Who asks for the database takes the place of the member that has it.
