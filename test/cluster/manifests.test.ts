@@ -74,10 +74,9 @@ describe('cluster: a directory of manifests', function () {
     assert.deepEqual(states, ['Stopped', 'Running', 'Running']);
   });
 
-  it('puts back what somebody has changed by hand', async () => {
+  it('reverts a manual change at its periodic check', async () => {
     await open().kubectl(['patch', 'instance', 'web-1', '--type=merge', '-p', '{"spec":{"running":false}}']);
-    await write('db.yaml', [buildInstance('db', { running: false, description: 'a database' })]);
-    await eventually('web-1 that shall run', 30_000, async () => {
+    await eventually('web-1 that shall run', 150_000, async () => {
       const [, found] = await listInstances(open());
       assert.equal(found?.spec.running, true);
     });
