@@ -68,7 +68,7 @@ describe('cluster: what earlier commits have stored', function () {
       const spec = { source: { file: 'tiny.tar.xz', member: 'n1' } };
       const image = { apiVersion: 'muster.dev/v1alpha1', kind: 'Image', metadata: { name: 'again' }, spec };
       await host.run(
-        `muster launch --no-start tiny second
+        `muster launch --no-start tiny second </dev/null
         kubectl create -f -
         kubectl wait --for=condition=Imported image/again --timeout=60s`,
         JSON.stringify(image),

@@ -11,6 +11,7 @@ import {
   type Stats,
 } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { asObject, asText, parseJson } from '../../base/json-object.ts';
 import { decodeLeniently, decodeText } from '../../documents/decode-text.ts';
 import { DocumentError } from '../../documents/document-error.ts';
 import { isNull, type YamlNode } from '../../documents/node.ts';
@@ -28,15 +29,16 @@ const pipeBytes = 65_536;
  * Returns the document on standard input of a command that also works without one. Unlike `lxc`, it does not wait forever on a
  * silent pipe, and it leaves the input of a surrounding script or `while read` loop alone.
  */
-export async function readOfferedInput(): Promise<YamlNode | undefined> {
+export async function readOfferedInput(kind: string): Promise<YamlNode | undefined> {
   const input = fstatSync(0);
   if (input.isCharacterDevice() || (input.isFile() && isPartlyRead())) return undefined;
   const isInherited = isOfParent(input);
   const bytes = input.isFile()
     ? await readFile()
     : await readStream(input.isFIFO() && !isInherited ? ownPipeMs : otherStreamMs);
-  if (isInherited && !looksLikeMap(bytes) && (input.isFile() || putBack(input, bytes))) {
-    console.error('note: standard input is not a YAML map, and was left to the calling script');
+  const mismatch = isInherited ? findMismatch(decodeLeniently(bytes).text, kind) : undefined;
+  if (mismatch !== undefined && (input.isFile() || putBack(input, bytes))) {
+    console.error(`note: standard input is ${mismatch}, and was left to the calling script`);
     return undefined;
   }
   const node = parseDocument(decodeText(bytes, standardInput), standardInput);
@@ -94,9 +96,16 @@ async function readStream(firstByteMs: number): Promise<Buffer> {
   );
 }
 
+/** Says why the input must be meant for another command, such as a later `kubectl create -f -`. */
+function findMismatch(text: string, kind: string): string | undefined {
+  if (!looksLikeMap(text)) return 'not a YAML map';
+  const found = asText(asObject(parseJson(text))['kind']) || /^kind: *["']?(\w+)/m.exec(text)?.[1];
+  return [undefined, kind, 'List', `${kind}List`].includes(found) ? undefined : `of the kind ${found ?? ''}`;
+}
+
 /** Whether any line begins as a map does. Input with only blank lines and comments counts as an empty map. */
-function looksLikeMap(bytes: Buffer): boolean {
-  const lines = decodeLeniently(bytes).text.match(/^[ \t]*[^\s#].*/gm) ?? [];
+function looksLikeMap(text: string): boolean {
+  const lines = text.match(/^[ \t]*[^\s#].*/gm) ?? [];
   return (
     lines.length === 0 || lines.some((line) => /^\s*(\{\s*["'\w]|["']?[\w.-]+["']?\s*:(\s|$))/.test(line))
   );

@@ -20,7 +20,7 @@ export function addClusterGroupCommands(cluster: Command): void {
     .command('edit <group>')
     .description('edit a group in an editor, or from standard input')
     .action(doesInCluster(async () => (await load()).editGroup, longestMs));
-  takesInput(group.command('create <group>'))
+  takesInput('ClusterGroup', group.command('create <group>'))
     .description('create an empty group')
     .option('--description <text>', 'a description')
     .action(doesInCluster(async () => (await load()).createGroup));

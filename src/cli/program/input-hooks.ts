@@ -3,12 +3,12 @@ import type { Command } from 'commander';
 const inputHelp = `Settings can also come from standard input: as LXD prints them, as a spec, or as a whole object. Arguments override them.`;
 
 /** Passes the document on standard input, if there is one, to the command as the flag `input`. */
-export function takesInput(command: Command, help = inputHelp): Command {
+export function takesInput(kind: string, command: Command, help = inputHelp): Command {
   return command.addHelpText('after', `\n${help}`).hook('preAction', async () => {
     // The token of a link can come from there instead.
     if (command.getOptionValue('token') === '-') return;
     const { readOfferedInput } = await import('../forms/read-offered-input.ts');
-    command.setOptionValue('input', await readOfferedInput());
+    command.setOptionValue('input', await readOfferedInput(kind));
   });
 }
 

@@ -82,7 +82,7 @@ function addListCommand(program: Command): void {
 }
 
 function addLaunchCommand(program: Command, name: string, description: string): Command {
-  const launch = takesInput(program.command(`${name} <image> [name] [command...]`))
+  const launch = takesInput('Instance', program.command(`${name} <image> [name] [command...]`))
     .description(description)
     .addOption(listOption('-c, --config <key=value>', 'a setting, such as limits.memory=512MiB'))
     .addOption(

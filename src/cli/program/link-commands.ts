@@ -78,7 +78,7 @@ export function addLinkCommands(cluster: Command): void {
 }
 
 function addCreateCommand(link: Command): void {
-  takesInput(link.command('create <name> [key=value...]'))
+  takesInput('ClusterLink', link.command('create <name> [key=value...]'))
     .description('create a link: print a token for the other cluster, or use its token')
     .option('--token <token>', 'the token from the other cluster; "-" reads it from standard input')
     .addOption(listOption('--auth-group <group>', 'the local group that the other cluster joins'))

@@ -30,7 +30,7 @@ export function addNetworkCommands(program: Command): void {
     .command('list-leases <network>')
     .description('list the assigned addresses')
     .action(doesInCluster(async () => (await loadState()).listLeases));
-  takesInput(network.command('create <name> [settings...]'))
+  takesInput('Network', network.command('create <name> [settings...]'))
     .description('create a network on every member; with bridge.mode=vxlan it spans them')
     .option('-t, --type <type>', 'network type, such as ovn or macvlan; default: bridge')
     .option('--target <member>', 'the member, for member-specific settings')

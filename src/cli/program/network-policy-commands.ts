@@ -14,9 +14,10 @@ subnets, $SET, LABEL=VALUE, * for the namespace and @internal for the network.
 export function addPolicyCommands(network: Command): void {
   addAclCommands(addKind(network, 'acl', 'manage network ACLs'));
   const set = addKind(network, 'address-set', 'manage address sets for ACL rules');
-  takesInput(addNamespaced(set, 'create <name> [addresses...]', 'create an address set')).action(
-    doesInCluster(async () => (await load()).createAddressSet),
-  );
+  takesInput(
+    'NetworkAddressSet',
+    addNamespaced(set, 'create <name> [addresses...]', 'create an address set'),
+  ).action(doesInCluster(async () => (await load()).createAddressSet));
   addNamespaced(set, 'add <name> <addresses...>', 'add addresses or subnets').action(
     doesInCluster(async () => (await load()).addAddresses),
   );
@@ -29,6 +30,7 @@ export function addPolicyCommands(network: Command): void {
     'manage addresses that forward to one instance, or balance over several',
   );
   takesInput(
+    'NetworkForward',
     addNamespaced(
       forward,
       'create <name> <network> <listen-address> <targets...>',
@@ -51,7 +53,7 @@ export function addPolicyCommands(network: Command): void {
 }
 
 function addAclCommands(acl: Command): void {
-  takesInput(addNamespaced(acl, 'create <name>', 'create an ACL'))
+  takesInput('NetworkACL', addNamespaced(acl, 'create <name>', 'create an ACL'))
     .option(
       '-l, --selector <labels>',
       'the instances that it applies to: LABEL=VALUE, or * for the whole namespace',

@@ -27,6 +27,7 @@ export function addProfileCommands(program: Command): void {
     doesWithConfigured('profile', async () => (await load()).showProfile),
   );
   takesInput(
+    'Profile',
     add('create <name> [settings...]', 'create a profile: muster profile create small limits.memory=256MiB'),
   ).action(doesInCluster(async () => (await load()).createProfile));
   add('copy <profile> <name>', 'copy a profile').action(

@@ -10,6 +10,7 @@ export function addProjectCommands(program: Command): void {
   const project = program.command('project').description('manage namespaces, which LXD calls projects');
   addList(project, 'list the namespaces').action(doesInCluster(async () => (await load()).listProjects));
   takesInput(
+    'Namespace',
     project.command('create <name>'),
     'Standard input can hold the project as "lxc project show" prints it.',
   )

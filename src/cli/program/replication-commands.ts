@@ -15,6 +15,7 @@ export function addReplicatorCommands(program: Command): void {
   const replicator = program.command('replicator').description('replicate a namespace to a linked cluster');
   const add = (usage: string, description: string): Command => addNamespaced(replicator, usage, description);
   takesInput(
+    'Replicator',
     add(
       'create <name> [key=value...]',
       'create a replicator: cluster=LINK, and optionally schedule, pool, maxLagSeconds, user.*',

@@ -41,7 +41,7 @@ export function addStorageCommands(program: Command): void {
     .command('edit <pool>')
     .description('edit a pool in an editor, or from standard input')
     .action(doesInCluster(async () => (await load()).editPool, longestMs));
-  takesInput(storage.command('create <pool> <driver> [settings...]'))
+  takesInput('StoragePool', storage.command('create <pool> <driver> [settings...]'))
     .description('create a pool on every member, with the driver dir, btrfs, lvm, zfs, ceph or cephfs')
     .option('--target <member>', 'the member that source=... applies to')
     .action(doesInCluster(async () => (await load()).createPool, instanceCommandMs));
@@ -83,7 +83,7 @@ function addVolumeCommands(parent: Command): void {
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).printVolume));
   addVolumeFormCommands(volume);
-  takesInput(volume.command('create <pool> <volume> [settings...]'))
+  takesInput('StorageVolume', volume.command('create <pool> <volume> [settings...]'))
     .description('create a volume, for example with size=20GiB')
     .addOption(
       new Option('--type <type>', 'content type; block is a disk for virtual machines').choices([

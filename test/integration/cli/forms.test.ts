@@ -145,6 +145,8 @@ describe("cli: LXD's forms", function () {
     const { stderr } = await run('mkfifo silent; exec <>silent; $muster profile create c1; true');
     assert.match(stderr, /nothing arrived on standard input/);
     for (const name of ['a1', 'a2', 'b1', 'b2', 'c1']) assert.deepEqual(await readProfile(name), {}, name);
+    for (const object of ['kind: Image', '{"kind":"Image"}'])
+      await run(`echo '${object}' | { $muster profile create e${object.length}; grep Image; }`);
     assert.match(
       (await shell('echo words | $muster profile create d1')).stderr,
       /expected a map of settings/,
