@@ -32,7 +32,7 @@ export function addNetworkCommands(program: Command): void {
     .action(doesInCluster(async () => (await loadState()).listLeases));
   takesInput('Network', network.command('create <name> [settings...]'))
     .description('create a network on every member; with bridge.mode=vxlan it spans them')
-    .option('-t, --type <type>', 'network type, such as ovn or macvlan; default: bridge')
+    .option('-t, --type <type>', 'network type, such as ovn or macvlan (default: "bridge")')
     .option('--target <member>', 'the member, for member-specific settings')
     .action(doesInCluster(async () => (await load()).createNetwork, instanceCommandMs));
   network
