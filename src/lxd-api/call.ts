@@ -34,7 +34,7 @@ export interface ServerFacts {
   readonly version: string;
   /** A tenant may download from any ImageRemote by its name without being allowed to list them, but clients send the URL. */
   readonly listImageRemotes: () => readonly ImageRemote[];
-  /** Returns undefined while LXD's API is not served over HTTPS. */
+  /** Returns undefined while HTTPS is disabled for LXD's API. */
   readonly describeHttps: () => Promise<HttpsFacts | undefined>;
   /** Adds the certificate to the Identity that waits for this secret, and returns false if none does. The only write that is not the caller's. */
   readonly redeemToken: (secret: string, certificatePem: string, signal: AbortSignal) => Promise<boolean>;

@@ -27,11 +27,11 @@ export function readAclRule(
 ): NetworkACLIngressRule {
   const [key, field] = direction === 'ingress' ? ['source', 'from'] : ['destination', 'to'];
   const known = ['action', key, ...serviceKeys, 'state', 'description'];
-  const stranger = [...values.keys()].find((one) => !known.includes(one));
-  if (stranger !== undefined)
+  const unknownKey = [...values.keys()].find((one) => !known.includes(one));
+  if (unknownKey !== undefined)
     throw new KeyError(
-      [stranger],
-      `a rule for ${direction} has no "${stranger}"; ${nameKnown(stranger, known)}`,
+      [unknownKey],
+      `a rule for ${direction} has no "${unknownKey}"; ${nameKnown(unknownKey, known)}`,
     );
   const [peers, description] = [values.get(key), values.get('description')];
   return {

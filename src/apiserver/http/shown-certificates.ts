@@ -32,7 +32,7 @@ export interface ShownCertificates {
   readonly showCustom: (custom: CertificateAndKey | undefined) => void;
   /** Sets the ACME certificate. The custom one takes precedence. */
   readonly showIssued: (issued: IssuedCertificate | undefined) => void;
-  /** Undefined while LXD's API is not served over HTTPS. */
+  /** Undefined while HTTPS is disabled for LXD's API. */
   readonly showPinned: (pinned: PinnedCertificates | undefined) => void;
   /** Returns the chain that a client gets if it connects to an IP address. */
   readonly readDefault: () => string;

@@ -132,7 +132,7 @@ async function serve(
     keepCredential: () => checkOn(copyHandshake(connectionOf(request))),
     dependOnCredential(other) {
       check = other;
-      // With the right secret it is no longer a stranger's request. The limit on a user's operations bounds these.
+      // With the right secret the request is no longer anonymous. The limit on a user's operations bounds these.
       asUpgrade(response)?.once('taken', () => log.leave?.());
     },
   };

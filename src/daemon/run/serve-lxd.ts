@@ -32,7 +32,7 @@ export interface ServeLxdDeps {
   readonly clusterApi: ClusterApi;
 }
 
-/** Whoever can open the socket is an administrator, as in LXD. */
+/** Any user who can open the socket is an administrator, as in LXD. */
 const socketUser = { name: 'system:lxd-socket', groups: [mastersGroup, authenticatedGroup] };
 
 /** Serves LXD's API on a Unix socket, and on the HTTPS port while the Cluster says so. The adapter is loaded by the first request. */
