@@ -1,4 +1,6 @@
-import type { ImageSpec } from '../api/generated/image.ts';
+import type { Image, ImageSpec } from '../api/generated/image.ts';
+import type { Instance } from '../api/generated/instance.ts';
+import type { StorageVolume } from '../api/generated/storage-volume.ts';
 
 export const labelFormat = 'muster-cluster-backup/1';
 
@@ -34,6 +36,8 @@ export interface Subject {
 /** A backed-up disk or image. Its file has the format of an Image's content. */
 export interface BackupItem extends Pick<ImageSpec, 'type'>, StoredFile, Subject {
   readonly metadataBytes?: number | undefined;
+  /** The object when its disk was captured. Backups of 0.2 have it only in their store. */
+  readonly object?: Image | Instance | StorageVolume | undefined;
 }
 
 export interface BackupIndex {

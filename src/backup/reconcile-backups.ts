@@ -1,10 +1,7 @@
 import { isApiError } from '../api/api-error.ts';
-import { secrets } from '../api/builtin.ts';
 import { keptBackups } from '../api/cluster/backup.ts';
-import { decodeSecretText } from '../api/formats/secret-text.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
 import { backupSchedules as resource } from '../api/generated/resources.ts';
-import { systemNamespace } from '../api/names.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { briefLine } from '../base/plain-line.ts';
@@ -17,25 +14,18 @@ import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
 import { labelFormat } from './backup-index.ts';
 import { nameBackup } from './catalog.ts';
-import { createDirectoryProbe } from './directory-probe.ts';
-import { parseKey } from './encryption.ts';
-import { openBackupStore } from './open-backup-store.ts';
+import { openPlace, type PlaceDeps } from './open-place.ts';
 import { planSchedule, reportRun } from './plan-schedule.ts';
-import { isBucket } from './backup-store.ts';
 import { removeExpired, takeBackup, type TakenBackup, type TakingDeps } from './take-backup.ts';
 import { whileMoving } from './while-moving.ts';
 
-export interface BackupDeps extends TakingDeps {
+export interface BackupDeps extends TakingDeps, Omit<PlaceDeps, 'clusterApi'> {
   /** Selects the schedules that run here, by `spec.member`. The leader runs those without one. */
   readonly member: string | undefined;
   readonly clusterId: string;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly random: Random;
   readonly logger: Logger;
-}
-
-interface RunDeps extends BackupDeps {
-  readonly probeDirectory: ReturnType<typeof createDirectoryProbe>;
 }
 
 type Running = NonNullable<BackupScheduleStatus['running']>;
@@ -51,17 +41,20 @@ const reportAgainMs = 3_000;
 export async function reconcileBackups(deps: BackupDeps, signal: AbortSignal): Promise<void> {
   const { clusterApi, clock, random, logger } = deps;
   const informer = createInformer(resource, { clusterApi, clock, random, logger });
-  const probeDirectory = createDirectoryProbe(clock);
   const queue = createWorkQueue({
     ...{ name: resource.plural, workers: 4, deadlineMs: longestRunMs, clock, random, logger },
-    handle: (name, until) => reconcile({ ...deps, probeDirectory }, name, until),
+    handle: (name, until) => reconcile(deps, name, until),
   });
   informer.start(signal);
   ownKeys(informer, isOtherSpec).feed(queue, signal);
   await queue.run(signal);
 }
 
-async function reconcile(deps: RunDeps, name: string, signal: AbortSignal): Promise<WorkResult | undefined> {
+async function reconcile(
+  deps: BackupDeps,
+  name: string,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
   const { clusterApi, clock } = deps;
   // Not from the cache: a run must not begin twice.
   const stored = await clusterApi.get(resource, { name }, signal);
@@ -82,27 +75,14 @@ async function reconcile(deps: RunDeps, name: string, signal: AbortSignal): Prom
 }
 
 async function run(
-  deps: RunDeps,
+  deps: BackupDeps,
   stored: BackupSchedule,
   running: Running,
   signal: AbortSignal,
 ): Promise<TakenBackup> {
   const { clusterId, clock, events } = deps;
-  const { to, region, credentialsSecretName = '', keySecretName, keep = keptBackups } = stored.spec;
-  if (!isBucket(to)) await deps.probeDirectory(to, signal);
-  const backupStore = await openBackupStore(to, async () => {
-    // One read: the three values are only valid together.
-    const { need, find } = await readSecret(deps, credentialsSecretName, signal);
-    const [accessKeyId, secretAccessKey] = [need('accessKeyId'), need('secretAccessKey')];
-    return { accessKeyId, secretAccessKey, sessionToken: find('sessionToken'), region };
-  });
-  const key =
-    keySecretName === undefined
-      ? undefined
-      : await parseKey(
-          (await readSecret(deps, keySecretName, signal)).need('key'),
-          `Secret ${keySecretName}`,
-        );
+  const { keep = keptBackups } = stored.spec;
+  const { backupStore, key } = await openPlace(deps, stored, signal);
   const { name } = stored.metadata;
   const label = {
     ...({ format: labelFormat, id: running.id, clusterId, schedule: name, state: 'Unfinished' } as const),
@@ -153,19 +133,4 @@ async function report(
       await clock.sleep(reportAgainMs, signal);
     }
   }
-}
-
-async function readSecret(
-  { clusterApi }: BackupDeps,
-  name: string,
-  signal: AbortSignal,
-): Promise<{ readonly find: (key: string) => string; readonly need: (key: string) => string }> {
-  const secret = await clusterApi.get(secrets, { namespace: systemNamespace, name }, signal);
-  const find = (key: string): string => decodeSecretText(secret?.data?.[key]).trim();
-  const need = (key: string): string => {
-    const text = find(key);
-    if (text !== '') return text;
-    throw new Error(`no Secret ${name} in ${systemNamespace} has the key "${key}"`);
-  };
-  return { find, need };
 }

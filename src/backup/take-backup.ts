@@ -113,6 +113,7 @@ async function save(
   signal: AbortSignal,
 ): Promise<BackupItem> {
   const { kind, namespace, name, uid } = wanted;
+  const object = (await getSubject(deps.clusterApi, wanted, signal)) as BackupItem['object']; // by its kind
   const snapshot =
     kind === 'Image' ? undefined : await takeSnapshot(deps, { kind, namespace, name }, schedule, signal);
   if (snapshot !== undefined && findSource(snapshot)?.uid !== uid)
@@ -125,7 +126,7 @@ async function save(
       const { chunks, metadataBytes } = await open(until);
       const stored = await directory.write(nameDiskFile(uid), watched(chunks, moved), until);
       await directory.check(stored, until, moved);
-      return { ...wanted, ...stored, metadataBytes };
+      return { ...wanted, ...stored, metadataBytes, object };
     },
     signal,
   );

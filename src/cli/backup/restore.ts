@@ -37,7 +37,14 @@ export async function restoreDisks(
   const states: string[] = [];
   do {
     const part = all.slice(states.length, states.length + mostItems);
-    const items = part.map(({ file: _file, sizeBytes: _size, metadataBytes: _split, ...item }) => item);
+    const items = part.map(({ kind, namespace, name, uid, digest, type }) => ({
+      kind,
+      namespace,
+      name,
+      uid,
+      digest,
+      ...(type && { type }),
+    }));
     const spec = { backup: backup.label.id, items, replace, newPools: [...flags.newPool] };
     const { status } = await followRestore(connection, await requestRestore(connection, spec), backup, part);
     states.push(...part.map((_item, index) => status?.items?.[index]?.state ?? 'Failed'));

@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
+import { createDirectoryProbe } from '../../backup/directory-probe.ts';
 import { reconcileBackups, type BackupDeps } from '../../backup/reconcile-backups.ts';
 import { oneAtATime } from '../../base/turns.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
@@ -36,6 +37,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
   await reconcileBackups(
     {
       ...{ clusterApi, findEndpoint, member, clusterId, events, clock, random },
+      probeDirectory: createDirectoryProbe(clock),
       logger: context.logger.child({ part: 'backups' }),
       packStore: async (until) =>
         (await packStore({ ...own, authority: context.identity.authority }, until)).chunks,

@@ -1,0 +1,69 @@
+import { secrets } from '../api/builtin.ts';
+import { decodeSecretText } from '../api/formats/secret-text.ts';
+import type { BackupSchedule } from '../api/generated/backup-schedule.ts';
+import { systemNamespace } from '../api/names.ts';
+import type { ClusterReader } from '../runtime/cluster-api.ts';
+import { BackupDirectory } from './backup-directory.ts';
+import { isBucket, type BackupStore } from './backup-store.ts';
+import { parseKey, type BackupKey } from './encryption.ts';
+import { openBackupStore } from './open-backup-store.ts';
+import type { OpenedBackup } from './open-backup.ts';
+
+export interface PlaceDeps {
+  readonly clusterApi: Pick<ClusterReader, 'get'>;
+  /** Throws if the directory is on a file server that does not respond. */
+  readonly probeDirectory: (directory: string, signal: AbortSignal) => Promise<void>;
+}
+
+/** The destination of a schedule, as a member sees it. */
+export interface Place {
+  readonly backupStore: BackupStore;
+  readonly key: BackupKey | undefined;
+}
+
+export async function openPlace(
+  deps: PlaceDeps,
+  { spec }: BackupSchedule,
+  signal: AbortSignal,
+): Promise<Place> {
+  const { to, region, credentialsSecretName = '', keySecretName } = spec;
+  if (!isBucket(to)) await deps.probeDirectory(to, signal);
+  const backupStore = await openBackupStore(to, async () => {
+    // One read: the three values are only valid together.
+    const { need, find } = await readSecret(deps, credentialsSecretName, signal);
+    const [accessKeyId, secretAccessKey] = [need('accessKeyId'), need('secretAccessKey')];
+    return { accessKeyId, secretAccessKey, sessionToken: find('sessionToken'), region };
+  });
+  if (keySecretName === undefined) return { backupStore, key: undefined };
+  const { need } = await readSecret(deps, keySecretName, signal);
+  return { backupStore, key: await parseKey(need('key'), `Secret ${keySecretName}`) };
+}
+
+/** Opens a finished backup of either format with its schedule's credentials and key. */
+export async function openPlacedBackup(
+  { backupStore, key }: Place,
+  id: string,
+  signal: AbortSignal,
+): Promise<OpenedBackup> {
+  const directory = new BackupDirectory(backupStore, id, key);
+  const label = await directory.readLabel(signal);
+  if (label === undefined || label.state === 'Unfinished') throw new Error(`backup ${id} not found`);
+  if (label.isEncrypted !== (key !== undefined))
+    throw new Error(`backup ${id} was not written with the schedule's current key`);
+  return { label, index: await directory.readIndex(signal), directory };
+}
+
+async function readSecret(
+  { clusterApi }: PlaceDeps,
+  name: string,
+  signal: AbortSignal,
+): Promise<{ readonly find: (key: string) => string; readonly need: (key: string) => string }> {
+  const secret = await clusterApi.get(secrets, { namespace: systemNamespace, name }, signal);
+  const find = (key: string): string => decodeSecretText(secret?.data?.[key]).trim();
+  const need = (key: string): string => {
+    const text = find(key);
+    if (text !== '') return text;
+    throw new Error(`no Secret ${name} in ${systemNamespace} has the key "${key}"`);
+  };
+  return { find, need };
+}
