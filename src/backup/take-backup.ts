@@ -1,16 +1,16 @@
 import { buffer } from 'node:stream/consumers';
 import { backupLabel } from '../api/cluster/backup.ts';
 import { images, instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
-import { findSource } from '../api/storage/snapshot-source.ts';
 import { describeError } from '../base/describe-error.ts';
 import { briefLine } from '../base/plain-line.ts';
 import { BackupDirectory, nameDiskFile, storeFile } from './backup-directory.ts';
 import { nameSubject, type BackupIndex, type BackupItem, type BackupLabel } from './backup-index.ts';
+import { captureGroup } from './capture/capture-group.ts';
 import { listBackups, listExpired, listSiblings } from './catalog.ts';
 import type { BackupKey } from './encryption.ts';
 import { explainAbsence } from './explain-absence.ts';
 import { isRemnant, listWanted, type Wanted } from './list-wanted.ts';
-import { openImage, openSnapshot, takeSnapshot, type Content, type ContentDeps } from './open-content.ts';
+import { openImage, openSnapshot, type Content, type ContentDeps } from './open-content.ts';
 import type { Chunks, BackupStore } from './backup-store.ts';
 import { getSubject } from './subject-access.ts';
 import { whileMoving } from './while-moving.ts';
@@ -112,12 +112,11 @@ async function save(
   { schedule, ...wanted }: Wanted & { readonly schedule: string },
   signal: AbortSignal,
 ): Promise<BackupItem> {
-  const { kind, namespace, name, uid } = wanted;
+  const { kind, uid } = wanted;
   const object = (await getSubject(deps.clusterApi, wanted, signal)) as BackupItem['object']; // by its kind
   const snapshot =
-    kind === 'Image' ? undefined : await takeSnapshot(deps, { kind, namespace, name }, schedule, signal);
-  if (snapshot !== undefined && findSource(snapshot)?.uid !== uid)
-    throw new Error('it was replaced by another object with the same name');
+    kind === 'Image' ? undefined : (await captureGroup(deps, [wanted], schedule, signal)).get(uid);
+  if (snapshot instanceof Error) throw snapshot;
   const open = (until: AbortSignal): Promise<Content> =>
     snapshot === undefined ? openImage(deps, wanted, until) : openSnapshot(deps, snapshot, until);
   return whileMoving(

@@ -1,0 +1,71 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { keyBeside, keyOf } from '../../api/resource.ts';
+import type { Wanted } from '../list-wanted.ts';
+
+/** Instances and volumes of one namespace and one member, which are captured at one moment. */
+export type Group = readonly Wanted[];
+
+interface Objects {
+  readonly instances: readonly Instance[];
+  readonly volumes: readonly StorageVolume[];
+  readonly profiles: readonly Profile[];
+}
+
+/** The uids of an instance and of a volume that it can write. */
+type Attachment = readonly [instance: string, volume: string];
+
+// All instances of a group stay frozen until its last disk is copied.
+const mostInstances = 8;
+
+/**
+ * Partitions the wanted instances and volumes, and leaves out images. An instance is grouped with the volumes that it can write
+ * on its own member, and so with their other writers there. If that joins too many instances, their shared volumes are captured
+ * separately.
+ */
+export function groupSubjects(wanted: readonly Wanted[], objects: Objects): readonly Group[] {
+  const subjects = wanted.filter(({ kind }) => kind !== 'Image');
+  const uids = new Set(subjects.map(({ uid }) => uid));
+  const attachments = listAttachments(objects).filter((pair) => pair.every((uid) => uids.has(uid)));
+  const exclusive = [...Map.groupBy(attachments, ([, volume]) => volume).values()]
+    .filter((writers) => writers.length === 1)
+    .flat();
+  return connect(subjects, attachments).flatMap((group) =>
+    group.filter(({ kind }) => kind === 'Instance').length > mostInstances
+      ? connect(group, exclusive)
+      : [group],
+  );
+}
+
+function listAttachments({ instances, volumes, profiles }: Objects): readonly Attachment[] {
+  const volumesByKey = new Map(volumes.map((one) => [keyOf(one), one]));
+  const profilesByKey = new Map(profiles.map((one) => [keyOf(one), one]));
+  return instances.flatMap((instance) => {
+    const { devices } = expandPresent(instance, (name) => profilesByKey.get(keyBeside(instance, name)));
+    const written = [...devices.values()].flatMap(({ disk }) =>
+      disk?.volume === undefined || disk.readOnly === true
+        ? []
+        : (volumesByKey.get(keyBeside(instance, disk.volume)) ?? []),
+    );
+    return [...new Set(written)]
+      .filter(({ status }) => status?.member === instance.status?.member)
+      .map(({ metadata }): Attachment => [instance.metadata.uid ?? '', metadata.uid ?? '']);
+  });
+}
+
+/** Returns the connected components, in the order of the subjects. */
+function connect(subjects: Group, attachments: readonly Attachment[]): readonly Group[] {
+  const parents = new Map<string, string>();
+  const findRoot = (uid: string): string => {
+    let root = uid;
+    for (let parent = parents.get(root); parent !== undefined; parent = parents.get(root)) root = parent;
+    return root;
+  };
+  for (const [instance, volume] of attachments) {
+    const [from, to] = [findRoot(instance), findRoot(volume)];
+    if (from !== to) parents.set(from, to);
+  }
+  return [...Map.groupBy(subjects, ({ uid }) => findRoot(uid)).values()];
+}
