@@ -41,9 +41,10 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            Restores instances, volumes and images that have lost their data from a cluster backup. It never overwrites a disk.
-            "muster backup restore" creates it and uploads the content that it asks for. Deleting it cancels it, and so does a
-            newer BackupRestore of one of its items.
+            Restores from a cluster backup. With spec.of, it recreates an instance, a volume or a namespace in the running
+            cluster. With spec.items, it refills existing objects that have lost their data, and never overwrites a disk.
+            "muster backup restore" creates it and uploads the content that it asks for, unless it names a schedule. Deleting it
+            cancels it, and so does a newer BackupRestore of one of its spec.items.
           type: object
           required: [spec]
           properties:
@@ -59,16 +60,113 @@ spec:
             spec:
               description: What to restore. Cannot be changed.
               type: object
-              required: [backup, items]
+              required: [backup]
               x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: cannot be changed; create another BackupRestore
+                - rule: has(self.of) != has(self.items)
+                  message: set exactly one of "of" and "items"
+                - rule: >-
+                    has(self.of) || !(has(self.to) || has(self.schedule) || has(self.overwrite) || has(self.keepVolumes) ||
+                    has(self.isolated) || has(self.user))
+                  message: to, schedule, overwrite, keepVolumes, isolated and user need "of"
+                - rule: has(self.items) || !(has(self.replace) || has(self.newPools))
+                  message: replace and newPools need "items"
               properties:
                 backup:
                   description: The ID of the backup, as shown by "muster backup list".
                   type: string
                   minLength: 1
                   maxLength: 320
+                schedule:
+                  description: >-
+                    The BackupSchedule whose destination has the backup. The member that runs the schedule reads it, so no client
+                    has to upload anything. Requires the permission to read Secrets in muster-system.
+                  type: string
+                  maxLength: 253
+                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                of:
+                  description: What to recreate, as the backup names it. An instance comes with its volumes.
+                  type: object
+                  required: [kind, namespace]
+                  x-kubernetes-validations:
+                    - rule: has(self.name) == (self.kind != 'Namespace')
+                      message: an Instance or a StorageVolume needs a name, and a Namespace has none
+                  properties:
+                    kind:
+                      description: Namespace restores every instance and volume in it, and the objects that they need.
+                      type: string
+                      enum: [Instance, StorageVolume, Namespace]
+                    namespace:
+                      description: The namespace in the backup.
+                      type: string
+                      maxLength: 63
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                    name:
+                      description: The name of the Instance or StorageVolume in the backup.
+                      type: string
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                to:
+                  description: Where to restore it. Each field defaults to the original's value.
+                  type: object
+                  properties:
+                    namespace:
+                      description: The target namespace. It must exist, unless a whole namespace is restored.
+                      type: string
+                      maxLength: 63
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                    name:
+                      description: The new name of the instance or volume.
+                      type: string
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    member:
+                      description: The Member that gets the new instances and volumes.
+                      type: string
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    pool:
+                      description: The StoragePool for the new root disks and volumes.
+                      type: string
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                overwrite:
+                  description: >-
+                    Replaces the disk and the spec of an instance that exists, and the content of its volumes. Each former disk is
+                    kept as a Snapshot. Default false.
+                  type: boolean
+                keepVolumes:
+                  description: >-
+                    Attaches the volumes that still exist as they are. By default, the instance gets the backed-up content in a
+                    new volume under another name. Default false.
+                  type: boolean
+                isolated:
+                  description: >-
+                    For a test of the backup: starts the instance with its profiles merged into its spec, and without NICs,
+                    proxies, host devices, placement rules, labels and protection. The Secrets and ConfigMaps that it refers to
+                    are restored with it. Default false.
+                  type: boolean
+                user:
+                  description: >-
+                    The user whose permissions, quotas and restrictions apply. Requires the permission to impersonate that user.
+                    Default: the creator.
+                  type: object
+                  required: [name, groups]
+                  properties:
+                    name:
+                      description: The user's name.
+                      type: string
+                      minLength: 1
+                      maxLength: 1024
+                    groups:
+                      description: The user's groups.
+                      type: array
+                      maxItems: 1000
+                      items:
+                        description: The name of a group.
+                        type: string
+                        maxLength: 1024
                 items:
                   description: Entries of the backup's index.json, restored in this order. List images first, then volumes, then instances.
                   type: array
@@ -152,6 +250,72 @@ spec:
                 progress:
                   description: The number of finished items and of all items, such as 3/7.
                   type: string
+                requester:
+                  description: With spec.of, the user as whom objects are created and changed. Set by the API server.
+                  type: object
+                  required: [name, groups]
+                  properties:
+                    name:
+                      description: The user's name.
+                      type: string
+                    groups:
+                      description: The user's groups.
+                      type: array
+                      items:
+                        description: The name of a group.
+                        type: string
+                member:
+                  description: With spec.of, the member that carries out the restore.
+                  type: string
+                attempts:
+                  description: How often the restore has started. After an interruption it is undone, and starts again up to twice.
+                  type: integer
+                upload:
+                  description: The content that a client is asked to upload now.
+                  type: object
+                  required: [uid, image]
+                  properties:
+                    uid:
+                      description: The UID of the item in the backup's index.
+                      type: string
+                    image:
+                      description: The Image in the target namespace whose content subresource receives it.
+                      type: string
+                restored:
+                  description: With spec.of, the instances and volumes in the target namespace that the restore creates or overwrites.
+                  type: array
+                  items:
+                    description: One instance or volume.
+                    type: object
+                    required: [kind, name]
+                    properties:
+                      kind:
+                        description: Its kind.
+                        type: string
+                        enum: [Instance, StorageVolume]
+                      name:
+                        description: Its name.
+                        type: string
+                      former:
+                        description: Present once the restore begins to overwrite it. A failed restore returns it to this state.
+                        type: object
+                        required: [snapshot, diskID]
+                        properties:
+                          snapshot:
+                            description: The Snapshot that keeps the former disk.
+                            type: string
+                          diskID:
+                            description: The former status.diskID.
+                            type: string
+                          running:
+                            description: Whether the instance was to run.
+                            type: boolean
+                notes:
+                  description: With spec.of, what differs from the backup, such as a volume's new name. At most 100.
+                  type: array
+                  items:
+                    description: One difference.
+                    type: string
                 items:
                   description: The items that have started, in the order of spec.items.
                   type: array

@@ -55,7 +55,7 @@ export function createBackupRestoreController(
     resetPool: (pool, signal) => resetPool(clusterApi, pool, signal),
     advanceItem: (...given) => advanceItem({ ...deps, clusterApi }, ...given),
     async withdrawOffer({ spec }, index, signal) {
-      const item = spec.items[index];
+      const item = spec.items?.[index];
       const subject = item && (await clusterApi.get(subjects[item.kind], item, signal));
       if (item === undefined || subject?.status === undefined || !('recovery' in subject.status)) return;
       if (subject.status.recovery?.digest === item.digest)
@@ -83,7 +83,7 @@ async function advanceItem(
   ...[restore, index, signal, imposed]: Parameters<RestoreDeps['advanceItem']>
 ): Promise<void> {
   const entries = (restore.status.items ??= []);
-  const [item, before] = [restore.spec.items[index], entries[index]];
+  const [item, before] = [restore.spec.items?.[index], entries[index]];
   if (item === undefined) return;
   const name = { namespace: systemNamespace, name: `restore-${restore.metadata.uid ?? ''}-${index}` };
   const subject = await clusterApi.get(

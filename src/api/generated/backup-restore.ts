@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Restores instances, volumes and images that have lost their data from a cluster backup. It never overwrites a disk. "muster backup restore" creates it and uploads the content that it asks for. Deleting it cancels it, and so does a newer BackupRestore of one of its items.
+ * Restores from a cluster backup. With spec.of, it recreates an instance, a volume or a namespace in the running cluster. With spec.items, it refills existing objects that have lost their data, and never overwrites a disk. "muster backup restore" creates it and uploads the content that it asks for, unless it names a schedule. Deleting it cancels it, and so does a newer BackupRestore of one of its spec.items.
  */
 export interface BackupRestore {
   apiVersion: string;
@@ -20,11 +20,30 @@ export interface BackupRestoreSpec {
    */
   backup: string;
   /**
+   * The BackupSchedule whose destination has the backup. The member that runs the schedule reads it, so no client has to upload anything. Requires the permission to read Secrets in muster-system.
+   */
+  schedule?: string | undefined;
+  of?: BackupRestoreOf | undefined;
+  to?: BackupRestoreTo | undefined;
+  /**
+   * Replaces the disk and the spec of an instance that exists, and the content of its volumes. Each former disk is kept as a Snapshot. Default false.
+   */
+  overwrite?: boolean | undefined;
+  /**
+   * Attaches the volumes that still exist as they are. By default, the instance gets the backed-up content in a new volume under another name. Default false.
+   */
+  keepVolumes?: boolean | undefined;
+  /**
+   * For a test of the backup: starts the instance with its profiles merged into its spec, and without NICs, proxies, host devices, placement rules, labels and protection. The Secrets and ConfigMaps that it refers to are restored with it. Default false.
+   */
+  isolated?: boolean | undefined;
+  user?: BackupRestoreUser | undefined;
+  /**
    * Entries of the backup's index.json, restored in this order. List images first, then volumes, then instances.
    *
    * @maxItems 1000
    */
-  items: BackupRestoreItem[];
+  items?: BackupRestoreItem[] | undefined;
   /**
    * Maps each lost member to the member that takes over its items. An item is reassigned only if the lost member is offline at that moment.
    */
@@ -43,6 +62,59 @@ export interface BackupRestoreSpec {
    * How long the object is kept after it has finished, up to 30 days. Default 3600. One that was applied rather than created has no default, because a GitOps tool would apply it again.
    */
   ttlSecondsAfterFinished?: number | undefined;
+}
+/**
+ * What to recreate, as the backup names it. An instance comes with its volumes.
+ */
+export interface BackupRestoreOf {
+  /**
+   * Namespace restores every instance and volume in it, and the objects that they need.
+   */
+  kind: 'Instance' | 'StorageVolume' | 'Namespace';
+  /**
+   * The namespace in the backup.
+   */
+  namespace: string;
+  /**
+   * The name of the Instance or StorageVolume in the backup.
+   */
+  name?: string | undefined;
+}
+/**
+ * Where to restore it. Each field defaults to the original's value.
+ */
+export interface BackupRestoreTo {
+  /**
+   * The target namespace. It must exist, unless a whole namespace is restored.
+   */
+  namespace?: string | undefined;
+  /**
+   * The new name of the instance or volume.
+   */
+  name?: string | undefined;
+  /**
+   * The Member that gets the new instances and volumes.
+   */
+  member?: string | undefined;
+  /**
+   * The StoragePool for the new root disks and volumes.
+   */
+  pool?: string | undefined;
+}
+/**
+ * The user whose permissions, quotas and restrictions apply. Requires the permission to impersonate that user. Default: the creator.
+ */
+export interface BackupRestoreUser {
+  /**
+   * The user's name.
+   */
+  name: string;
+  /**
+   * The user's groups.
+   *
+   * @maxItems 1000
+   */
+  groups: string[];
 }
 /**
  * An object whose content is in the backup.
@@ -89,6 +161,24 @@ export interface BackupRestoreStatus {
    * The number of finished items and of all items, such as 3/7.
    */
   progress?: string | undefined;
+  requester?: BackupRestoreStatusRequester | undefined;
+  /**
+   * With spec.of, the member that carries out the restore.
+   */
+  member?: string | undefined;
+  /**
+   * How often the restore has started. After an interruption it is undone, and starts again up to twice.
+   */
+  attempts?: number | undefined;
+  upload?: BackupRestoreStatusUpload | undefined;
+  /**
+   * With spec.of, the instances and volumes in the target namespace that the restore creates or overwrites.
+   */
+  restored?: BackupRestoreStatusRestored[] | undefined;
+  /**
+   * With spec.of, what differs from the backup, such as a volume's new name. At most 100.
+   */
+  notes?: string[] | undefined;
   /**
    * The items that have started, in the order of spec.items.
    */
@@ -97,6 +187,63 @@ export interface BackupRestoreStatus {
    * Complete or Failed becomes True when it finishes, as for a Job. Ready is True once it has succeeded.
    */
   conditions?: Condition[] | undefined;
+}
+/**
+ * With spec.of, the user as whom objects are created and changed. Set by the API server.
+ */
+export interface BackupRestoreStatusRequester {
+  /**
+   * The user's name.
+   */
+  name: string;
+  /**
+   * The user's groups.
+   */
+  groups: string[];
+}
+/**
+ * The content that a client is asked to upload now.
+ */
+export interface BackupRestoreStatusUpload {
+  /**
+   * The UID of the item in the backup's index.
+   */
+  uid: string;
+  /**
+   * The Image in the target namespace whose content subresource receives it.
+   */
+  image: string;
+}
+/**
+ * One instance or volume.
+ */
+export interface BackupRestoreStatusRestored {
+  /**
+   * Its kind.
+   */
+  kind: 'Instance' | 'StorageVolume';
+  /**
+   * Its name.
+   */
+  name: string;
+  former?: BackupRestoreStatusRestoredFormer | undefined;
+}
+/**
+ * Present once the restore begins to overwrite it. A failed restore returns it to this state.
+ */
+export interface BackupRestoreStatusRestoredFormer {
+  /**
+   * The Snapshot that keeps the former disk.
+   */
+  snapshot: string;
+  /**
+   * The former status.diskID.
+   */
+  diskID: string;
+  /**
+   * Whether the instance was to run.
+   */
+  running?: boolean | undefined;
 }
 /**
  * The progress of one item.

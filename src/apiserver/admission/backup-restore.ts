@@ -1,15 +1,39 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { BackupRestore } from '../../api/generated/backup-restore.ts';
 import { backupRestores } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
+import { controllersGroup, restoreFinalizer, systemNamespace } from '../../api/names.ts';
+import { checkMayActAs } from '../authn/impersonation.ts';
 import { checkRight } from '../authz/authorizer.ts';
+import { forbiddenWrite } from '../registry/refusals.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 
 const prefix = storagePrefix(musterGroup, backupRestores.plural);
 
-/** A restore assigns members and supplies disks in any namespace, so its creator needs the right to write those statuses. */
-export const admitBackupRestore: AdmissionRule = ({ kind, operation, user }, { authorizer }) => {
-  if (kind.prefix !== prefix || operation !== 'create') return undefined;
-  for (const resource of ['instances', 'storagevolumes', 'images', 'storagepools'])
-    checkRight(authorizer, user, { verb: 'patch', group: musterGroup, resource, subresource: 'status' });
-  return undefined;
+/** Checks the creator's permissions, and records the user as whom a restore with `spec.of` writes. */
+export const admitBackupRestore: AdmissionRule = (request, { authorizer }) => {
+  const { kind, place, operation, user, subresource } = request;
+  if (kind.prefix !== prefix) return undefined;
+  const [before, after] = [request.stored, request.object] as unknown as (BackupRestore | undefined)[]; // validated before admission
+  // Otherwise the right to write this status would be the right to act as any user.
+  if (subresource !== undefined && !isDeepStrictEqual(before?.status?.requester, after?.status?.requester))
+    throw forbiddenWrite(kind, place.name, 'status.requester cannot be changed');
+  if (operation !== 'create' || after === undefined) return undefined;
+  const { metadata, spec } = after;
+  if (spec.of === undefined) {
+    // It assigns members and supplies disks in any namespace.
+    for (const resource of ['instances', 'storagevolumes', 'images', 'storagepools'])
+      checkRight(authorizer, user, { verb: 'patch', group: musterGroup, resource, subresource: 'status' });
+    return undefined;
+  }
+  if (!user.groups.includes(controllersGroup)) {
+    // A backup has the data of all namespaces. These Secrets have its key, or receive the objects that a client uploads.
+    checkRight(authorizer, user, { verb: 'get', group: '', resource: 'secrets', namespace: systemNamespace });
+    if (spec.user !== undefined) checkMayActAs(user, spec.user, authorizer);
+  }
+  const finalizers = [...new Set([...(metadata.finalizers ?? []), restoreFinalizer])];
+  const { name, groups } = spec.user ?? user;
+  const status = { observedGeneration: -1, phase: 'Pending', requester: { name, groups } };
+  return { object: { ...after, metadata: { ...metadata, finalizers }, status } };
 };

@@ -48,7 +48,8 @@ export const restoreFinalizerStep: Step<BackupRestore, unknown> = {
 export const phases: Step<Restore, RestoreDeps> = {
   async run(draft, deps, signal) {
     const { spec, status } = draft;
-    if (isRestoreFinished(draft)) return settled;
+    // A member carries out a restore with `spec.of`, in src/backup/restore.
+    if (isRestoreFinished(draft) || spec.of !== undefined) return settled;
     if (status.phase === undefined) {
       const problem = findProblem(draft, deps);
       if (problem !== undefined) return finish(draft, 'Failed', restoreRejectedReason, problem, deps);
@@ -82,11 +83,11 @@ function findProblem({ spec }: Restore, { getMember, getPool, isOnline }: Restor
 
 /** Two restores of one object would overwrite each other's offer, so the newer one takes over once it is accepted. */
 function findRivals(draft: Restore, { listRestores }: RestoreDeps) {
-  const uids = new Set(draft.spec.items.map(({ uid }) => uid));
+  const uids = new Set(draft.spec.items?.map(({ uid }) => uid));
   const rank = ({ metadata }: BackupRestore): string =>
     `${metadata.creationTimestamp ?? ''} ${metadata.name}`;
   const rivals = listRestores().filter(
-    (one) => !isRestoreFinished(one) && one.spec.items.some(({ uid }) => uids.has(uid)),
+    (one) => !isRestoreFinished(one) && one.spec.items?.some(({ uid }) => uids.has(uid)) === true,
   );
   return {
     older: rivals.find((one) => rank(one) < rank(draft)),
@@ -100,13 +101,14 @@ async function run(
   deps: RestoreDeps,
   signal: AbortSignal,
 ): Promise<Outcome> {
-  const { spec, status } = draft;
+  const { status } = draft;
+  const { items = [] } = draft.spec;
   const entries = (status.items ??= []);
   const listActive = (): number[] =>
     entries.flatMap((entry, index) => (isItemFinished(entry) ? [] : [index]));
   const isAbandoned = (): boolean => entries.some(({ message }) => message === noUploadMessage);
   const findNext = () =>
-    cancellation === undefined && !isAbandoned() ? spec.items[entries.length] : undefined;
+    cancellation === undefined && !isAbandoned() ? items[entries.length] : undefined;
   if (listActive().length === 0 && findNext() === undefined)
     return conclude(draft, cancellation, deps, signal);
   for (const index of listActive())
@@ -119,15 +121,15 @@ async function run(
   for (let free = atOnce - listActive().length; free > 0; free -= 1) {
     const next = findNext();
     // A member looks for the disk of an instance only once it has the instance's image and volumes.
-    if (next === undefined || listActive().some((index) => spec.items[index]?.kind !== next.kind)) break;
+    if (next === undefined || listActive().some((index) => items[index]?.kind !== next.kind)) break;
     await deps.advanceItem(draft, entries.length, signal);
   }
-  status.progress = `${entries.filter(isItemFinished).length}/${spec.items.length}`;
+  status.progress = `${entries.filter(isItemFinished).length}/${items.length}`;
   const [first = -1] = listActive();
   const doing = entries[first]?.message;
   return waiting(
     'Running',
-    doing === undefined ? 'in progress' : `${spec.items[first]?.name ?? ''}: ${doing}`,
+    doing === undefined ? 'in progress' : `${items[first]?.name ?? ''}: ${doing}`,
   );
 }
 
@@ -142,7 +144,7 @@ async function conclude(
   for (const [index, { state }] of entries.entries())
     if (state === 'Failed') await deps.withdrawOffer(draft, index, signal);
   if (cancellation !== undefined) return finish(draft, 'Cancelled', 'Cancelled', cancellation, deps);
-  const lacking = draft.spec.items.length - entries.filter(({ state }) => state !== 'Failed').length;
+  const lacking = (draft.spec.items?.length ?? 0) - entries.filter(({ state }) => state !== 'Failed').length;
   return lacking === 0
     ? finish(draft, 'Succeeded', 'Succeeded', 'no item lacks its data', deps)
     : finish(draft, 'Failed', 'ItemsFailed', `${lacking} not restored; status.items has the causes`, deps);
@@ -171,6 +173,8 @@ function findResult({ status }: BackupRestore) {
 
 /** Returns the `Ready` condition. */
 export function summarizeRestore(_stored: BackupRestore, draft: Restore, unsettled?: ConditionText) {
+  // The member that carries it out reports its progress.
+  if (draft.status.member !== undefined && !isRestoreFinished(draft)) return undefined;
   const { type, reason = 'Pending', message = '' } = findResult(draft) ?? {};
   const status = type === 'Complete' ? 'True' : 'False';
   return unsettled ?? ({ status, reason, message, isStalled: type === 'Failed' } satisfies ConditionText);
