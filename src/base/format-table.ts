@@ -7,7 +7,9 @@ export function formatTable(
   gap = 3,
 ): string {
   const all = [header, ...rows].map((row) => row.map(plainLine));
-  const widths = header.map((_, column) => Math.max(...all.map((row) => (row[column] ?? '').length)));
+  const widths = header.map((_, column) =>
+    all.reduce((most, row) => Math.max(most, (row[column] ?? '').length), 0),
+  );
   return all
     .map((row) =>
       row

@@ -14,7 +14,7 @@ import { readCount, readExtensions } from './pax.ts';
 import { readLayout, type Extent } from './read-extents.ts';
 
 const mostHeaderBytes = 1024 * 1024;
-const longestName = 4_096;
+const longestPath = 4_096;
 const mostFileBytes = 16 * 1024 ** 4;
 
 const types = new Map<string, Entry['type']>([
@@ -23,13 +23,13 @@ const types = new Map<string, Entry['type']>([
 ]);
 
 /** Reads ustar, pax and the format of GNU tar, to the last byte: that is where a decompressor says whether all was right. */
-export async function* readEntries(reader: ByteReader): AsyncGenerator<Entry> {
+export async function* readEntries(reader: ByteReader, longestName = longestPath): AsyncGenerator<Entry> {
   for (;;) {
     const records = new Map((await readExtensions(reader, mostHeaderBytes)).records);
     const header = await reader.exactly(tarBlockBytes);
     if (isZero(header)) break;
     if (!isTarHeader(header)) throw damaged('a header has the wrong checksum');
-    const said = describe(header, records);
+    const said = describe(header, records, longestName);
     const size = records.get('size');
     const declared = size === undefined ? readSize(header) : readCount(size);
     const storedBytes = said.type === 'file' ? declared : 0;
@@ -60,8 +60,12 @@ async function* readPieces(reader: ByteReader, extents: readonly Extent[]): Asyn
 function describe(
   header: Buffer,
   records: ReadonlyMap<string, string>,
+  longestName: number,
 ): Omit<Entry, 'content' | 'sizeBytes'> {
-  const name = cleanName(records.get('GNU.sparse.name') ?? records.get('path') ?? readName(header));
+  const name = cleanName(
+    records.get('GNU.sparse.name') ?? records.get('path') ?? readName(header),
+    longestName,
+  );
   const type = types.get(readType(header));
   if (type === undefined) throw new Error(`${showName(name)} has an unsupported file type`);
   const target = records.get('linkpath') ?? readString(header, 157, 100);
@@ -72,7 +76,7 @@ function describe(
   return {
     name,
     type,
-    target: type === 'link' ? cleanName(target) : target,
+    target: type === 'link' ? cleanName(target, longestName) : target,
     mode: readNumber(header, 100, 8) & 0o7777,
     uid: readId('uid', 108),
     gid: readId('gid', 116),
@@ -88,7 +92,7 @@ function readName(header: Buffer): string {
   return `${prefix}/${readString(header, 0, 100)}`;
 }
 
-export function cleanName(name: string): string {
+export function cleanName(name: string, longestName = longestPath): string {
   if (name.length > longestName) throw new Error(`the name ${showName(name)}… is too long`);
   const parts = name.split('/').filter((part) => part !== '' && part !== '.');
   if (parts.includes('..') || name.includes('\0'))

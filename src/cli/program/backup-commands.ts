@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError } from 'commander';
+import { addBackupFileCommands } from './backup-file-commands.ts';
 import { addList, does, doesInCluster, listOption, longestMs, noWaitOption } from './flags.ts';
 
 const places = `
@@ -24,6 +25,7 @@ export function addBackupCommands(program: Command): void {
     .addOption(listOption('--replace <lost=member>', 'restore what was on a lost member to another member'))
     .addOption(listOption('--new-pool <pool>', 'recreate a lost shared pool, empty'))
     .action(doesInCluster(async () => (await import('../backup/restore.ts')).restoreDisks, longestMs));
+  addBackupFileCommands(backup, addChoice);
   backup
     .command('store <file>', { isDefault: true })
     .description(

@@ -1,0 +1,36 @@
+import { open } from 'node:fs/promises';
+import { isZero } from '../../base/tar/byte-reader.ts';
+import type { Entry } from '../../base/tar/entry.ts';
+
+const zeros = Buffer.alloc(1024 ** 2);
+
+/** Creates a sparse file. It fails if the path exists, also as a link. Run by root, a setuid bit would give root to the file's author. */
+export async function writeFile(path: Buffer | string, entry: Entry): Promise<void> {
+  await using file = await open(path, 'wx', entry.mode & 0o777);
+  for await (const { at, bytes } of entry.content) {
+    if (isZero(bytes)) continue;
+    for (let done = 0; done < bytes.length;)
+      done += (await file.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
+  }
+  await file.truncate(entry.sizeBytes);
+  await file.utimes(readTime(entry), readTime(entry));
+}
+
+/** The content with its holes filled, for a pipe or a device. */
+export async function* readDense({ content, sizeBytes }: Entry): AsyncGenerator<Buffer> {
+  let end = 0;
+  function* fill(until: number): Generator<Buffer> {
+    for (; end < until; end += zeros.length) yield zeros.subarray(0, Math.min(zeros.length, until - end));
+  }
+  for await (const { at, bytes } of content) {
+    yield* fill(at);
+    yield bytes;
+    end = at + bytes.length;
+  }
+  yield* fill(sizeBytes);
+}
+
+export function readTime({ mtime }: Pick<Entry, 'mtime'>): Date {
+  const time = new Date(Number(mtime) * 1_000);
+  return Number.isNaN(time.getTime()) ? new Date(0) : time;
+}

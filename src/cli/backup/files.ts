@@ -1,0 +1,147 @@
+import { lstat, mkdtemp, rename, rm, stat } from 'node:fs/promises';
+import path from 'node:path';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { humanizeBytes } from '../../api/formats/quantity.ts';
+import { extractTree } from '../../backup/files/extract-tree.ts';
+import { listDirectory, type ListedFile } from '../../backup/files/list-directory.ts';
+import type { Disk } from '../../backup/files/open-disk.ts';
+import { nameEntry, readSubtree } from '../../backup/files/read-subtree.ts';
+import { readDense, writeFile } from '../../backup/files/write-file.ts';
+import { makeDirectory } from '../../base/make-directory.ts';
+import { showName, type Entry } from '../../base/tar/entry.ts';
+import { parseRemotePath } from '../instances/remote-path.ts';
+import { savePulled } from '../instances/save-pulled.ts';
+import { formatObjects, type Column } from '../output.ts';
+import type { OutputFlags } from '../program/flags.ts';
+import { deferSignals, endingSignals } from '../run-operation.ts';
+import { UsageError } from '../usage-error.ts';
+import { openForReading, withDisk, type DiskFlags } from './with-disk.ts';
+
+interface PullFlags extends DiskFlags {
+  readonly recursive?: boolean;
+  readonly createDirs?: boolean;
+}
+
+const indexMs = 10 * 60_000;
+const mostSkipLines = 20;
+
+export async function listItems(place: string, flags: DiskFlags & OutputFlags): Promise<void> {
+  const { index } = await openForReading(place, flags, AbortSignal.timeout(indexMs));
+  const rows = index.items
+    .filter(({ namespace }) => namespace === (flags.namespace ?? namespace))
+    .map(({ kind, namespace, name, uid, type, sizeBytes }) => ({
+      ...{ apiVersion: 'v1', kind, metadata: { namespace, name, uid } },
+      ...{ type: kind === 'StorageVolume' ? undefined : (type ?? 'container'), sizeBytes },
+    }));
+  const columns: readonly Column<(typeof rows)[number]>[] = [
+    { title: 'KIND', cell: ({ kind }) => kind },
+    { title: 'NAMESPACE', cell: ({ metadata }) => metadata.namespace },
+    { title: 'NAME', cell: ({ metadata }) => metadata.name },
+    { title: 'TYPE', cell: ({ type }) => type },
+    { title: 'SIZE', cell: ({ sizeBytes }) => humanizeBytes(sizeBytes) },
+  ];
+  process.stdout.write(formatObjects(rows, columns, flags.output));
+}
+
+export async function listFiles(
+  place: string,
+  source: string,
+  flags: DiskFlags & OutputFlags,
+): Promise<void> {
+  const remote = parseRemotePath(source.includes('/') ? source : `${source}/`);
+  const listed = await withDisk(
+    { place, name: remote.instance, flags },
+    (disk) => listDirectory(disk, nameEntry(remote.path)),
+    new AbortController().signal,
+  );
+  const rows = listed.map((one) => ({
+    apiVersion: 'v1',
+    kind: 'File',
+    metadata: { name: one.name },
+    ...one,
+  }));
+  process.stdout.write(formatObjects<(typeof rows)[number]>(rows, fileColumns, flags.output));
+}
+
+const fileColumns: readonly Column<ListedFile>[] = [
+  { title: 'TYPE', cell: ({ type }) => type },
+  { title: 'MODE', cell: ({ mode }) => mode.toString(8).padStart(4, '0') },
+  { title: 'OWNER', cell: ({ user, group }) => `${user}:${group}` },
+  { title: 'BYTES', cell: ({ type, sizeBytes }) => (type === 'hardlink' ? '' : `${sizeBytes}`) },
+  { title: 'CHANGED', cell: ({ modifiedMs }) => formatTime(new Date(modifiedMs)) },
+  { title: 'NAME', cell: ({ name, target }) => (target === undefined ? name : `${name} -> ${target}`) },
+];
+
+function formatTime(time: Date): string {
+  return Number.isNaN(time.getTime()) ? '' : time.toISOString().slice(0, -8).replace('T', ' ');
+}
+
+export async function pullFile(
+  place: string,
+  source: string,
+  target: string,
+  flags: PullFlags,
+): Promise<void> {
+  const remote = parseRemotePath(source);
+  const name = nameEntry(remote.path);
+  const from = { place, name: remote.instance, flags };
+  const { recursive = false } = flags;
+  if (target === '-' && recursive) throw new UsageError('cannot write a directory to standard output');
+  const isInto = recursive || target.endsWith('/') || (await isDirectory(target));
+  const local = isInto ? path.join(target, path.posix.basename(remote.path) || remote.instance) : target;
+  const found = await lstat(local).catch(() => undefined);
+  if (recursive && found !== undefined)
+    throw new UsageError(`${local} already exists; remove it, or pull into another directory`);
+  if (target === '-' || found?.isFile() === false) {
+    const write = (entry: Entry): Promise<void> =>
+      target === '-'
+        ? pipeline(readDense(entry), process.stdout, { end: false })
+        : savePulled(Readable.from(readDense(entry)), local, entry.mode);
+    return withDisk(from, (disk) => readFile(disk, name, write), new AbortController().signal);
+  }
+  const parent = path.dirname(local);
+  if (flags.createDirs === true) await makeDirectory(parent);
+  if (!(await isDirectory(parent)))
+    throw new UsageError(`directory ${parent} does not exist; pass --create-dirs to create it`);
+  using interrupt = deferSignals(endingSignals);
+  // Private, so that no other user can put a link into it, and a failure leaves nothing behind.
+  const scratch = await mkdtemp(path.join(parent, 'muster-part-'));
+  const draft = path.join(scratch, 'new');
+  const skipped = { all: 0, lost: 0 };
+  const skip = (one: string, reason: string, isLoss: boolean): void => {
+    if ((skipped.all += 1) <= mostSkipLines) console.error(`skipped /${showName(one)}: ${reason}`);
+    if (isLoss) skipped.lost += 1;
+  };
+  const write = (disk: Disk): Promise<void> =>
+    recursive
+      ? extractTree(disk, name, draft, skip)
+      : readFile(disk, name, (entry) => writeFile(draft, entry));
+  try {
+    await withDisk(from, write, interrupt.signal);
+    if ((await lstat(draft).catch(() => undefined)) === undefined)
+      throw new Error(`${local} was not written`);
+    await rename(draft, local);
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
+  if (skipped.all > mostSkipLines) console.error(`skipped ${skipped.all - mostSkipLines} more`);
+  if (skipped.lost > 0)
+    throw new Error(
+      `${local} lacks ${skipped.lost} files whose paths are too long; pull a directory further down`,
+    );
+}
+
+async function readFile(disk: Disk, name: string, write: (entry: Entry) => Promise<void>): Promise<void> {
+  for await (const entry of readSubtree(disk, name)) {
+    if (entry.type === 'directory')
+      throw new UsageError(`/${showName(name)} is a directory; pass --recursive to pull it`);
+    if (entry.type !== 'file')
+      throw new Error(`/${showName(name)} is a device or a FIFO, and has no content`);
+    await write(entry);
+  }
+}
+
+async function isDirectory(target: string): Promise<boolean> {
+  return (await stat(target).catch(() => undefined))?.isDirectory() === true;
+}

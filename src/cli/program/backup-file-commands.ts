@@ -1,0 +1,26 @@
+import type { Command } from 'commander';
+import { addList, does, formatOption, outputOption } from './flags.ts';
+
+/** `muster backup items` and `muster backup file …`. `addChoice` adds the flags that select and decrypt a backup. */
+export function addBackupFileCommands(backup: Command, addChoice: (command: Command) => Command): void {
+  const load = () => import('../backup/files.ts');
+  addChoice(backup.command('items <place>'))
+    .description('list the instances, volumes and images in a backup; needs no cluster')
+    .option('-n, --namespace <namespace>', 'only those of this namespace')
+    .addOption(outputOption())
+    .addOption(formatOption())
+    .action(does(async () => (await load()).listItems));
+  const file = backup.command('file').description('read single files from a backup; needs no cluster');
+  const addDisk = (command: Command): Command =>
+    addChoice(command)
+      .option('--volume', 'the path begins with the name of a volume, not of an instance')
+      .option('-n, --namespace <namespace>', 'the namespace; default: the only one that has this name');
+  addDisk(addList(file, 'list a directory in a backup, such as web/etc', 'list <place> <directory>')).action(
+    does(async () => (await load()).listFiles),
+  );
+  addDisk(file.command('pull <place> <source> <destination>'))
+    .description('copy a file, such as web/etc/hosts, out of a backup; "-" is standard output')
+    .option('-r, --recursive', 'copy a directory into the destination directory')
+    .option('-p, --create-dirs', 'create missing directories')
+    .action(does(async () => (await load()).pullFile));
+}
