@@ -1431,6 +1431,43 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 65535
+                backup:
+                  description: >-
+                    Commands that run as root in the instance when a backup captures it and its volumes. They are skipped while the
+                    instance is stopped or frozen.
+                  type: object
+                  properties:
+                    before:
+                      description: >-
+                        A program with its arguments that runs first, for example to dump a database. If it fails, the instance and
+                        its volumes are missing from the backup.
+                      type: array
+                      minItems: 1
+                      maxItems: 100
+                      items:
+                        description: The program, or an argument.
+                        type: string
+                        maxLength: 4096
+                    after:
+                      description: >-
+                        A program with its arguments that runs once the disks are captured, and also after any failure. It runs
+                        again if musterd was stopped before it had finished. Its failure is a Warning Event.
+                      type: array
+                      minItems: 1
+                      maxItems: 100
+                      items:
+                        description: The program, or an argument.
+                        type: string
+                        maxLength: 4096
+                    timeoutSeconds:
+                      description: The time after which each command is killed and counts as failed. Default 60.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 900
+                    continueOnError:
+                      description: Captures the disks even if "before" fails, with a Warning Event. Default false.
+                      type: boolean
                 liveness:
                   description: >-
                     A liveness probe. When it fails repeatedly, the instance is drained, shut down and started again, with the same

@@ -84,6 +84,12 @@ spec:
                 - rule: '!has(self.from) || !has(self.image)'
                   fieldPath: .from
                   message: a snapshot comes from an image or from another cluster, not from both
+                - rule: has(self.group) == has(oldSelf.group) && (!has(self.group) || self.group == oldSelf.group)
+                  fieldPath: .group
+                  message: the group of a snapshot cannot be changed
+                - rule: '!has(self.group) || !(has(self.from) || has(self.image) || self.?stateful.orValue(false))'
+                  fieldPath: .group
+                  message: a snapshot in a group cannot have from, image or stateful
               properties:
                 of:
                   description: The instance or volume to snapshot. Cannot be changed.
@@ -160,6 +166,20 @@ spec:
                       description: When it was taken.
                       type: string
                       format: date-time
+                group:
+                  description: >-
+                    The names of the Snapshots to take at one moment, including this one. Each must have the same list, and all
+                    their disks must be on one member. The commands in spec.backup of their instances run before and after. A
+                    snapshot in a group is not retried after a failure. Backups set this. Cannot be changed.
+                  type: array
+                  minItems: 1
+                  maxItems: 256
+                  x-kubernetes-list-type: set
+                  items:
+                    description: The name of a Snapshot in the same namespace.
+                    type: string
+                    maxLength: 253
+                    pattern: ^[a-z0-9][a-z0-9.-]*$
                 stateful:
                   description: >-
                     Includes the memory state of a running virtual machine, which resumes from that point when the snapshot is

@@ -299,6 +299,10 @@ int serve_files(char **words)
 	size_t n = 0;
 	while (words[n] != NULL)
 		n++;
+#ifdef IN_GUEST
+	if (n == 2 && strcmp(words[0], "freeze") == 0)
+		return freeze_file_systems(atoi(words[1]));
+#endif
 	if (n == 2 && strcmp(words[0], "get") == 0)
 		return get(words[1]);
 	if ((n == 5 || n == 6) && strcmp(words[0], "put") == 0) {

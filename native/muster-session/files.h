@@ -21,6 +21,7 @@
  *   unpack PATH [USER GROUP [MODE]]
  *                                 extracts an archive in that directory; the owner of all entries and the mode of regular
  *                                 files may be given. With all three words, `-` stands for one that is not given
+ *   freeze MILLISECONDS           only in muster-guest: see its `freeze.c`
  *
  * ERANGE means that a required ID of `put`, or an ID given to `unpack`, is outside the ID map. Nothing was written then.
  * A line is type, mode, user, group, size, seconds since 1970 and name, and ends with a NUL. Numbers are decimal, a mode is octal.
@@ -32,6 +33,7 @@ extern int (*loaded_sftp_server)(char **words);
 /* Returns only if OpenSSH's server is not installed. */
 int exec_sftp_server(char **words);
 
+int freeze_file_systems(int most_ms);
 int pack(const char *path);
 int unpack(const char *directory, const char *user, const char *group, const char *mode);
 

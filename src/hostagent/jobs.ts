@@ -6,6 +6,8 @@ export type ReportProgress = (progress: string) => void;
 export interface JobRequest {
   /** The subject of the job, such as a volume. Each subject runs one job at a time. */
   readonly on: string;
+  /** More subjects, none of which may have a job. Cancelling the job of any subject cancels it for all. */
+  readonly alsoOn?: readonly string[];
   /** A description for messages, such as `creating its root disk`. */
   readonly doing: string;
   /** Called when the job, or the job that blocked it, has ended. */
@@ -67,7 +69,7 @@ export function createJobs({ mostAtOnce, clock, signal: stop }: JobsOptions): Jo
   const ownTurns = createTurns(mostAtOnce);
   const foreignTurns = createTurns(2 * mostAtOnce);
 
-  async function carryOut({ on, isForeign }: JobRequest, job: Job, work: Work): Promise<void> {
+  async function carryOut({ on, alsoOn = [], isForeign }: JobRequest, job: Job, work: Work): Promise<void> {
     const signal = AbortSignal.any([stop, job.controller.signal]);
     try {
       using _turn = await (isForeign === true ? foreignTurns : ownTurns)(signal);
@@ -80,11 +82,12 @@ export function createJobs({ mostAtOnce, clock, signal: stop }: JobsOptions): Jo
       if (signal.aborted) jobs.delete(on);
       else job.failure = { error };
     }
+    for (const other of alsoOn) jobs.delete(other);
     for (const wake of job.wakers.values()) wake();
   }
 
   function begin(request: JobRequest, work: Work): string {
-    const { on, doing, wake } = request;
+    const { on, alsoOn = [], doing, wake } = request;
     const wakers = new Map([[doing, wake]]);
     const last = jobs.get(on);
     const failedBefore = last?.doing === doing ? last.failedBefore + 1 : 0;
@@ -92,7 +95,7 @@ export function createJobs({ mostAtOnce, clock, signal: stop }: JobsOptions): Jo
       ...{ doing, failedBefore, wakers, controller: new AbortController() },
       ...{ progress: doing, ended: Promise.resolve() },
     };
-    jobs.set(on, job);
+    for (const subject of [on, ...alsoOn]) jobs.set(subject, job);
     job.ended = carryOut(request, job, work);
     return job.progress;
   }

@@ -130,6 +130,7 @@ export interface InstanceSpec {
    */
   files?: InstanceFile[] | undefined;
   readiness?: InstanceReadiness | undefined;
+  backup?: InstanceBackup | undefined;
   liveness?: InstanceLiveness | undefined;
   boot?: InstanceBoot | undefined;
   security?: InstanceSecurity | undefined;
@@ -783,6 +784,33 @@ export interface InstanceReadiness {
    * A TCP port on which something in the instance must be listening.
    */
   port?: number | undefined;
+}
+/**
+ * Commands that run as root in the instance when a backup captures it and its volumes. They are skipped while the instance is stopped or frozen.
+ */
+export interface InstanceBackup {
+  /**
+   * A program with its arguments that runs first, for example to dump a database. If it fails, the instance and its volumes are missing from the backup.
+   *
+   * @minItems 1
+   * @maxItems 100
+   */
+  before?: string[] | undefined;
+  /**
+   * A program with its arguments that runs once the disks are captured, and also after any failure. It runs again if musterd was stopped before it had finished. Its failure is a Warning Event.
+   *
+   * @minItems 1
+   * @maxItems 100
+   */
+  after?: string[] | undefined;
+  /**
+   * The time after which each command is killed and counts as failed. Default 60.
+   */
+  timeoutSeconds?: number | undefined;
+  /**
+   * Captures the disks even if "before" fails, with a Warning Event. Default false.
+   */
+  continueOnError?: boolean | undefined;
 }
 /**
  * A liveness probe. When it fails repeatedly, the instance is drained, shut down and started again, with the same backoff as after a crash. It is suspended while the instance is frozen, moves, or waits for cloud-init.

@@ -8,6 +8,7 @@ import type {
   InstanceEnvFrom,
   InstanceFile,
   InstanceReadiness,
+  InstanceBackup,
   InstanceLiveness,
   InstanceBoot,
   InstanceSecurity,
@@ -63,6 +64,7 @@ export interface ProfileSpec {
    */
   files?: ProfileFile[] | undefined;
   readiness?: ProfileReadiness | undefined;
+  backup?: ProfileBackup | undefined;
   liveness?: ProfileLiveness | undefined;
   boot?: ProfileBoot | undefined;
   security?: ProfileSecurity | undefined;
@@ -110,6 +112,7 @@ export type ProfileEnv = InstanceEnv;
 export type ProfileEnvFrom = InstanceEnvFrom;
 export type ProfileFile = InstanceFile;
 export type ProfileReadiness = InstanceReadiness;
+export type ProfileBackup = InstanceBackup;
 export type ProfileLiveness = InstanceLiveness;
 export type ProfileBoot = InstanceBoot;
 export type ProfileSecurity = InstanceSecurity;

@@ -24,6 +24,13 @@ export interface SnapshotSpec {
   from?: SnapshotFrom | undefined;
   renamedFrom?: SnapshotRenamedFrom | undefined;
   /**
+   * The names of the Snapshots to take at one moment, including this one. Each must have the same list, and all their disks must be on one member. The commands in spec.backup of their instances run before and after. A snapshot in a group is not retried after a failure. Backups set this. Cannot be changed.
+   *
+   * @minItems 1
+   * @maxItems 256
+   */
+  group?: string[] | undefined;
+  /**
    * Includes the memory state of a running virtual machine, which resumes from that point when the snapshot is restored. Default false. LXD: lxc snapshot --stateful.
    */
   stateful?: boolean | undefined;

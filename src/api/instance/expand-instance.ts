@@ -1,6 +1,7 @@
 import { instanceProfiles } from '../defaults.ts';
 import type {
   Instance,
+  InstanceBackup,
   InstanceBoot,
   InstanceCloudInit,
   InstanceDevice,
@@ -28,7 +29,8 @@ export interface ExpandedInstance extends Readonly<InputFields> {
   readonly cloudInit: InstanceCloudInit;
   readonly readiness: InstanceReadiness;
   readonly security: InstanceSecurity;
-  /** This and the next three are absent if no layer sets them. */
+  /** This and the next four are absent if no layer sets them. */
+  readonly backup?: InstanceBackup;
   readonly linux?: InstanceLinux;
   readonly liveness?: InstanceLiveness;
   readonly raw?: InstanceRaw;
@@ -97,9 +99,10 @@ function mixCloudInit(layers: readonly InstanceCloudInit[]): InstanceCloudInit {
 }
 
 function mixOptional(
-  layers: readonly Pick<Profile['spec'], 'linux' | 'liveness' | 'raw' | 'snapshots'>[],
-): Pick<ExpandedInstance, 'linux' | 'liveness' | 'raw' | 'snapshots'> {
-  const [linux, liveness, raw, snapshots] = [
+  layers: readonly Pick<Profile['spec'], 'backup' | 'linux' | 'liveness' | 'raw' | 'snapshots'>[],
+): Pick<ExpandedInstance, 'backup' | 'linux' | 'liveness' | 'raw' | 'snapshots'> {
+  const [backup, linux, liveness, raw, snapshots] = [
+    layers.flatMap((layer) => layer.backup ?? []),
     layers.flatMap((layer) => layer.linux ?? []),
     layers.flatMap((layer) => layer.liveness ?? []),
     layers.flatMap((layer) => layer.raw ?? []),
@@ -107,6 +110,7 @@ function mixOptional(
   ];
   const sysctl = linux.map((layer) => layer.sysctl).filter((names) => names !== undefined);
   return {
+    ...(backup.length > 0 && { backup: mix(backup) }),
     ...(linux.length > 0 && { linux: { ...mix(linux), ...(sysctl.length > 0 && { sysctl: mix(sysctl) }) } }),
     ...(liveness.length > 0 && { liveness: mix(liveness) }),
     ...(raw.length > 0 && { raw: mix(raw) }),

@@ -19,3 +19,6 @@ export function findSource({ metadata, spec: { of } }: Snapshot): OwnerReference
 export function nameVolumeSnapshot(volume: string, snapshot: string): string {
   return `volume-${volume}.${snapshot}`;
 }
+
+/** The reason of a Snapshot that could be taken, but for another one of its `spec.group`. */
+export const waitingForGroupReason = 'WaitingForGroup';

@@ -42,6 +42,7 @@ type Novelty = readonly [level: number, Resource<KubernetesObject>, ...path: Pat
 
 /** Of level 4, below the spec of an instance or a profile. */
 const settings: readonly (readonly PathStep[])[] = [
+  ['backup'],
   ['boot', 'autostart'],
   ['boot', 'restartPolicy'],
   ...['networkConfigFrom', 'sshKeys', 'userDataFrom', 'vendorDataFrom'].map((field) => ['cloudInit', field]),
@@ -124,6 +125,7 @@ const novelties: readonly Novelty[] = [
   [4, fenceDevices, 'spec', 'group'],
   [4, instances, 'spec', 'moveToPool'],
   [4, snapshots, 'spec', 'from', 'namespace'],
+  [4, snapshots, 'spec', 'group'],
   [4, transfers, 'spec', 'targetNamespace'],
   [4, operations],
   [4, notifiers],

@@ -2,17 +2,30 @@ import { randomBytes } from 'node:crypto';
 import { backupLabel } from '../../api/cluster/backup.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
-import { snapshots } from '../../api/generated/resources.ts';
+import { clusters, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
+import { clusterName } from '../../api/names.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
-import { findSource } from '../../api/storage/snapshot-source.ts';
+import { findSource, waitingForGroupReason } from '../../api/storage/snapshot-source.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Wanted } from '../list-wanted.ts';
 import { reach, type ContentDeps } from '../open-content.ts';
 import { getSubject } from '../subject-access.ts';
 import type { Group } from './group-subjects.ts';
 
+type Results = Map<string, Error | Snapshot>;
+
+interface Capture {
+  readonly schedule: string;
+  /** Whether the members understand `spec.group`. */
+  readonly hasGroups: boolean;
+  readonly results: Results;
+}
+
+const groupsFeatureLevel = 4;
+// The limit of `spec.group`.
+const mostSnapshots = 256;
 // The pause between polls is a tenth of the time waited so far, within these bounds.
 const shortestPauseMs = 10;
 const longestPauseMs = 300;
@@ -22,10 +35,11 @@ const patienceMs = 60_000;
 const longestTakingMs = 6 * 3_600_000;
 // In case the member that writes the backup dies.
 const snapshotLifeMs = 48 * 3_600_000;
+const replaced = 'it was replaced by another object with the same name';
 
 /**
- * Takes a Snapshot of each subject, and returns it or the failure by the subject's uid. Rejects only if the signal aborts. The
- * caller deletes the Snapshots by their label, also after a failure.
+ * Takes a Snapshot of each subject at one moment, and returns it or the failure by the subject's uid. Rejects only if the signal
+ * aborts. The caller deletes the Snapshots by their label, also after a failure.
  */
 export async function captureGroup(
   deps: ContentDeps,
@@ -33,55 +47,139 @@ export async function captureGroup(
   schedule: string,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, Error | Snapshot>> {
-  const results = new Map<string, Error | Snapshot>();
-  for (const subject of group) {
-    try {
-      results.set(subject.uid, await takeSnapshot(deps, subject, schedule, signal));
-    } catch (error) {
-      signal.throwIfAborted();
-      results.set(subject.uid, error instanceof Error ? error : new Error(describeError(error)));
-    }
+  const results: Results = new Map();
+  try {
+    const cluster = await deps.clusterApi.get(clusters, { name: clusterName }, signal);
+    const hasGroups = (cluster?.status?.featureLevel ?? groupsFeatureLevel) >= groupsFeatureLevel;
+    // A subject may have moved since it was grouped.
+    const members = new Map<Wanted, string>();
+    for (const subject of group)
+      await findMember(deps, subject, signal).then(
+        (member) => members.set(subject, member),
+        (error: unknown) => results.set(subject.uid, toError(error)),
+      );
+    const size = hasGroups ? mostSnapshots : 1;
+    for (const local of Map.groupBy(members.keys(), (subject) => members.get(subject)).values())
+      for (let at = 0; at < local.length; at += size)
+        await captureTogether(deps, local.slice(at, at + size), { schedule, hasGroups, results }, signal);
+  } catch (error) {
+    for (const { uid } of group) if (!results.has(uid)) results.set(uid, toError(error));
   }
+  signal.throwIfAborted();
   return results;
 }
 
-async function takeSnapshot(
-  deps: ContentDeps,
-  subject: Wanted,
-  schedule: string,
-  signal: AbortSignal,
-): Promise<Snapshot> {
-  const { clusterApi, clock } = deps;
-  const { namespace } = subject;
-  const source = await getSubject(clusterApi, subject, signal);
-  await reach(deps, source?.status?.member ?? '', signal);
-  const of: SnapshotOf = {
-    kind: subject.kind === 'Instance' ? 'Instance' : 'StorageVolume',
-    name: subject.name,
-  };
-  const name = nameSnapshotOf(of, `backup-${randomBytes(3).toString('hex')}`);
-  const { apiVersion, kind } = snapshots;
-  const metadata = { namespace, name, labels: { [backupLabel]: schedule } };
-  const spec = { of, expiresAt: formatTimestamp(clock.now() + snapshotLifeMs) };
-  await clusterApi.create(snapshots, { apiVersion, kind, metadata, spec }, signal);
-  const startMs = clock.monotonicMs();
-  for (;;) {
-    const waitedMs = clock.monotonicMs() - startMs;
-    await clock.sleep(Math.min(longestPauseMs, Math.max(shortestPauseMs, waitedMs / 10)), signal);
-    const seen = await clusterApi.get(snapshots, { namespace, name }, signal);
-    if (seen === undefined) throw new Error('its snapshot was deleted during the backup');
-    if (evaluateTaking(seen, waitedMs) === 'taken') {
-      if (findSource(seen)?.uid === subject.uid) return seen;
-      throw new Error('it was replaced by another object with the same name');
-    }
-    if (seen.status?.member !== undefined) await reach(deps, seen.status.member, signal);
-  }
+async function findMember(deps: ContentDeps, subject: Wanted, signal: AbortSignal): Promise<string> {
+  const source = await getSubject(deps.clusterApi, subject, signal);
+  if (source === undefined) throw new Error('it was deleted during the backup');
+  if (source.metadata.uid !== subject.uid) throw new Error(replaced);
+  const member = source.status?.member ?? '';
+  await reach(deps, member, signal);
+  return member;
 }
 
-function evaluateTaking({ status }: Snapshot, waitedMs: number): 'taken' | 'underWay' {
-  const ready = findCondition(status, readyCondition);
-  if (ready?.status === 'True') return 'taken';
-  const limitMs = ready?.reason === 'Taking' ? longestTakingMs : patienceMs;
-  if (ready?.reason !== 'Failed' && waitedMs < limitMs) return 'underWay';
-  throw new Error(`no snapshot was taken: ${ready?.message ?? 'its member has not processed it'}`);
+/** A subject that blocks the group fails, and the others start again without it. */
+async function captureTogether(
+  deps: ContentDeps,
+  subjects: Group,
+  capture: Capture,
+  signal: AbortSignal,
+): Promise<void> {
+  const word = `backup-${randomBytes(3).toString('hex')}`;
+  const names = new Map(subjects.map((subject) => [subject, nameSnapshotOf(describeSource(subject), word)]));
+  const blocker =
+    (await createSnapshots(deps, names, capture, signal)) ??
+    (await waitForSnapshots(deps, names, capture.results, signal));
+  if (blocker === undefined) return;
+  capture.results.set(blocker.subject.uid, blocker.error);
+  const others = subjects.filter((subject) => subject !== blocker.subject);
+  if (others.length === 0) return;
+  for (const [{ namespace }, name] of names)
+    await deps.clusterApi.delete(snapshots, { namespace, name }, {}, signal);
+  for (const { uid } of others) capture.results.delete(uid);
+  await captureTogether(deps, others, capture, signal);
+}
+
+interface Blocker {
+  readonly subject: Wanted;
+  readonly error: Error;
+}
+
+async function createSnapshots(
+  { clusterApi, clock }: ContentDeps,
+  names: ReadonlyMap<Wanted, string>,
+  { schedule, hasGroups }: Capture,
+  signal: AbortSignal,
+): Promise<Blocker | undefined> {
+  const { apiVersion, kind } = snapshots;
+  const shared = {
+    expiresAt: formatTimestamp(clock.now() + snapshotLifeMs),
+    ...(hasGroups && { group: [...names.values()] }),
+  };
+  for (const [subject, name] of names) {
+    const metadata = { namespace: subject.namespace, name, labels: { [backupLabel]: schedule } };
+    const spec = { of: describeSource(subject), ...shared };
+    try {
+      await clusterApi.create(snapshots, { apiVersion, kind, metadata, spec }, signal);
+    } catch (error) {
+      return { subject, error: toError(error) };
+    }
+  }
+  return undefined;
+}
+
+async function waitForSnapshots(
+  deps: ContentDeps,
+  names: ReadonlyMap<Wanted, string>,
+  results: Results,
+  signal: AbortSignal,
+): Promise<Blocker | undefined> {
+  const { clusterApi, clock } = deps;
+  const startMs = clock.monotonicMs();
+  const open = new Map(names);
+  while (open.size > 0) {
+    const waitedMs = clock.monotonicMs() - startMs;
+    await clock.sleep(Math.min(longestPauseMs, Math.max(shortestPauseMs, waitedMs / 10)), signal);
+    const members = new Set<string | undefined>();
+    for (const [subject, name] of open) {
+      const seen = await clusterApi.get(snapshots, { namespace: subject.namespace, name }, signal);
+      const state = evaluateTaking(seen, subject, waitedMs);
+      members.add(seen?.status?.member);
+      if (state === undefined) continue;
+      if ('blocks' in state) return { subject, error: new Error(state.blocks) };
+      results.set(subject.uid, state.result);
+      open.delete(subject);
+    }
+    for (const member of members)
+      if (member !== undefined && open.size > 0) await reach(deps, member, signal);
+  }
+  return undefined;
+}
+
+/** Returns undefined while the snapshot is in progress. */
+function evaluateTaking(
+  seen: Snapshot | undefined,
+  { uid }: Wanted,
+  waitedMs: number,
+): { readonly blocks: string } | { readonly result: Error | Snapshot } | undefined {
+  if (seen === undefined || seen.metadata.deletionTimestamp !== undefined)
+    return { blocks: 'its snapshot was deleted during the backup' };
+  const ready = findCondition(seen.status, readyCondition);
+  if (ready?.status === 'True') return { result: findSource(seen)?.uid === uid ? seen : new Error(replaced) };
+  const message = `no snapshot was taken: ${ready?.message ?? 'its member has not processed it'}`;
+  if (ready?.reason === 'Failed') return { result: new Error(message) };
+  // The snapshot that the others wait for times out first.
+  const limitsMs: Record<string, number> = {
+    Taking: longestTakingMs,
+    [waitingForGroupReason]: 2 * patienceMs,
+  };
+  return waitedMs < (limitsMs[ready?.reason ?? ''] ?? patienceMs) ? undefined : { blocks: message };
+}
+
+function describeSource({ kind, name }: Wanted): SnapshotOf {
+  return { kind: kind === 'Instance' ? kind : 'StorageVolume', name };
+}
+
+function toError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(describeError(error));
 }

@@ -1,6 +1,4 @@
 import { join } from 'node:path';
-import { allowsPrivileged } from '../../api/instance/host-access.ts';
-import { clusterName } from '../../api/names.ts';
 import { cephName, isCephReady } from '../../api/storage/ceph.ts';
 import { configFileOf } from '../ceph/format-config.ts';
 import { mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
@@ -16,7 +14,6 @@ import type { Jobs } from '../jobs.ts';
 import { concernsPartOf } from '../member-part-agent.ts';
 import { followPolicies } from '../network/policy-reconciler.ts';
 import { createRecordStore } from '../record-store.ts';
-import { createSnapshotAgent } from '../snapshot/snapshot-agent.ts';
 import { createSmartCheck } from '../storage/health/smart-check.ts';
 import { createPoolAgent, type PoolRecord } from '../storage/pool-agent.ts';
 import { createVirtualAddressAgent } from '../virtual-address/virtual-address-agent.ts';
@@ -28,6 +25,7 @@ import { addInstance, addUnknown, createInstanceLoop } from './instance-loop.ts'
 import { queueOf, type LoopDeps } from './loop.ts';
 import { createNetworkLoop } from './network-loop.ts';
 import { createOvnLoop } from './ovn-loop.ts';
+import { createSnapshotLoops } from './snapshot-loops.ts';
 import { createStandbyLoop } from './standby-loop.ts';
 import { createStopOrderLoop } from './stop-order-loop.ts';
 import { createUpdateLoop } from './update-loop.ts';
@@ -95,22 +93,6 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     }),
   });
 
-  const snapshotQueue = queueOf(
-    deps,
-    'snapshots',
-    2,
-    createSnapshotAgent({
-      ...{ ...deps, disks, records: ofInstances.records, snapshots: informers.snapshots },
-      ...{ instances: host.instances, images: informers.images, store: host.imageStore },
-      placed: informers.instances,
-      profiles: informers.profiles,
-      volumes: informers.volumes,
-      volumeRecords: ofVolumes.records,
-      allowsPrivileged: (namespace) => allowsPrivileged(informers.clusters.get(clusterName), namespace),
-      wake: (key) => snapshotQueue.add(key),
-    }),
-  );
-
   const reconcileVirtualAddress = createVirtualAddressAgent({
     ...deps,
     clusters: informers.clusters,
@@ -130,7 +112,11 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     }),
     standbys: createStandbyLoop(deps, informers, disks, ofInstances.records),
     images: createImageLoop(deps, informers, { ...ofInstances, disks }, importJobs),
-    snapshots: { queue: snapshotQueue, keys: ownKeys(informers.snapshots) },
+    ...createSnapshotLoops(deps, informers, {
+      disks,
+      records: ofInstances.records,
+      volumeRecords: ofVolumes.records,
+    }),
     volumes: { ...ofVolumes, keys: volumeKeys },
     pools: {
       queue: poolQueue,

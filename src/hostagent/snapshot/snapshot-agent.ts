@@ -6,9 +6,8 @@ import type { Profile } from '../../api/generated/profile.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { demandOf } from '../../api/placement/demand.ts';
-import { isHeldStill } from '../../api/placement/move.ts';
 import { snapshotFinalizer } from '../../api/names.ts';
-import { formatKey, keyBeside } from '../../api/resource.ts';
+import { keyBeside } from '../../api/resource.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
@@ -20,17 +19,18 @@ import type { ImageStore } from '../image/image-store.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
-import { ownerOfVolume } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef, VolumeOrigin } from '../storage/driver.ts';
 import { withUnpackLimit } from '../storage/content/unpack-limit.ts';
 import type { DiskSpace } from '../storage/space-for-disk.ts';
 import { contentSizeOf } from '../volume/size-volume.ts';
-import { isVolumeHeld, type HeldVolumeDeps } from '../volume/is-volume-held.ts';
+import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 import { copyAtRest } from './copy-at-rest.ts';
 import { findForeignOrigin, type ForeignDeps } from './find-foreign-origin.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
+import type { SnapshotGroups } from './snapshot-groups.ts';
+import { describeTaking, findPool, isHeld, isLeaving, nameDisk } from './source-disk.ts';
 import { isHostError } from '../exec/host-error.ts';
 
 export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDeps {
@@ -46,6 +46,7 @@ export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDe
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
   readonly instances: Pick<InstanceDriver, 'list' | 'memory' | 'observe' | 'whileStill'>;
+  readonly groups: SnapshotGroups;
   /** Requeues a snapshot. */
   readonly wake: (key: string) => void;
 }
@@ -111,6 +112,11 @@ async function keep(
     await report(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);
     return { recheckMs: resyncMs };
   }
+  if (stored.spec.group !== undefined) {
+    const ready = await deps.groups.advance(stored, signal);
+    await report(deps, stored, ready, signal);
+    return { recheckMs: ready.isStalled === true ? resyncMs : progressRecheckMs };
+  }
   const doing = describeTaking(stored);
   const image = (await findForeignOrigin(deps, stored, place)) ?? (await findImage(deps, stored));
   if (image === 'missing') {
@@ -143,10 +149,6 @@ function isBeingTaken({ disks }: SnapshotAgentDeps, stored: Snapshot, { volume }
     disks.isBusy(volume) &&
     disks.isAtWork(volume, describeTaking(stored))
   );
-}
-
-function describeTaking({ metadata }: Snapshot): string {
-  return `taking snapshot ${metadata.name}`;
 }
 
 /** What it is to hold in place of the disk; undefined where it is that. */
@@ -182,31 +184,6 @@ function findSize(
     : { diskBytes, spareBytes: expanded.isMachine === true ? memoryBytes : 0 };
 }
 
-/** What is done to a disk that moves away would not arrive. It is done where the instance ends up. */
-async function isLeaving(
-  deps: SnapshotAgentDeps,
-  stored: Snapshot,
-  { volume }: SnapshotRef,
-): Promise<boolean> {
-  if (stored.spec.of.kind === 'StorageVolume')
-    return (await deps.volumeRecords.get(volume)) !== undefined && isHeld(deps, stored);
-  const record = await deps.records.get(volume);
-  return (
-    (typeof record === 'object' && record.move === 'leaving' && record.isDeleted !== true) ||
-    isHeld(deps, stored)
-  );
-}
-
-function isHeld(
-  deps: SnapshotAgentDeps,
-  { metadata: { namespace = 'default' }, spec: { of } }: Snapshot,
-): boolean {
-  const key = formatKey({ namespace, name: of.name });
-  if (of.kind === 'StorageVolume') return isVolumeHeld(deps, key);
-  const instance = deps.placed.get(key);
-  return instance !== undefined && instance.metadata.deletionTimestamp === undefined && isHeldStill(instance);
-}
-
 /** Of a disk in a shared pool, a member has its record only a moment after the hand-over. */
 function isBeingTakenUp({ placed, volumes }: SnapshotAgentDeps, snapshot: Snapshot): boolean {
   const key = keyBeside(snapshot, snapshot.spec.of.name);
@@ -219,42 +196,17 @@ function isBeingTakenUp({ placed, volumes }: SnapshotAgentDeps, snapshot: Snapsh
   );
 }
 
-/** As `StartGate` calls it. */
-async function nameDisk(
-  { disks }: SnapshotAgentDeps,
-  { spec }: Snapshot,
-  pool: string,
-  volume: string,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  return spec.of.kind === 'Instance' ? ownerOfVolume(volume) : disks.find(pool, volume, signal);
-}
-
-/** Undefined when there is nothing that could be kept. */
-async function findPool(
-  { records, volumeRecords }: SnapshotAgentDeps,
-  { spec }: Snapshot,
-  { volume }: SnapshotRef,
-): Promise<string | undefined> {
-  if (spec.of.kind === 'StorageVolume') {
-    const known = await volumeRecords.get(volume);
-    return known?.isMade === true ? known.pool : undefined;
-  }
-  const record = await records.get(volume);
-  if (record === undefined || record === 'unreadable') return undefined;
-  return record.disk?.isMade === true ? record.disk.pool : undefined;
-}
-
 async function remove(
   deps: SnapshotAgentDeps,
   { stored, place, wake }: Subject,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { finalizers = [], name } = stored.metadata;
+  if (stored.spec.group !== undefined) deps.groups.forget(stored);
   if (!finalizers.includes(snapshotFinalizer)) return undefined;
   // It is not in the pool yet, and would turn up there after its object has gone.
   if (deps.disks.isBusy(place.volume) && deps.disks.isAtWork(place.volume, describeTaking(stored))) {
-    if (stored.spec.from === undefined) return { recheckMs: progressRecheckMs };
+    if ((stored.spec.from ?? stored.spec.group) === undefined) return { recheckMs: progressRecheckMs };
     await deps.disks.giveUp(place.volume);
   }
   if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };

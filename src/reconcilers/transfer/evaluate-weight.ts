@@ -9,6 +9,7 @@ import type { Origin } from './evaluate-plan.ts';
 const most = { profiles: 50, settings: 1_000, layered: 2_000_000 };
 
 const layered = [
+  'backup',
   'boot',
   'cloudInit',
   'config',

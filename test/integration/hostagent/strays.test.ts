@@ -69,6 +69,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       hasSnapshot: () => Promise.resolve(false),
       packSnapshot: () => Promise.reject(new Error('no snapshots')),
       changeSnapshot: () => assert.fail('nothing is taken here'),
+      takeSnapshots: () => assert.fail('nothing is taken here'),
       remove: (volume) => {
         if (pool.isThere) pool.volumes.delete(volume);
         return Promise.resolve(pool.isThere ? 'Done' : 'Unreachable');

@@ -80,6 +80,15 @@ export interface InstanceDisks {
   hasSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<boolean>;
   /** Takes, restores or deletes a snapshot, or rebuilds or renames the volume, in a job. Returns the progress. */
   changeSnapshot(pool: string, step: SnapshotStep, request: SnapshotRequest): string;
+  /** Starts one job on all these volumes, which must not be busy. The work gets a function that takes one snapshot. */
+  takeSnapshots(
+    volumes: readonly string[],
+    request: Omit<JobRequest, 'alsoOn' | 'on'>,
+    work: (
+      take: (pool: string, snapshot: SnapshotRef) => Promise<void>,
+      signal: AbortSignal,
+    ) => Promise<void>,
+  ): void;
   /** Returns the progress of a restore or rebuild, or undefined. These finish even if the request is withdrawn. */
   findReplacement(volume: string): string | undefined;
   /** Cancels the volume's job. */
@@ -353,6 +362,12 @@ export function createInstanceDisks({
         await around(() => place.driver.apply(place.pool, step, signal, report), signal);
         await after?.();
       });
+    },
+
+    takeSnapshots([on = '', ...alsoOn], request, work) {
+      jobs.ensure({ on, alsoOn, ...request }, (_report, signal) =>
+        work((pool, snapshot) => apply(pool, { action: 'createSnapshot', ...snapshot }, signal), signal),
+      );
     },
 
     findReplacement(volume) {

@@ -148,7 +148,8 @@ class QemuDriver implements MachineDriver {
     const machine = this.#find(name);
     const paused = (): Promise<boolean> => machine.pauses.whileStill(mostMs, work);
     if ((await machine.findRun()) === undefined || (await isAtRest(machine))) return paused();
-    return machine.qemuAgent.whileFrozen(mostMs, paused);
+    // qemu-guest-agent comes first, because it runs the guest's own hooks. Our agent skips what is frozen already.
+    return machine.qemuAgent.whileFrozen(mostMs, () => machine.agent.whileFrozen(mostMs, paused));
   }
 
   async open(name: string, program: InstanceProgram, signal: AbortSignal): Promise<Session> {

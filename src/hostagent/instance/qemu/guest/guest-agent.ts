@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import { orAborted } from '../../../../base/or-aborted.ts';
@@ -20,6 +21,8 @@ const socketsMs = 3_000;
 const silentMs = 10_000;
 // The metrics of the whole member wait for this.
 const usageMs = 1_000;
+// The guest has to write out its page cache.
+const freezeMs = 20_000;
 // Listening sockets come first in the kernel's tables.
 const mostTableBytes = 256 * 1024;
 
@@ -74,6 +77,35 @@ export class GuestAgent {
     // It ends with the machine, or the machine is killed when its time is over.
     await session.ended.catch(() => undefined);
     this.#isPoweringOff = false;
+  }
+
+  /**
+   * Freezes the guest's file systems during the work, if an agent can. The guest thaws them itself after `mostMs`, or when this
+   * process exits. An agent of an earlier release exits at once.
+   */
+  async whileFrozen<T>(mostMs: number, work: () => Promise<T>): Promise<T> {
+    const link = await this.#connect();
+    if (link?.isUp !== true) return work();
+    const end = new AbortController();
+    using deadline = createDeadline(
+      this.#clock,
+      freezeMs,
+      'freezing the file systems of a guest',
+      end.signal,
+    );
+    const session = new GuestSession(
+      link,
+      { isFiles: true, words: ['freeze', `${mostMs}`] },
+      deadline.signal,
+    );
+    session.stderr.resume();
+    await Promise.race([once(session.stdout, 'data'), session.ended]).catch(() => undefined);
+    deadline.lift();
+    try {
+      return await work();
+    } finally {
+      end.abort();
+    }
   }
 
   /** The agent's lines; of a slow guest those that it said last. Undefined without an agent. */

@@ -1,0 +1,48 @@
+import { join } from 'node:path';
+import { from, mergeAll } from 'rxjs';
+import { allowsPrivileged } from '../../api/instance/host-access.ts';
+import { clusterName } from '../../api/names.ts';
+import { KeyStream, ownKeys } from '../../runtime/key-stream.ts';
+import type { WorkQueue } from '../../runtime/work-queue.ts';
+import type { AgentInformers } from '../informers.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
+import { createRecordStore } from '../record-store.ts';
+import { BackupCommands, type PendingCommand } from '../snapshot/backup-commands.ts';
+import { createSnapshotAgent } from '../snapshot/snapshot-agent.ts';
+import { SnapshotGroups } from '../snapshot/snapshot-groups.ts';
+import type { SourceDiskDeps } from '../snapshot/source-disk.ts';
+import { queueOf, type LoopDeps } from './loop.ts';
+
+/** One loop takes and deletes snapshots. The other runs the "after" commands of backups that were interrupted. */
+export function createSnapshotLoops(
+  deps: LoopDeps,
+  informers: AgentInformers,
+  stores: Pick<SourceDiskDeps, 'records' | 'volumeRecords'> & { readonly disks: InstanceDisks },
+) {
+  const { host } = deps;
+  const { images, instances: placed, profiles, snapshots, volumes } = informers;
+  const shared = {
+    ...{ ...deps, ...stores, images, placed, profiles, snapshots, volumes, instances: host.instances },
+    wake: (key: string) => snapshotQueue.add(key),
+  };
+  const pending = createRecordStore<PendingCommand>(join(host.places.records, 'backup-commands'));
+  const commands = new BackupCommands({ ...shared, pending, retry: (name) => commandQueue.add(name) });
+  const commandQueue: WorkQueue = queueOf(deps, 'backup commands', 4, (name, signal) =>
+    commands.recover(name, signal),
+  );
+  const snapshotQueue: WorkQueue = queueOf(
+    deps,
+    'snapshots',
+    2,
+    createSnapshotAgent({
+      ...shared,
+      store: host.imageStore,
+      groups: new SnapshotGroups({ ...shared, commands }),
+      allowsPrivileged: (namespace) => allowsPrivileged(informers.clusters.get(clusterName), namespace),
+    }),
+  );
+  return {
+    snapshots: { queue: snapshotQueue, keys: ownKeys(snapshots) },
+    backupCommands: { queue: commandQueue, keys: new KeyStream(from(pending.list()).pipe(mergeAll())) },
+  };
+}

@@ -1,0 +1,73 @@
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { isHeldStill } from '../../api/placement/move.ts';
+import { formatKey } from '../../api/resource.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
+import type { InstanceRecords } from '../instance/instance-records.ts';
+import { ownerOfVolume } from '../instance/names.ts';
+import type { RecordStore } from '../record-store.ts';
+import type { SnapshotRef } from '../storage/driver.ts';
+import { isVolumeHeld, type HeldVolumeDeps } from '../volume/is-volume-held.ts';
+import type { VolumeRecord } from '../volume/volume-record.ts';
+
+/** For the disk that a snapshot is taken of. */
+export interface SourceDiskDeps extends HeldVolumeDeps {
+  readonly disks: Pick<InstanceDisks, 'find'>;
+  readonly records: Pick<InstanceRecords, 'get'>;
+  readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
+}
+
+/** What is done to a disk that moves away would not arrive. It is done where the instance ends up. */
+export async function isLeaving(
+  deps: SourceDiskDeps,
+  stored: Snapshot,
+  { volume }: SnapshotRef,
+): Promise<boolean> {
+  if (stored.spec.of.kind === 'StorageVolume')
+    return (await deps.volumeRecords.get(volume)) !== undefined && isHeld(deps, stored);
+  const record = await deps.records.get(volume);
+  return (
+    (typeof record === 'object' && record.move === 'leaving' && record.isDeleted !== true) ||
+    isHeld(deps, stored)
+  );
+}
+
+export function isHeld(
+  deps: SourceDiskDeps,
+  { metadata: { namespace = 'default' }, spec: { of } }: Snapshot,
+): boolean {
+  const key = formatKey({ namespace, name: of.name });
+  if (of.kind === 'StorageVolume') return isVolumeHeld(deps, key);
+  const instance = deps.placed.get(key);
+  return instance !== undefined && instance.metadata.deletionTimestamp === undefined && isHeldStill(instance);
+}
+
+/** As `StartGate` calls it. */
+export async function nameDisk(
+  { disks }: SourceDiskDeps,
+  { spec }: Snapshot,
+  pool: string,
+  volume: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  return spec.of.kind === 'Instance' ? ownerOfVolume(volume) : disks.find(pool, volume, signal);
+}
+
+/** Undefined when there is nothing that could be kept. */
+export async function findPool(
+  { records, volumeRecords }: SourceDiskDeps,
+  { spec }: Snapshot,
+  { volume }: SnapshotRef,
+): Promise<string | undefined> {
+  if (spec.of.kind === 'StorageVolume') {
+    const known = await volumeRecords.get(volume);
+    return known?.isMade === true ? known.pool : undefined;
+  }
+  const record = await records.get(volume);
+  if (record === undefined || record === 'unreadable') return undefined;
+  return record.disk?.isMade === true ? record.disk.pool : undefined;
+}
+
+/** The description of the job, which the snapshots of a group share. */
+export function describeTaking({ metadata, spec }: Snapshot): string {
+  return `taking snapshot ${spec.group?.[0] ?? metadata.name}`;
+}
