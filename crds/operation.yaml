@@ -73,11 +73,12 @@ spec:
                   description: >-
                     Restart: shut the instance down and start it again. ForceStop: kill it, and set its spec.running to false.
                     Restore: replace the disk with a snapshot. Rebuild: recreate the root disk from an image. Copy: create a
-                    stopped instance or a volume from it. Publish: create an Image from it. Volumes support Restore and Copy.
+                    stopped instance or a volume from it. Publish: create an Image from it. RestoreBackup: recreate it from a
+                    RestorePoint. Volumes support Restore, Copy and RestoreBackup.
                   type: string
-                  enum: [Restart, ForceStop, Restore, Rebuild, Copy, Publish]
+                  enum: [Restart, ForceStop, Restore, Rebuild, Copy, Publish, RestoreBackup]
                 of:
-                  description: The instance or volume. It must exist.
+                  description: The instance or volume. It must exist; for RestoreBackup, it must be in the RestorePoint.
                   type: object
                   required: [kind, name]
                   properties:
@@ -98,7 +99,8 @@ spec:
                 diskID:
                   description: >-
                     Required for Restore and Rebuild: the status.diskID of the instance or volume. The ID changes whenever the
-                    disk is replaced, so the same manifest cannot erase a disk twice.
+                    disk is replaced, so the same manifest cannot erase a disk twice. RestoreBackup needs it to overwrite an
+                    instance or volume that exists.
                   type: string
                   minLength: 1
                   maxLength: 64
@@ -115,10 +117,25 @@ spec:
                   type: string
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
+                restorePoint:
+                  description: 'Required for RestoreBackup: the name of a RestorePoint in the same namespace.'
+                  type: string
+                  maxLength: 253
+                  pattern: ^[a-z0-9][a-z0-9.-]*$
+                overwrite:
+                  description: >-
+                    For RestoreBackup: replace the instance or volume if it exists, and the content of an instance's volumes. Each
+                    former disk is kept as a Snapshot. Default false.
+                  type: boolean
+                keepVolumes:
+                  description: >-
+                    For RestoreBackup of an instance: attach the volumes that still exist as they are, instead of restoring their
+                    content. Default false.
+                  type: boolean
                 to:
                   description: >-
                     Required for Copy and Publish: the object to create in the same namespace. It is deleted if the operation
-                    fails or is cancelled.
+                    fails or is cancelled. For RestoreBackup: another name to restore to.
                   type: object
                   required: [name]
                   properties:
@@ -209,7 +226,7 @@ spec:
                 applied:
                   description: >-
                     True once the action has taken effect: the instance has stopped, the disk was replaced, or the copy or Image
-                    exists. The operation then waits until the result is ready.
+                    exists, or the restore of a backup was requested. The operation then waits until the result is ready.
                   type: boolean
                 outcome:
                   description: Internal. The final phase, recorded before the cleanup.

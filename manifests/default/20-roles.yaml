@@ -188,6 +188,7 @@ rules:
       - placementgroups
       - profiles
       - replicators
+      - restorepoints
       - restrictions
       - snapshots
       - storagepools

@@ -25,3 +25,23 @@ export function buildOperation(
     spec: { ...request, of: referToTarget(target), diskID },
   };
 }
+
+/** The name of the instance or volume that the operation reads or changes. A restore from a backup may write to another name. */
+export function nameTarget({ action, of, to }: OperationSpec): string {
+  return action === 'RestoreBackup' ? (to?.name ?? of.name) : of.name;
+}
+
+/** The restore of a backup. `existing` is the object that it overwrites, as the client has seen it. */
+export function buildBackupOperation(
+  namespace: string,
+  request: Pick<OperationSpec, 'keepVolumes' | 'of' | 'overwrite' | 'restorePoint' | 'to'>,
+  existing: Instance | StorageVolume | undefined,
+): ReturnType<typeof buildOperation> {
+  const diskID = request.overwrite === true && existing !== undefined ? readDiskID(existing) : undefined;
+  return {
+    apiVersion: operations.apiVersion,
+    kind: operations.kind,
+    metadata: { namespace, generateName: `${request.of.name.slice(0, 40)}-restorebackup-` },
+    spec: { ...request, action: 'RestoreBackup', diskID },
+  };
+}

@@ -18,7 +18,7 @@ type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
 
 const firstPauseMs = 25;
 const longestPauseMs = 300;
-/** How long the command follows an operation that reports no progress. A copy reports none while its disk is written. */
+/** How long the command follows an operation that reports no progress. A copy or the restore of a backup reports none while a disk is written. */
 const patienceMs = 120_000;
 
 /** Returns undefined below feature level 4, and for a user whose role was written before Operations existed. */
@@ -53,12 +53,13 @@ export async function followOperation(
   created: Operation,
   { wait }: WaitFlags,
 ): Promise<string> {
-  const { to, of } = created.spec;
+  const { of } = created.spec;
+  const isCopy = createsResult(created);
   // The commands after "copy --no-wait" may use the copy.
-  if (wait === false && to === undefined) return '';
+  if (wait === false && !isCopy) return '';
   // A copy that runs in this process cannot outlive it, so every signal cancels that.
   const isLocal = created.metadata.resourceVersion === undefined;
-  using interrupt = deferSignals(to === undefined ? [] : isLocal ? endingSignals : ['SIGINT']);
+  using interrupt = deferSignals(!isCopy ? [] : isLocal ? endingSignals : ['SIGINT']);
   using line = openProgressLine();
   let operation = created;
   let last = { progress: '', sinceMs: performance.now() };
@@ -75,16 +76,22 @@ export async function followOperation(
   const { phase, message = '' } = operation.status?.outcome ?? {};
   if (phase !== 'Succeeded')
     throw new Error(
-      `${of.name}: ${message}${to === undefined ? '' : '; everything that was created has been removed'}`,
+      `${of.name}: ${message}${isCopy ? '; everything that was created has been removed' : ''}`,
     );
   return message;
 }
 
-function isStuck({ spec, status }: Operation, stoodMs: number): boolean {
+function createsResult({ spec }: Operation): boolean {
+  return spec.action === 'Copy' || spec.action === 'Publish';
+}
+
+function isStuck(operation: Operation, stoodMs: number): boolean {
+  const { spec, status } = operation;
+  const isSilent = createsResult(operation) || spec.action === 'RestoreBackup';
   const { reason = 'Running' } = findCondition(status, 'Ready') ?? {};
   // It is `Changed` from a cancellation until the controller has seen that.
   const isBlocked = reason !== 'Running' && reason !== 'Changed';
-  return status?.outcome === undefined && (isBlocked || (spec.to === undefined && stoodMs > patienceMs));
+  return status?.outcome === undefined && (isBlocked || (!isSilent && stoodMs > patienceMs));
 }
 
 function describeRest({ metadata: { name, namespace = '', resourceVersion } }: Operation): string {

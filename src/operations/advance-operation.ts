@@ -8,6 +8,7 @@ import type { Resource } from '../api/resource.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
 import { briefLine } from '../base/plain-line.ts';
 import type { ClusterReader, ClusterWriter } from '../runtime/cluster-api.ts';
+import { advanceBackupRestore } from './advance-backup-restore.ts';
 import { planOperation } from './plan-operation.ts';
 import { nameSnapshotFor } from './plan-snapshot.ts';
 import { fail, type Facts, type Step, type Target, type Write } from './step.ts';
@@ -36,6 +37,8 @@ export async function advanceOperation(
   nowMs: number,
   signal: AbortSignal,
 ): Promise<OperationStatus> {
+  if (operation.spec.action === 'RestoreBackup')
+    return report(operation, await advanceBackupRestore(clients.own, operation, nowMs, signal), nowMs);
   const isCleanup = operation.status?.outcome !== undefined;
   for (let writes = 1; ; writes += 1) {
     const step = planOperation(await readFacts(clients.own, operation, nowMs, signal));

@@ -23,7 +23,7 @@ const defaultTimeoutSeconds = 86_400;
 /** A step that has begun takes effect anyway, so its result is awaited beyond the timeout. */
 const overtimeMs = 3_600_000;
 /** A cleanup that is refused, or waits for an offline member, must not keep the operation running. */
-const cleanupMs = 60_000;
+export const cleanupMs = 60_000;
 
 /** Returns the next step, or undefined when the operation has ended and nothing is left to clean up. */
 export function planOperation(facts: AnyFacts): Step | undefined {
@@ -46,7 +46,7 @@ export function planOperation(facts: AnyFacts): Step | undefined {
   return fail('TimedOut', `timed out${step.kind === 'wait' ? `: ${step.message}` : ''}`);
 }
 
-function findDeadlineMs({ metadata, spec }: Operation): number {
+export function findDeadlineMs({ metadata, spec }: Operation): number {
   if (spec.request !== undefined) return Infinity;
   return (
     Date.parse(metadata.creationTimestamp ?? '') + (spec.timeoutSeconds ?? defaultTimeoutSeconds) * 1_000
@@ -75,6 +75,8 @@ function planAction({ target, ...rest }: AnyFacts): Step {
     case 'Copy':
     case 'Publish':
       return planCopy(facts);
+    case 'RestoreBackup':
+      throw new Error('RestoreBackup has no target, and is planned by planBackupRestore');
   }
 }
 

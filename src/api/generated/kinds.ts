@@ -28,6 +28,7 @@ export type { Operation } from './operation.ts';
 export type { PlacementGroup } from './placement-group.ts';
 export type { Profile } from './profile.ts';
 export type { Replicator } from './replicator.ts';
+export type { RestorePoint } from './restore-point.ts';
 export type { Restriction } from './restriction.ts';
 export type { Session } from './session.ts';
 export type { Snapshot } from './snapshot.ts';

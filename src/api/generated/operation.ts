@@ -16,16 +16,16 @@ export interface Operation {
  */
 export interface OperationSpec {
   /**
-   * Restart: shut the instance down and start it again. ForceStop: kill it, and set its spec.running to false. Restore: replace the disk with a snapshot. Rebuild: recreate the root disk from an image. Copy: create a stopped instance or a volume from it. Publish: create an Image from it. Volumes support Restore and Copy.
+   * Restart: shut the instance down and start it again. ForceStop: kill it, and set its spec.running to false. Restore: replace the disk with a snapshot. Rebuild: recreate the root disk from an image. Copy: create a stopped instance or a volume from it. Publish: create an Image from it. RestoreBackup: recreate it from a RestorePoint. Volumes support Restore, Copy and RestoreBackup.
    */
-  action: 'Restart' | 'ForceStop' | 'Restore' | 'Rebuild' | 'Copy' | 'Publish';
+  action: 'Restart' | 'ForceStop' | 'Restore' | 'Rebuild' | 'Copy' | 'Publish' | 'RestoreBackup';
   of: OperationOf;
   /**
    * For Restart: kill the instance instead of waiting for its shutdown, even if its spec is not resolved. Default false.
    */
   force?: boolean | undefined;
   /**
-   * Required for Restore and Rebuild: the status.diskID of the instance or volume. The ID changes whenever the disk is replaced, so the same manifest cannot erase a disk twice.
+   * Required for Restore and Rebuild: the status.diskID of the instance or volume. The ID changes whenever the disk is replaced, so the same manifest cannot erase a disk twice. RestoreBackup needs it to overwrite an instance or volume that exists.
    */
   diskID?: string | undefined;
   /**
@@ -36,6 +36,18 @@ export interface OperationSpec {
    * For Rebuild: the Image to use, which becomes spec.image of the instance. The default is its current image.
    */
   image?: string | undefined;
+  /**
+   * Required for RestoreBackup: the name of a RestorePoint in the same namespace.
+   */
+  restorePoint?: string | undefined;
+  /**
+   * For RestoreBackup: replace the instance or volume if it exists, and the content of an instance's volumes. Each former disk is kept as a Snapshot. Default false.
+   */
+  overwrite?: boolean | undefined;
+  /**
+   * For RestoreBackup of an instance: attach the volumes that still exist as they are, instead of restoring their content. Default false.
+   */
+  keepVolumes?: boolean | undefined;
   to?: OperationTo | undefined;
   /**
    * Set to true to cancel the operation; deleting the object does the same. A shutdown or a disk replacement that has begun runs to its end. Default false.
@@ -55,7 +67,7 @@ export interface OperationSpec {
   request?: string | undefined;
 }
 /**
- * The instance or volume. It must exist.
+ * The instance or volume. It must exist; for RestoreBackup, it must be in the RestorePoint.
  */
 export interface OperationOf {
   /**
@@ -68,7 +80,7 @@ export interface OperationOf {
   name: string;
 }
 /**
- * Required for Copy and Publish: the object to create in the same namespace. It is deleted if the operation fails or is cancelled.
+ * Required for Copy and Publish: the object to create in the same namespace. It is deleted if the operation fails or is cancelled. For RestoreBackup: another name to restore to.
  */
 export interface OperationTo {
   /**
@@ -110,7 +122,7 @@ export interface OperationStatus {
    */
   targetUID?: string | undefined;
   /**
-   * True once the action has taken effect: the instance has stopped, the disk was replaced, or the copy or Image exists. The operation then waits until the result is ready.
+   * True once the action has taken effect: the instance has stopped, the disk was replaced, or the copy or Image exists, or the restore of a backup was requested. The operation then waits until the result is ready.
    */
   applied?: boolean | undefined;
   outcome?: OperationStatusOutcome | undefined;

@@ -28,6 +28,7 @@ import type { Operation } from './operation.ts';
 import type { PlacementGroup } from './placement-group.ts';
 import type { Profile } from './profile.ts';
 import type { Replicator } from './replicator.ts';
+import type { RestorePoint } from './restore-point.ts';
 import type { Restriction } from './restriction.ts';
 import type { Session } from './session.ts';
 import type { Snapshot } from './snapshot.ts';
@@ -228,6 +229,13 @@ export const replicators: Resource<Replicator> = {
   apiVersion: 'muster.dev/v1alpha1',
   kind: 'Replicator',
   plural: 'replicators',
+  namespaced: true,
+};
+
+export const restorePoints: Resource<RestorePoint> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'RestorePoint',
+  plural: 'restorepoints',
   namespaced: true,
 };
 

@@ -31,6 +31,7 @@ import { admitReferences } from './references.ts';
 import { admitRename } from './rename.ts';
 import { admitHeir, admitReplica, admitReplicaMode } from './replica.ts';
 import { admitReports } from './reports.ts';
+import { admitRestorePoint } from './restore-point.ts';
 import { admitRestriction } from './restriction.ts';
 import { admitCapacity } from './capacity.ts';
 import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
@@ -75,6 +76,7 @@ const rules: readonly AdmissionRule[] = [
   admitGitRepository,
   admitBackupRestore,
   admitBackupSchedule,
+  admitRestorePoint,
   admitExcusedSnapshot,
   admitNotifier,
   admitOwnEvent,

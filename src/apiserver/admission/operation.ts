@@ -3,6 +3,7 @@ import type { Operation, OperationSpec } from '../../api/generated/operation.ts'
 import { images, operations } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { controllersGroup, operationFinalizer } from '../../api/names.ts';
+import { nameTarget } from '../../api/operation.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
@@ -14,7 +15,8 @@ import { controllerUser } from '../builtin-controllers/controller-context.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
-import { viewStore } from './store-view.ts';
+import { checkRestore, listRestoreRights } from './restore-operation.ts';
+import { viewStore, type StoreView } from './store-view.ts';
 
 /** The fields of each action. Any other would be ignored, so it is refused. */
 const actionFields: Readonly<Record<OperationSpec['action'], { required?: string[]; optional?: string[] }>> =
@@ -25,6 +27,7 @@ const actionFields: Readonly<Record<OperationSpec['action'], { required?: string
     Rebuild: { required: ['diskID'], optional: ['image', 'request'] },
     Copy: { required: ['to'], optional: ['snapshot', 'to.patch'] },
     Publish: { required: ['to'], optional: ['snapshot', 'to.replace'] },
+    RestoreBackup: { required: ['restorePoint'], optional: ['to', 'overwrite', 'diskID', 'keepVolumes'] },
   };
 const allFields = new Set(Object.values(actionFields).flatMap((fields) => Object.values(fields).flat()));
 
@@ -47,14 +50,15 @@ export const admitOperation: AdmissionRule = (request, deps) => {
   if (after === undefined && isDue && user.name !== controllerUser.name)
     throw forbiddenWrite(request.kind, place.name, explainCancel(before.spec));
   if (after === undefined) return undefined;
-  const target = viewStore(deps.store).get<Instance | StorageVolume>(snapshotSources[after.spec.of.kind], {
+  const view = viewStore(deps.store);
+  const target = view.get<Instance | StorageVolume>(snapshotSources[after.spec.of.kind], {
     ...place,
-    name: after.spec.of.name,
+    name: nameTarget(after.spec),
   });
   const isController = user.groups.includes(controllersGroup);
   const causes =
     before === undefined
-      ? [...checkFields(after.spec, isController), ...checkTarget(after.spec, target)]
+      ? [...checkFields(after.spec, isController), ...checkTarget(after, target, view)]
       : checkUpdate(before.spec, after.spec);
   if (causes.length > 0) throw invalidObject(served, place.name, causes);
   if (before !== undefined) return undefined;
@@ -78,10 +82,15 @@ function checkRequester({ kind, place, subresource, object, stored }: AdmissionR
 function checkRights(
   { user, place }: AdmissionRequest,
   { authorizer }: WriteDeps,
-  { action, of }: OperationSpec,
+  spec: OperationSpec,
 ): void {
+  const { action, of } = spec;
   const common = { group: musterGroup, namespace: place.namespace ?? '' };
   const target = { ...common, resource: snapshotSources[of.kind].plural, name: of.name };
+  if (action === 'RestoreBackup') {
+    for (const right of listRestoreRights(spec)) checkRight(authorizer, user, { ...common, ...right });
+    return;
+  }
   if (action === 'Copy' || action === 'Publish') {
     checkRight(authorizer, user, { ...target, verb: 'get' });
     checkRight(authorizer, user, {
@@ -107,15 +116,24 @@ function checkFields(spec: OperationSpec, isController: boolean): readonly Statu
     const isAllowed = optional.includes(field) && (field !== 'request' || isController);
     return isSet && !isAllowed ? [fieldCause.forbidden(`spec.${field}`, `${action} does not use it`)] : [];
   });
-  if (of.kind === 'StorageVolume' && action !== 'Restore' && action !== 'Copy')
-    causes.push(fieldCause.invalid('spec.action', action, 'volumes support only Restore and Copy'));
+  if (of.kind === 'StorageVolume' && !['Restore', 'Copy', 'RestoreBackup'].includes(action))
+    causes.push(
+      fieldCause.invalid('spec.action', action, 'volumes support only Restore, Copy and RestoreBackup'),
+    );
   return causes;
 }
 
 function checkTarget(
-  { of, diskID }: OperationSpec,
+  operation: Operation,
   target: Instance | StorageVolume | undefined,
+  view: StoreView,
 ): readonly StatusCause[] {
+  const { action, diskID } = operation.spec;
+  const of = { ...operation.spec.of, name: nameTarget(operation.spec) };
+  if (action === 'RestoreBackup') {
+    const causes = checkRestore(operation, target, view);
+    if (causes.length > 0 || target === undefined) return causes;
+  }
   if (target === undefined)
     return [fieldCause.invalid('spec.of.name', of.name, `${nameSource(of)} not found`)];
   if (diskID === undefined || diskID === readDiskID(target)) return [];

@@ -52,6 +52,7 @@ const viewing: readonly Partial<PolicyRule>[] = [
         'gitrepositories',
         'profiles',
         'replicators',
+        'restorepoints',
         'restrictions',
         'snapshots',
         'storagepools',

@@ -49,17 +49,21 @@ class Tree {
   async add(entry: Entry): Promise<void> {
     const { name, type, mode, mtime } = entry;
     this.#top ??= name;
-    if (this.#locate(name).length > longestPath) return this.#skip(name, 'its path is too long', true);
+    if (this.#locate(name).length > longestPath) {
+      this.#skip(name, 'its path is too long', true);
+      return;
+    }
     if (name !== this.#top) {
       const depth = this.#open.findLastIndex((one) => one.name === parentOf(name)) + 1;
       if (depth === 0) throw damaged(`/${showName(name)} is not in a directory`);
       await this.leave(depth);
     }
-    if (type === 'link') return this.#addLink(entry);
-    if (type !== 'directory') return void (await this.#create(name, entry));
-    // Its owner must be able to fill it, and to remove it.
-    await mkdir(this.#locate(name), (mode & 0o777) | 0o700);
-    this.#open.push({ name, mtime });
+    if (type === 'directory') {
+      // Its owner must be able to fill it, and to remove it.
+      await mkdir(this.#locate(name), (mode & 0o777) | 0o700);
+      this.#open.push({ name, mtime });
+    } else if (type === 'link') await this.#addLink(entry);
+    else await this.#create(name, entry);
   }
 
   /** A directory gets its time once it is complete. */

@@ -18,39 +18,58 @@ export function findBelow(directory: string, name: string): string | undefined {
 
 /** Yields the entry with that name, and then everything below it. Links on the way are resolved within the disk. */
 export async function* readSubtree(disk: Disk, name: string): AsyncGenerator<Entry> {
-  let wanted: string | undefined = name;
-  for (let links = 0; wanted !== undefined; links += 1) {
-    if (links > mostLinks) throw new Error(`/${showName(name)} leads through more than ${mostLinks} links`);
-    wanted = yield* readOnce(disk, wanted, name);
+  let wanted = name;
+  for (let links = 0; links <= mostLinks; links += 1) {
+    const entries = withRoot(disk.read());
+    try {
+      const found = await seek(entries, wanted);
+      if (found === undefined) {
+        const via = wanted === name ? '' : `, to which /${showName(name)} links,`;
+        throw new Error(`/${showName(wanted)}${via} not found`);
+      }
+      if (typeof found !== 'string') return yield* readBelow(found, entries, disk.isVerifiedAtEnd);
+      wanted = found;
+    } finally {
+      await entries.return(undefined);
+    }
+  }
+  throw new Error(`/${showName(name)} leads through more than ${mostLinks} links`);
+}
+
+/** An archive may have its root twice, or not at all. */
+async function* withRoot(entries: AsyncIterable<Entry>): AsyncGenerator<Entry, undefined> {
+  yield { ...describeFile('', 0, []), type: 'directory', mode: 0o755 };
+  for await (const entry of entries) if (entry.name !== '') yield entry;
+}
+
+/** Returns the entry, or the name to look for instead if a link is on the way. */
+async function seek(
+  entries: AsyncIterator<Entry, undefined>,
+  wanted: string,
+): Promise<Entry | string | undefined> {
+  for (;;) {
+    const { value: entry } = await entries.next();
+    if (entry === undefined) return undefined;
+    const rest = entry.name === wanted ? '' : findBelow(entry.name, wanted);
+    if (rest === undefined) continue;
+    if (entry.type === 'link') return resolve(entry.target, rest);
+    if (entry.type === 'symlink') return resolve(posix.dirname(entry.name), entry.target, rest);
+    if (rest === '') return entry;
   }
 }
 
-/** Returns the name to look for next if it meets a link. */
-async function* readOnce(
-  disk: Disk,
-  wanted: string,
-  asked: string,
-): AsyncGenerator<Entry, string | undefined> {
-  let state: 'before' | 'inside' | 'after' = wanted === '' ? 'inside' : 'before';
-  // An archive may have its root twice, or not at all.
-  if (wanted === '') yield { ...describeFile('', 0, []), type: 'directory', mode: 0o755 };
-  for await (const entry of disk.read()) {
-    if (entry.name === '') continue;
-    if (state === 'before') {
-      const rest = entry.name === wanted ? '' : findBelow(entry.name, wanted);
-      if (rest === undefined) continue;
-      if (entry.type === 'link') return resolve(entry.target, rest);
-      if (entry.type === 'symlink') return resolve(resolve(posix.dirname(entry.name), entry.target), rest);
-      if (rest !== '') continue;
-      yield entry;
-      state = entry.type === 'directory' ? 'inside' : 'after';
-    } else if (state === 'inside' && findBelow(wanted, entry.name) !== undefined) yield entry;
-    else state = 'after';
-    if (state === 'after' && !disk.isVerifiedAtEnd) break;
+async function* readBelow(
+  top: Entry,
+  rest: AsyncIterable<Entry>,
+  readsAll: boolean,
+): AsyncGenerator<Entry, undefined> {
+  yield top;
+  let isInside = top.type === 'directory';
+  for await (const entry of rest) {
+    isInside &&= findBelow(top.name, entry.name) !== undefined;
+    if (isInside) yield entry;
+    else if (!readsAll) return;
   }
-  if (state !== 'before') return undefined;
-  const via = wanted === asked ? '' : `, to which /${showName(asked)} links,`;
-  throw new Error(`/${showName(wanted)}${via} not found`);
 }
 
 function resolve(...parts: readonly string[]): string {

@@ -87,12 +87,8 @@ export async function pullFile(
   const name = nameEntry(remote.path);
   const from = { place, name: remote.instance, flags };
   const { recursive = false } = flags;
-  if (target === '-' && recursive) throw new UsageError('cannot write a directory to standard output');
-  const isInto = recursive || target.endsWith('/') || (await isDirectory(target));
-  const local = isInto ? path.join(target, path.posix.basename(remote.path) || remote.instance) : target;
+  const local = await locate(target, path.posix.basename(remote.path) || remote.instance, recursive);
   const found = await lstat(local).catch(() => undefined);
-  if (recursive && found !== undefined)
-    throw new UsageError(`${local} already exists; remove it, or pull into another directory`);
   if (target === '-' || found?.isFile() === false) {
     const write = (entry: Entry): Promise<void> =>
       target === '-'
@@ -100,8 +96,26 @@ export async function pullFile(
         : savePulled(Readable.from(readDense(entry)), local, entry.mode);
     return withDisk(from, (disk) => readFile(disk, name, write), new AbortController().signal);
   }
+  return pullThroughDraft(from, name, local);
+}
+
+/** Returns the path to create. */
+async function locate(target: string, name: string, isRecursive: boolean): Promise<string> {
+  const inside = path.join(target, name);
+  if (!isRecursive) return target.endsWith('/') || (await isDirectory(target)) ? inside : target;
+  if (target === '-') throw new UsageError('cannot write a directory to standard output');
+  if ((await lstat(inside).catch(() => undefined)) === undefined) return inside;
+  throw new UsageError(`${inside} already exists; remove it, or pull into another directory`);
+}
+
+async function pullThroughDraft(
+  from: { readonly place: string; readonly name: string; readonly flags: PullFlags },
+  name: string,
+  local: string,
+): Promise<void> {
+  const { recursive = false, createDirs = false } = from.flags;
   const parent = path.dirname(local);
-  if (flags.createDirs === true) await makeDirectory(parent);
+  if (createDirs) await makeDirectory(parent);
   if (!(await isDirectory(parent)))
     throw new UsageError(`directory ${parent} does not exist; pass --create-dirs to create it`);
   using interrupt = deferSignals(endingSignals);

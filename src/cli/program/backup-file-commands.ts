@@ -1,9 +1,15 @@
 import type { Command } from 'commander';
-import { addList, does, formatOption, outputOption } from './flags.ts';
+import { addList, addNamespaced, does, doesInCluster, formatOption, outputOption } from './flags.ts';
 
-/** `muster backup items` and `muster backup file …`. `addChoice` adds the flags that select and decrypt a backup. */
+/** `muster backup points`, `muster backup items` and `muster backup file …`. `addChoice` adds the flags that select and decrypt a backup. */
 export function addBackupFileCommands(backup: Command, addChoice: (command: Command) => Command): void {
   const load = () => import('../backup/files.ts');
+  addNamespaced(backup, 'points', 'list the backups of a namespace, which its tenants can restore')
+    .option('--instance <name>', 'only those that have this instance')
+    .option('--volume <name>', 'only those that have this volume')
+    .addOption(outputOption())
+    .addOption(formatOption())
+    .action(doesInCluster(async () => (await import('../backup/restore-points.ts')).listPoints));
   addChoice(backup.command('items <place>'))
     .description('list the instances, volumes and images in a backup; needs no cluster')
     .option('-n, --namespace <namespace>', 'only those of this namespace')

@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { createDirectoryProbe } from '../../backup/directory-probe.ts';
+import { reconcilePoints } from '../../backup/points/reconcile-points.ts';
 import { reconcileBackups, type BackupDeps } from '../../backup/reconcile-backups.ts';
 import { oneAtATime } from '../../base/turns.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
@@ -11,6 +12,7 @@ import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import type { MemberContext } from '../run/member-context.ts';
 import { packStore } from './backup-route.ts';
 import { openStore } from './open-store.ts';
+import { readNamespaces } from './read-namespaces.ts';
 
 export interface RunBackupsDeps extends Pick<BackupDeps, 'events' | 'member'> {
   readonly context: MemberContext;
@@ -34,18 +36,19 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
   using clusterApi = createClusterApi(endpoint);
   const inTurn = oneAtATime();
   const trialDirectory = `dqlite.trying-as-${member === undefined ? 'leader' : 'member'}`;
-  await reconcileBackups(
-    {
-      ...{ clusterApi, findEndpoint, member, clusterId, events, clock, random },
-      probeDirectory: createDirectoryProbe(clock),
-      logger: context.logger.child({ part: 'backups' }),
-      packStore: async (until) =>
-        (await packStore({ ...own, authority: context.identity.authority }, until)).chunks,
-      // One at a time, and always in the same place: what a crash leaves there goes with the next one.
-      tryStore: (archive) => inTurn(() => tryStore(context, trialDirectory, archive)),
-    },
-    signal,
-  );
+  const backupDeps: BackupDeps = {
+    ...{ clusterApi, findEndpoint, member, clusterId, events, clock, random },
+    probeDirectory: createDirectoryProbe(clock),
+    logger: context.logger.child({ part: 'backups' }),
+    packStore: async (until) =>
+      (await packStore({ ...own, authority: context.identity.authority }, until)).chunks,
+    // One at a time, and always in the same place: what a crash leaves there goes with the next one.
+    tryStore: (archive) => inTurn(() => tryStore(context, trialDirectory, archive)),
+  };
+  await Promise.all([
+    reconcileBackups(backupDeps, signal),
+    reconcilePoints({ ...backupDeps, readNamespaces }, signal),
+  ]);
 }
 
 /** Loads it into a new database as a restore does, and opens that again as a member would. */

@@ -53,7 +53,7 @@ describe('backup: single files', function () {
     const label: BackupLabel = {
       ...{ format: 'muster-cluster-backup/1', id, clusterId: 'c', schedule: 'nightly' },
       ...{ startedAt: '2026-01-01T00:00:00Z', state: 'Complete', isEncrypted: false },
-    } as BackupLabel;
+    };
     await backup.writeLabel(label, signal);
     const items: BackupItem[] = [];
     for (const [index, [kind, namespace, name, content]] of disks.entries()) {

@@ -39,6 +39,7 @@ describe('crds', () => {
       'PlacementGroup',
       'Profile',
       'Replicator',
+      'RestorePoint',
       'Restriction',
       'Session',
       'Snapshot',

@@ -1,0 +1,32 @@
+import type { OperationSpec } from '../generated/operation.ts';
+import type { RestorePoint, RestorePointSpec } from '../generated/restore-point.ts';
+
+export type PointItem = RestorePointSpec['items'][number];
+
+/** On a BackupSchedule: the UIDs of namespaces, separated by commas, that may use the backups of former ones of the same name. */
+export const inheritBackupsAnnotation = 'muster.dev/inherit-backups';
+
+export function findPointItem(
+  { spec }: RestorePoint,
+  { kind, name }: OperationSpec['of'],
+): PointItem | undefined {
+  return spec.items.find((one) => one.kind === kind && one.name === name);
+}
+
+export function sortNewestFirst(points: readonly RestorePoint[]): RestorePoint[] {
+  return points.toSorted((a, b) => Date.parse(b.spec.takenAt) - Date.parse(a.spec.takenAt));
+}
+
+/** Such as "2 instances, 1 volume, 1 missing". */
+export function countPointItems({ items, omittedItems = 0 }: RestorePointSpec): string {
+  const saved = items.filter(({ missing }) => missing !== true);
+  const count = (kind: PointItem['kind'], word: string): readonly [number, string] => {
+    const { length } = saved.filter((one) => one.kind === kind);
+    return [length, length === 1 ? word : `${word}s`];
+  };
+  const counts = [
+    ...[count('Instance', 'instance'), count('StorageVolume', 'volume')],
+    ...[[items.length - saved.length, 'missing'] as const, [omittedItems, 'not listed'] as const],
+  ];
+  return counts.flatMap(([number, words]) => (number === 0 ? [] : [`${number} ${words}`])).join(', ');
+}

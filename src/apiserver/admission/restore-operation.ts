@@ -1,0 +1,62 @@
+// Admission of an Operation with the action RestoreBackup.
+import type { StatusCause } from '../../api/api-error.ts';
+import { findPointItem } from '../../api/cluster/restore-point.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Operation, OperationSpec } from '../../api/generated/operation.ts';
+import { restorePoints } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { nameTarget } from '../../api/operation.ts';
+import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
+import { fieldCause } from '../schema/field-cause.ts';
+import type { StoreView } from './store-view.ts';
+
+interface Right {
+  readonly verb: string;
+  readonly resource: string;
+  readonly name?: string;
+}
+
+/** As for a copy. The cluster reads the backup with its own rights, so nothing checks the first two again. */
+export function listRestoreRights(spec: OperationSpec): readonly Right[] {
+  const { of, restorePoint = '', overwrite } = spec;
+  const resource = snapshotSources[of.kind].plural;
+  return [
+    { verb: 'get', resource: restorePoints.plural, name: restorePoint },
+    { verb: 'get', resource, name: of.name },
+    { verb: 'create', resource },
+    ...(overwrite === true ? [{ verb: 'patch', resource, name: nameTarget(spec) }] : []),
+  ];
+}
+
+/** `target` is the object that has the name to restore to. */
+export function checkRestore(
+  { metadata, spec }: Operation,
+  target: Instance | StorageVolume | undefined,
+  view: StoreView,
+): readonly StatusCause[] {
+  const { of, restorePoint, keepVolumes } = spec;
+  if (restorePoint === undefined) return [];
+  const point = view.get(restorePoints, { namespace: metadata.namespace, name: restorePoint });
+  if (point === undefined)
+    return [fieldCause.invalid('spec.restorePoint', restorePoint, 'restore point not found')];
+  const item = findPointItem(point, of);
+  if (item === undefined || item.missing === true)
+    return [fieldCause.invalid('spec.of.name', of.name, `${nameSource(of)} is not in this backup`)];
+  if (keepVolumes !== undefined && of.kind !== 'Instance')
+    return [fieldCause.forbidden('spec.keepVolumes', 'only an instance has volumes')];
+  return checkOverwrite(spec, target !== undefined);
+}
+
+function checkOverwrite(spec: OperationSpec, exists: boolean): readonly StatusCause[] {
+  const { of, overwrite, diskID } = spec;
+  const what = nameSource({ ...of, name: nameTarget(spec) });
+  if (!exists)
+    return diskID === undefined ? [] : [fieldCause.forbidden('spec.diskID', `${what} does not exist`)];
+  if (overwrite !== true)
+    return [
+      fieldCause.required('spec.overwrite', `${what} already exists; overwrite it, or set spec.to.name`),
+    ];
+  return diskID === undefined
+    ? [fieldCause.required('spec.diskID', `to overwrite ${what}, use its status.diskID`)]
+    : [];
+}

@@ -1,0 +1,64 @@
+import { inheritBackupsAnnotation, type PointItem } from '../../api/cluster/restore-point.ts';
+import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
+import { restorePoints } from '../../api/generated/resources.ts';
+import type { RestorePoint } from '../../api/generated/restore-point.ts';
+import { compareText } from '../../base/compare-text.ts';
+import type { BackupIndex, BackupLabel } from '../backup-index.ts';
+
+/** The UID of each namespace, by its name. */
+export type NamespaceUids = ReadonlyMap<string, string>;
+
+/** The limit of a RestorePoint. */
+const mostItems = 4_000;
+
+/** Returns the instances and volumes of each namespace. The reason why one is missing is left out: it can name the destination. */
+export function groupItems({
+  items,
+  missing,
+}: Pick<BackupIndex, 'items' | 'missing'>): Map<string, PointItem[]> {
+  const all = [
+    ...items.map(({ kind, namespace, name, sizeBytes }) => ({ kind, namespace, name, sizeBytes })),
+    ...missing.map(({ kind, namespace, name }) => ({ kind, namespace, name, missing: true })),
+  ].toSorted((a, b) => compareText(a.kind, b.kind) || compareText(a.name, b.name));
+  const groups = new Map<string, PointItem[]>();
+  for (const { namespace, kind, ...rest } of all) {
+    if (kind === 'Image') continue;
+    const group = groups.get(namespace) ?? [];
+    group.push({ kind, ...rest });
+    groups.set(namespace, group);
+  }
+  return groups;
+}
+
+/** Returns a point for each namespace that is still the one in the backup, or that the schedule allows to inherit it. */
+export function buildPoints(
+  schedule: BackupSchedule,
+  { id, startedAt }: Pick<BackupLabel, 'id' | 'startedAt'>,
+  groups: ReadonlyMap<string, readonly PointItem[]>,
+  uids: { readonly atBackup: NamespaceUids; readonly current: NamespaceUids },
+): readonly RestorePoint[] {
+  const { name, uid = '' } = schedule.metadata;
+  const ownerReferences = [{ apiVersion: schedule.apiVersion, kind: schedule.kind, name, uid }];
+  const { apiVersion, kind } = restorePoints;
+  return [...groups].flatMap(([namespace, items]) => {
+    const namespaceUID = uids.current.get(namespace);
+    const isSame = namespaceUID === uids.atBackup.get(namespace);
+    if (namespaceUID === undefined || !(isSame || mayInherit(schedule, namespaceUID))) return [];
+    const spec = {
+      ...{ schedule: name, takenAt: startedAt, namespaceUID, items: items.slice(0, mostItems) },
+      ...(!isSame && { inherited: true }),
+      ...(items.length > mostItems && { omittedItems: items.length - mostItems }),
+    };
+    return [{ apiVersion, kind, metadata: { namespace, name: id, ownerReferences }, spec }];
+  });
+}
+
+/** Whether the schedule that created the point exists, and still grants it. */
+export function isGranted(schedule: BackupSchedule | undefined, { metadata, spec }: RestorePoint): boolean {
+  if (schedule === undefined || metadata.ownerReferences?.[0]?.uid !== schedule.metadata.uid) return false;
+  return spec.inherited !== true || mayInherit(schedule, spec.namespaceUID);
+}
+
+function mayInherit({ metadata }: BackupSchedule, namespaceUid: string): boolean {
+  return (metadata.annotations?.[inheritBackupsAnnotation] ?? '').split(/[\s,]+/).includes(namespaceUid);
+}

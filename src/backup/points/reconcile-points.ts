@@ -1,0 +1,177 @@
+import { buffer } from 'node:stream/consumers';
+import { namespaces } from '../../api/builtin.ts';
+import { countPointItems, inheritBackupsAnnotation } from '../../api/cluster/restore-point.ts';
+import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
+import { backupSchedules, clusters, restorePoints } from '../../api/generated/resources.ts';
+import type { RestorePoint } from '../../api/generated/restore-point.ts';
+import { clusterName } from '../../api/names.ts';
+import { readyCondition, reportCondition } from '../../api/report-condition.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { orAborted } from '../../base/or-aborted.ts';
+import { briefLine } from '../../base/plain-line.ts';
+import { createInformer } from '../../runtime/create-informer.ts';
+import { ownKeys } from '../../runtime/key-stream.ts';
+import { differsIn } from '../../runtime/what-changed.ts';
+import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import { listBackups } from '../catalog.ts';
+import { openPlace, openPlacedBackup } from '../open-place.ts';
+import type { OpenedBackup } from '../open-backup.ts';
+import type { BackupDeps } from '../reconcile-backups.ts';
+import { buildPoints, groupItems, isGranted, type NamespaceUids } from './plan-points.ts';
+
+export interface PointDeps extends BackupDeps {
+  /** Returns the namespaces in a backup's store. */
+  readonly readNamespaces: (store: Buffer) => NamespaceUids;
+}
+
+/** The backups of a schedule whose points this process has created. Only the cluster deletes a point, so none is read twice. */
+interface Published {
+  readonly version: string;
+  readonly ids: Set<string>;
+}
+
+const deadlineMs = 30 * 60_000;
+/** For backups that were added or removed by hand. */
+const recheckMs = 60 * 60_000;
+const retryMs = 5 * 60_000;
+const upgradeMs = 30_000;
+
+/** Keeps the RestorePoints of this member's schedules equal to the backups at their destinations, until the signal aborts. */
+export async function reconcilePoints(deps: PointDeps, signal: AbortSignal): Promise<void> {
+  const { clusterApi, clock, random, logger } = deps;
+  const published = new Map<string, Published>();
+  const informer = createInformer(backupSchedules, { clusterApi, clock, random, logger });
+  const queue = createWorkQueue({
+    ...{ name: restorePoints.plural, workers: 2, deadlineMs, clock, random, logger },
+    handle: (name, until) => orAborted(reconcile(deps, published, name, until), until),
+  });
+  informer.start(signal);
+  const matters = differsIn((one: BackupSchedule) => [describeVersion(one), one.status?.lastRun]);
+  ownKeys(informer, matters).feed(queue, signal);
+  await queue.run(signal);
+}
+
+function describeVersion({ metadata: { uid, annotations }, spec }: BackupSchedule): string {
+  return JSON.stringify([
+    uid,
+    spec.to,
+    spec.member,
+    spec.keySecretName,
+    annotations?.[inheritBackupsAnnotation],
+  ]);
+}
+
+async function reconcile(
+  deps: PointDeps,
+  published: Map<string, Published>,
+  name: string,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { clusterApi, events } = deps;
+  const schedule = await clusterApi.get(backupSchedules, { name }, signal);
+  const known = published.get(name);
+  published.delete(name);
+  if (schedule !== undefined && schedule.spec.member !== deps.member) return undefined;
+  const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
+  if ((cluster?.status?.featureLevel ?? 0) < 4) return { recheckMs: upgradeMs };
+  const { items } = await clusterApi.list(restorePoints, { fieldSelector: `spec.schedule=${name}` }, signal);
+  // Access is withdrawn even if the destination cannot be reached.
+  const granted = await retain(deps, items, (one) => isGranted(schedule, one), signal);
+  if (schedule === undefined) return undefined;
+  const version = describeVersion(schedule);
+  const { ids } = known?.version === version ? known : { ids: new Set<string>() };
+  published.set(name, { version, ids });
+  const [failure] = await publishAll(deps, schedule, granted, ids, signal).catch((error: unknown) => [
+    describeError(error),
+  ]);
+  signal.throwIfAborted();
+  if (failure === undefined) return { recheckMs };
+  // Before its first run, a destination need not exist.
+  if (schedule.status?.lastRun !== undefined)
+    events.record(
+      schedule,
+      'Warning',
+      'ListingFailed',
+      briefLine(`cannot update the restore points: ${failure}`, 1_000),
+    );
+  return { recheckMs: retryMs };
+}
+
+/** Returns the failures. A backup that cannot be read does not hold up the others. */
+async function publishAll(
+  deps: PointDeps,
+  schedule: BackupSchedule,
+  existing: readonly RestorePoint[],
+  done: Set<string>,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const place = await openPlace(deps, schedule, signal);
+  const ids = new Set(
+    (await listBackups(place.backupStore, signal))
+      .filter((one) => one.clusterId === deps.clusterId && one.schedule === schedule.metadata.name)
+      .filter(({ state }) => state !== 'Unfinished')
+      .map(({ id }) => id),
+  );
+  for (const id of done) if (!ids.has(id)) done.delete(id);
+  const kept = await retain(deps, existing, ({ metadata }) => ids.has(metadata.name), signal);
+  const failures: string[] = [];
+  for (const id of [...ids].filter((one) => !done.has(one))) {
+    try {
+      const own = kept.filter(({ metadata }) => metadata.name === id);
+      await publish(deps, schedule, await openPlacedBackup(place, id, signal), own, signal);
+      done.add(id);
+    } catch (error) {
+      signal.throwIfAborted();
+      failures.push(describeError(error));
+    }
+  }
+  return failures;
+}
+
+async function publish(
+  deps: PointDeps,
+  schedule: BackupSchedule,
+  { label, index, directory }: OpenedBackup,
+  existing: readonly RestorePoint[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { clusterApi } = deps;
+  const groups = groupItems(index);
+  for (const point of existing) {
+    groups.delete(point.metadata.namespace ?? '');
+    if (point.status?.conditions === undefined) await reportReady(deps, point, signal);
+  }
+  const { items } = await clusterApi.list(namespaces, {}, signal);
+  const current = new Map(
+    items
+      .filter(({ metadata }) => metadata.deletionTimestamp === undefined && groups.has(metadata.name))
+      .map(({ metadata }) => [metadata.name, metadata.uid ?? '']),
+  );
+  if (current.size === 0) return;
+  const atBackup = deps.readNamespaces(await buffer(directory.read(index.store, signal)));
+  for (const point of buildPoints(schedule, label, groups, { atBackup, current }))
+    await reportReady(deps, await clusterApi.create(restorePoints, point, signal), signal);
+}
+
+async function reportReady(
+  { clusterApi, clock }: PointDeps,
+  { metadata, spec }: RestorePoint,
+  signal: AbortSignal,
+): Promise<void> {
+  const status = {};
+  const text = { status: 'True', reason: 'Listed', message: countPointItems(spec) } as const;
+  reportCondition(metadata, status, readyCondition, text, clock.now());
+  await clusterApi.mergePatch(restorePoints, metadata, { status }, { subresource: 'status' }, signal);
+}
+
+/** Deletes the points that fail the test, and returns the others. */
+async function retain(
+  { clusterApi }: PointDeps,
+  points: readonly RestorePoint[],
+  isKept: (point: RestorePoint) => boolean,
+  signal: AbortSignal,
+): Promise<readonly RestorePoint[]> {
+  for (const { metadata } of points.filter((one) => !isKept(one)))
+    await clusterApi.delete(restorePoints, metadata, { uid: metadata.uid ?? '' }, signal);
+  return points.filter(isKept);
+}

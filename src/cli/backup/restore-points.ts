@@ -1,0 +1,132 @@
+import { findPointItem, countPointItems, sortNewestFirst } from '../../api/cluster/restore-point.ts';
+import { humanizeBytes } from '../../api/formats/quantity.ts';
+import type { Operation, OperationSpec } from '../../api/generated/operation.ts';
+import { operations, restorePoints } from '../../api/generated/resources.ts';
+import type { RestorePoint } from '../../api/generated/restore-point.ts';
+import { buildBackupOperation } from '../../api/operation.ts';
+import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
+import { plainLine } from '../../base/plain-line.ts';
+import type { Target } from '../../operations/step.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { formatObjects, type Column } from '../output.ts';
+import type { OutputFlags, WaitFlags } from '../program/flags.ts';
+import { followOperation } from '../run-operation.ts';
+import { UsageError } from '../usage-error.ts';
+
+interface ItemFlags {
+  readonly instance?: string;
+  readonly volume?: string;
+}
+
+export interface PointRestoreFlags extends ItemFlags, WaitFlags {
+  readonly id?: string;
+  readonly as?: string;
+  readonly overwrite?: boolean;
+  readonly keepVolumes?: boolean;
+}
+
+/** Lists the backups of a namespace, or those that have one instance or volume. */
+export async function listPoints(
+  connection: ClusterConnection,
+  flags: ItemFlags & OutputFlags,
+): Promise<void> {
+  const of = readItem(flags);
+  const itemsOf = (point: RestorePoint) =>
+    of === undefined ? point.spec.items : [findPointItem(point, of) ?? []].flat();
+  const columns: readonly Column<RestorePoint>[] = [
+    { title: 'ID', cell: ({ metadata }) => metadata.name },
+    { title: 'TAKEN', cell: ({ spec }) => spec.takenAt.replace(/\.\d+Z$/, 'Z') },
+    {
+      title: 'SIZE',
+      cell: (one) => humanizeBytes(itemsOf(one).reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0)),
+    },
+    {
+      title: 'CONTENTS',
+      cell: (one) =>
+        countPointItems(of === undefined ? one.spec : { ...one.spec, items: itemsOf(one), omittedItems: 0 }),
+    },
+    {
+      title: 'ITEMS',
+      cell: (one) =>
+        itemsOf(one)
+          .map((item) => `${nameSource(item)}${item.missing === true ? ' (missing)' : ''}`)
+          .join(', '),
+      isWide: true,
+    },
+  ];
+  const points = (await fetchPoints(connection)).filter((one) => itemsOf(one).length > 0);
+  process.stdout.write(formatObjects(points, columns, flags.output));
+}
+
+/** Restores within one namespace, with no access to the backup's destination or key. */
+export async function restoreFromPoint(
+  connection: ClusterConnection,
+  flags: PointRestoreFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const { id, as, overwrite, keepVolumes } = flags;
+  const of = readItem(flags);
+  if (of === undefined) throw new UsageError('specify a place, or pass --instance or --volume');
+  const point = choosePoint(await fetchPoints(connection), of, id, namespace);
+  const target = { ...of, name: as ?? of.name };
+  const existing = await clusterApi.get<Target>(
+    snapshotSources[of.kind],
+    { namespace, name: target.name },
+    signal,
+  );
+  if (existing !== undefined && overwrite !== true)
+    throw new Error(`${nameSource(target)} already exists; pass --as NAME, or --overwrite to replace it`);
+  const restorePoint = point.metadata.name;
+  const request = {
+    of,
+    restorePoint,
+    to: as === undefined ? undefined : { name: as },
+    overwrite,
+    keepVolumes,
+  };
+  const wanted = buildBackupOperation(namespace, request, existing) as Operation; // the server generates its name
+  const created = await clusterApi.create(operations, wanted, signal);
+  console.error(`restoring from backup ${restorePoint} of ${point.spec.takenAt}`);
+  const notes = await followOperation(connection, created, flags);
+  if (flags.wait === false) return;
+  if (notes !== '') console.error(plainLine(notes));
+  console.log(`${nameSource(target)} restored`);
+}
+
+function choosePoint(
+  points: readonly RestorePoint[],
+  of: OperationSpec['of'],
+  id: string | undefined,
+  namespace: string,
+): RestorePoint {
+  const having = points.filter(
+    (one) => one.metadata.name === (id ?? one.metadata.name) && findPointItem(one, of) !== undefined,
+  );
+  const [newest] = having;
+  const advice = '"muster backup points -o wide" lists the backups';
+  if (newest === undefined)
+    throw new Error(
+      `no backup${id === undefined ? '' : ` ${id}`} of namespace ${namespace} has ${nameSource(of)}; ${advice}`,
+    );
+  // An older backup is not chosen silently: it may be from long ago.
+  if (findPointItem(newest, of)?.missing === true)
+    throw new Error(
+      `${nameSource(of)} is missing from backup ${newest.metadata.name}, so choose another with --id; ${advice}`,
+    );
+  return newest;
+}
+
+async function fetchPoints({
+  clusterApi,
+  namespace,
+  signal,
+}: ClusterConnection): Promise<readonly RestorePoint[]> {
+  return sortNewestFirst((await clusterApi.list(restorePoints, { namespace }, signal)).items);
+}
+
+function readItem({ instance, volume }: ItemFlags): OperationSpec['of'] | undefined {
+  if (instance !== undefined && volume !== undefined)
+    throw new UsageError('pass only one of --instance and --volume');
+  if (instance !== undefined) return { kind: 'Instance', name: instance };
+  return volume === undefined ? undefined : { kind: 'StorageVolume', name: volume };
+}

@@ -1,0 +1,85 @@
+import { isRestoreFinished, restoreRejectedReason } from '../api/cluster/backup.ts';
+import { findCondition } from '../api/conditions.ts';
+import type { BackupRestore } from '../api/generated/backup-restore.ts';
+import type { Operation } from '../api/generated/operation.ts';
+import { backupRestores } from '../api/generated/resources.ts';
+import type { RestorePoint } from '../api/generated/restore-point.ts';
+import { readyCondition } from '../api/report-condition.ts';
+import { cleanupMs, findDeadlineMs } from './plan-operation.ts';
+import { fail, succeed, type Step } from './step.ts';
+
+export interface RestoreFacts {
+  readonly operation: Operation;
+  readonly point: RestorePoint | undefined;
+  /** The BackupRestore that does the work. */
+  readonly restore: BackupRestore | undefined;
+  readonly nowMs: number;
+}
+
+/** Long enough for an administrator to read why it failed. */
+const keptSeconds = 86_400;
+
+export function nameRestoreFor({ metadata }: Operation): string {
+  return `operation-${metadata.uid ?? ''}`;
+}
+
+/** RestoreBackup: creates a BackupRestore that writes as the requester, and follows it. Undefined: nothing is left to do. */
+export function planBackupRestore(facts: RestoreFacts): Step | undefined {
+  const { operation, point, restore, nowMs } = facts;
+  const { metadata, spec, status = {} } = operation;
+  if (status.outcome !== undefined) return planCleanup(facts);
+  if (restore !== undefined && status.applied !== true) return { kind: 'applied' };
+  if (restore !== undefined && isRestoreFinished(restore)) return describeEnd(restore);
+  if (spec.cancel === true || metadata.deletionTimestamp !== undefined)
+    return { kind: 'end', phase: 'Cancelled', reason: 'Cancelled', message: 'it was cancelled' };
+  if (nowMs >= findDeadlineMs(operation)) return fail('TimedOut', 'timed out');
+  if (restore !== undefined) return { kind: 'wait', message: describeProgress(restore) };
+  return planCreation(operation, point);
+}
+
+function planCreation(operation: Operation, point: RestorePoint | undefined): Step {
+  const { metadata, spec, status } = operation;
+  if (status?.applied === true) return fail('Deleted', 'an administrator cancelled the restore');
+  if (point === undefined) return fail('Deleted', `restore point ${spec.restorePoint ?? ''} was deleted`);
+  const object: BackupRestore = {
+    ...{ apiVersion: backupRestores.apiVersion, kind: backupRestores.kind },
+    metadata: { name: nameRestoreFor(operation) },
+    spec: {
+      ...{ backup: point.metadata.name, schedule: point.spec.schedule },
+      of: { ...spec.of, namespace: metadata.namespace ?? '' },
+      to: spec.to && { name: spec.to.name },
+      ...{ overwrite: spec.overwrite, keepVolumes: spec.keepVolumes, ttlSecondsAfterFinished: keptSeconds },
+      // Without a user, it would write as its creator, the controller.
+      user: status?.requester ?? { name: 'system:anonymous', groups: [] },
+    },
+  };
+  return { kind: 'create', object };
+}
+
+/** Deleting a restore undoes it. The operation waits for that, so that a retry can use the same names. */
+function planCleanup({ operation: { status = {} }, restore, nowMs }: RestoreFacts): Step | undefined {
+  if (restore === undefined) return undefined;
+  if (isRestoreFinished(restore)) {
+    const isTooLate = restore.status?.phase === 'Succeeded' && status.outcome?.phase !== 'Succeeded';
+    return isTooLate ? { kind: 'resume' } : undefined;
+  }
+  if (restore.metadata.deletionTimestamp === undefined) return { kind: 'delete', object: restore };
+  const isLate = nowMs - Date.parse(status.finishedAt ?? '') > cleanupMs;
+  return isLate ? undefined : { kind: 'wait', message: 'undoing the restore' };
+}
+
+function describeProgress({ status }: BackupRestore): string {
+  if (status?.phase !== 'Running') return 'waiting for the restore to start';
+  return `restoring${status.progress === undefined ? '' : `, ${status.progress} done`}`;
+}
+
+/** Only a rejection is about the requester's own objects. Any other message can name the destination or its Secrets. */
+function describeEnd({ metadata, status }: BackupRestore): Step {
+  if (status?.phase === 'Succeeded') return succeed(status.notes?.join('; '));
+  const { reason, message = '' } = findCondition(status, readyCondition) ?? {};
+  if (reason === restoreRejectedReason) return fail(reason, message);
+  return fail(
+    'RestoreFailed',
+    `the restore failed; an administrator can read the cause in BackupRestore ${metadata.name}`,
+  );
+}
