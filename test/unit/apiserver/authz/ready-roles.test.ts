@@ -50,6 +50,7 @@ const kinds: Readonly<Record<string, Least>> = {
   placementgroups: workload,
   profiles: workload,
   replicators: workload,
+  restorepoints: ['viewer', 'nobody', 'viewer', 'admin'],
   restrictions: limit,
   sessions: ofAll('admin'),
   snapshots: workload,
