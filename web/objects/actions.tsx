@@ -25,6 +25,7 @@ export function listOffers(
   objects: readonly KubernetesObject[],
   isWanted: (action: Action<KubernetesObject>) => boolean = () => true,
 ): readonly MenuItem[] {
+  if (view.isReadOnly === true) return [];
   const all = [
     ...(view.actions ?? []),
     editing(view),
@@ -64,6 +65,7 @@ interface ActionsProps {
 }
 
 export function Actions({ view, objects, isCompact = false, more = [] }: ActionsProps) {
+  if (view.isReadOnly === true) return null;
   const whose = isCompact ? ` ${nameAll(objects)}` : '';
   const look = isCompact ? 'quiet' : undefined;
   return (

@@ -75,6 +75,10 @@ function listTabs(view: View): readonly ObjectTab<KubernetesObject>[] {
     { path: '', label: 'Overview', draw: (object) => <Overview view={view} object={object} /> },
     ...tabs,
     { path: 'history', label: 'History', draw: (object) => <History resource={resource} object={object} /> },
-    { path: 'yaml', label: 'Edit', draw: (object) => <EditObject resource={resource} object={object} /> },
+    {
+      path: 'yaml',
+      label: view.isReadOnly === true ? undefined : 'Edit',
+      draw: (object) => <EditObject resource={resource} object={object} />,
+    },
   ];
 }

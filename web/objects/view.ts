@@ -39,7 +39,7 @@ export interface Action<T> {
 export interface ObjectTab<T> {
   readonly path: string;
   /** Without one it is reached only by an action or a link. */
-  readonly label?: string;
+  readonly label?: string | undefined;
   draw(object: T): ComponentChildren;
 }
 
@@ -67,6 +67,8 @@ export interface View<T extends KubernetesObject = KubernetesObject> {
   /** What its deletion destroys. Then the name has to be typed. */
   readonly loses?: string;
   readonly hasOwnRemoval?: boolean;
+  /** Only the cluster writes this kind, whatever a role allows. */
+  readonly isReadOnly?: boolean;
   /** The cards of its page, before those that every kind has. */
   drawCards?(object: T): ComponentChildren;
 }

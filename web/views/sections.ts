@@ -25,6 +25,7 @@ import { linkViews } from './link-views.tsx';
 import { memberView } from './member/member-view.tsx';
 import { networkViews } from './network-views.tsx';
 import { poolView, volumeView } from './storage/pool-views.tsx';
+import { restorePointView } from './storage/restore-point-view.tsx';
 import { snapshotView } from './storage/snapshot-view.tsx';
 
 /** A list of a kind, or another page. */
@@ -142,9 +143,15 @@ export const sections: readonly Section[] = [
   {
     title: 'Instances',
     icon: Boxes,
-    places: [instanceView, instanceSetView, profileView, snapshotView, placementGroupView, budgetView].map(
-      list,
-    ),
+    places: [
+      instanceView,
+      instanceSetView,
+      profileView,
+      snapshotView,
+      restorePointView,
+      placementGroupView,
+      budgetView,
+    ].map(list),
   },
   {
     title: 'Members',

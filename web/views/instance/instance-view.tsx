@@ -19,6 +19,7 @@ import type { Action, View } from '../../objects/view.ts';
 import { Button } from '../../widgets/button.tsx';
 import { Loading } from '../../widgets/lazy.tsx';
 import { createImportMaker, exportAction } from '../disks/disk-actions.tsx';
+import { backupsTab } from '../storage/restore-point-view.tsx';
 import { snapshotAction, snapshotsTab } from '../storage/snapshot-view.tsx';
 import { usageColumns } from '../usage-card.tsx';
 import { InstanceCards } from './cards.tsx';
@@ -149,6 +150,7 @@ export const instanceView: View<Instance> = {
     })),
     { path: 'files', label: 'Files', draw: (instance) => <Files instance={instance} /> },
     snapshotsTab,
+    backupsTab,
     ...(['shell', 'screen'] as const).map((kind) => ({
       path: kind,
       draw: (instance: Instance) => <Opener kind={kind} instance={instance} />,

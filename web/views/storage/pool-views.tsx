@@ -15,6 +15,7 @@ import { ask } from '../../widgets/ask.tsx';
 import { Card, Facts, drawBytesMeter } from '../../widgets/parts.tsx';
 import { createImportMaker, exportAction, isoMaker } from '../disks/disk-actions.tsx';
 import { PartsCard, partsColumn } from '../member-parts.tsx';
+import { backupsTab } from './restore-point-view.tsx';
 import { snapshotAction, snapshotsTab } from './snapshot-view.tsx';
 
 type Fill = Pick<StoragePoolStatusMember, 'totalBytes' | 'usedBytes'>;
@@ -118,5 +119,5 @@ export const volumeView: View<StorageVolume> = {
     snapshotAction,
     exportAction,
   ],
-  tabs: [snapshotsTab],
+  tabs: [snapshotsTab, backupsTab],
 };

@@ -1,0 +1,190 @@
+import {
+  countPointItems,
+  findPointItem,
+  sortNewestFirst,
+  type PointItem,
+} from '../../../src/api/cluster/restore-point.ts';
+import { humanizeBytes } from '../../../src/api/formats/quantity.ts';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import { operations, restorePoints } from '../../../src/api/generated/resources.ts';
+import type { RestorePoint } from '../../../src/api/generated/restore-point.ts';
+import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
+import { buildBackupOperation, referToTarget } from '../../../src/api/operation.ts';
+import { snapshotSources } from '../../../src/api/storage/snapshot-source.ts';
+import { openObject } from '../../api/address.ts';
+import { nameClearly } from '../../api/namespace.ts';
+import { listObjects } from '../../api/objects.ts';
+import { findObstacle } from '../../api/rights.ts';
+import { create } from '../../api/write.ts';
+import { referTo } from '../../model/kinds.ts';
+import { timeColumn } from '../../objects/columns.tsx';
+import type { ObjectTab, View } from '../../objects/view.ts';
+import { ask, typeToGoOn } from '../../widgets/ask.tsx';
+import { Button } from '../../widgets/button.tsx';
+import { Loading } from '../../widgets/lazy.tsx';
+import { Ago, Card, ObjectLink, SmallTable } from '../../widgets/parts.tsx';
+
+type Target = Instance | StorageVolume;
+
+interface Choice {
+  readonly point: RestorePoint;
+  readonly item: PointItem;
+  /** The object that has the item's name now. */
+  readonly existing: Target | undefined;
+}
+
+/** Opens the Operation, whose page shows the progress and the result. */
+async function restore(
+  { point, item: { kind, name }, existing }: Choice,
+  to: string,
+  overwrite?: true,
+): Promise<void> {
+  const request = {
+    of: { kind, name },
+    restorePoint: point.metadata.name,
+    overwrite,
+    to: to === name ? undefined : { name: to },
+  };
+  openObject(
+    operations,
+    await create(operations, buildBackupOperation(point.metadata.namespace ?? '', request, existing)),
+  );
+}
+
+function askToRestore(choice: Choice): void {
+  const { point, item, existing } = choice;
+  ask({
+    title: `Restore ${item.name} from ${point.metadata.name}`,
+    text:
+      item.kind === 'Instance'
+        ? 'Creates an instance with the settings, disk and volumes in the backup.'
+        : 'Creates a volume with the content in the backup.',
+    prompts: [
+      { name: 'name', label: 'Name', initial: existing === undefined ? item.name : `${item.name}-restored` },
+    ],
+    confirm: 'Restore',
+    run: ({ values }) => restore(choice, values.name),
+  });
+}
+
+function askToOverwrite(choice: Choice): void {
+  const { point, item } = choice;
+  const shown = nameClearly({ ...point.metadata, name: item.name });
+  const replaced =
+    item.kind === 'Instance'
+      ? 'The instance is stopped, and its settings, disk and volumes are replaced.'
+      : 'Its content is replaced.';
+  ask({
+    title: `Overwrite ${shown} with ${point.metadata.name}?`,
+    text: `${replaced} The current data is kept as a snapshot.`,
+    prompts: [typeToGoOn(shown)],
+    confirm: 'Overwrite',
+    isDanger: true,
+    run: () => restore(choice, item.name, true),
+  });
+}
+
+function RestoreButtons({ choice }: { readonly choice: Choice }) {
+  const { point, item, existing } = choice;
+  const { namespace } = point.metadata;
+  const resource = snapshotSources[item.kind];
+  const whyNot =
+    item.missing === true
+      ? 'Its disk could not be saved in this backup.'
+      : (findObstacle({ verb: 'create', resource, namespace }) ??
+        findObstacle({ verb: 'create', resource: operations, namespace }));
+  return (
+    <div class="buttons">
+      <Button label="Restore" whyNot={whyNot} onPress={() => askToRestore(choice)} />
+      {existing !== undefined && (
+        <Button
+          label="Overwrite"
+          whyNot={whyNot ?? findObstacle({ verb: 'patch', resource, namespace, name: item.name })}
+          onPress={() => askToOverwrite(choice)}
+        />
+      )}
+    </div>
+  );
+}
+
+function describeSize({ missing, sizeBytes = 0 }: PointItem): string {
+  return missing === true ? 'Missing' : humanizeBytes(sizeBytes);
+}
+
+function Backups({ existing }: { readonly existing: Target }) {
+  const { items, isLoaded, refusal } = listObjects(restorePoints, existing.metadata.namespace);
+  if (!isLoaded) return <Loading />;
+  const rows = sortNewestFirst(items).flatMap((point) => {
+    const item = findPointItem(point, referToTarget(existing));
+    if (item === undefined) return [];
+    const link = <ObjectLink to={referTo(restorePoints, point)} />;
+    return [
+      [
+        link,
+        <Ago at={point.spec.takenAt} />,
+        describeSize(item),
+        <RestoreButtons choice={{ point, item, existing }} />,
+      ],
+    ];
+  });
+  return (
+    <Card title="Backups">
+      <SmallTable
+        heads={['Backup', 'Taken', 'Size', 'Actions']}
+        rows={rows}
+        empty={refusal ?? 'No backups.'}
+      />
+    </Card>
+  );
+}
+
+export const backupsTab: ObjectTab<Target> = {
+  path: 'backups',
+  label: 'Backups',
+  draw: (existing) => <Backups existing={existing} />,
+};
+
+/** Deleted items come first: they have no page of their own to be restored from. */
+function Contents({ point }: { readonly point: RestorePoint }) {
+  const lists = Object.values(snapshotSources).map((resource) =>
+    listObjects<Target>(resource, point.metadata.namespace),
+  );
+  if (lists.some(({ isLoaded }) => !isLoaded)) return <Loading />;
+  const present = new Map(
+    lists.flatMap(({ items }) =>
+      items.map((one) => [`${referToTarget(one).kind}/${one.metadata.name}`, one]),
+    ),
+  );
+  const rows = point.spec.items
+    .map((item) => ({ point, item, existing: present.get(`${item.kind}/${item.name}`) }))
+    .toSorted((a, b) => Number(a.existing !== undefined) - Number(b.existing !== undefined))
+    .map((choice) => {
+      const { item, existing } = choice;
+      return [
+        existing === undefined ? (
+          `${item.name} (deleted)`
+        ) : (
+          <ObjectLink to={referTo(snapshotSources[item.kind], existing)} />
+        ),
+        item.kind === 'Instance' ? 'Instance' : 'Volume',
+        describeSize(item),
+        <RestoreButtons choice={choice} />,
+      ];
+    });
+  return (
+    <Card title="Contents" isWide>
+      <SmallTable heads={['Name', 'Kind', 'Size', 'Actions']} rows={rows} />
+    </Card>
+  );
+}
+
+export const restorePointView: View<RestorePoint> = {
+  resource: restorePoints,
+  isReadOnly: true,
+  makers: [],
+  columns: [
+    timeColumn('Taken', 'spec.takenAt'),
+    { key: 'contents', title: 'Contents', text: ({ spec }) => countPointItems(spec) },
+  ],
+  drawCards: (point) => <Contents point={point} />,
+};
