@@ -107,6 +107,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The last run of {{ $labels.schedule }} has made no complete backup.
+      - alert: MusterBackupDrillFailed
+        expr: max by (job, schedule) (muster_backup_drill_failed) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The last drill of {{ $labels.schedule }} could not restore and start its instances.
       - alert: MusterBackupTooOld
         expr: max by (job, schedule) (muster_backup_overdue) == 1
         for: 1h

@@ -130,6 +130,35 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 64
+                drill:
+                  description: >-
+                    Tests the newest backup: restores some of its instances into a temporary namespace without a network, starts
+                    them, checks their readiness probes, and deletes them. The result is the condition Restorable.
+                  type: object
+                  properties:
+                    schedule:
+                      description: 'When to run a drill, in the format of spec.schedule. Default: only on request.'
+                      type: string
+                      maxLength: 256
+                    sample:
+                      description: >-
+                        The number of instances in each drill. They take turns in the order of their names. Instances that failed
+                        the last drill are tested in addition. Default 1.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 20
+                    timeoutSeconds:
+                      description: How long a restored instance may take to become ready. Default 300.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 3600
+                    run:
+                      description: Any string, such as the time. Each change starts a drill.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
                 description:
                   description: A free-form description.
                   type: string
@@ -227,8 +256,89 @@ spec:
                       description: Total size of its files, before encryption.
                       type: integer
                       format: int64
+                drill:
+                  description: The state of the drills.
+                  type: object
+                  properties:
+                    nextRunAt:
+                      description: When the next drill is due, if that is within a year.
+                      type: string
+                      format: date-time
+                    request:
+                      description: The last spec.drill.run that was handled.
+                      type: string
+                    cursor:
+                      description: The NAMESPACE/NAME of the instance after which the next sample begins.
+                      type: string
+                    running:
+                      description: The drill in progress.
+                      type: object
+                      required: [id, startedAt]
+                      properties:
+                        id:
+                          description: Identifies this drill.
+                          type: string
+                        startedAt:
+                          description: When it began.
+                          type: string
+                          format: date-time
+                        repeated:
+                          description: It repeats a drill that was interrupted. A second interruption is a failure.
+                          type: boolean
+                        message:
+                          description: The progress.
+                          type: string
+                    lastRun:
+                      description: The last finished drill.
+                      type: object
+                      required: [state, startedAt, durationSeconds, message]
+                      properties:
+                        state:
+                          description: Skipped means that there was no backup, or no instance in it.
+                          type: string
+                          enum: [Passed, Failed, Skipped]
+                        startedAt:
+                          description: When it began.
+                          type: string
+                          format: date-time
+                        durationSeconds:
+                          description: How long the whole drill took.
+                          type: integer
+                          format: int64
+                        message:
+                          description: A summary of the result.
+                          type: string
+                        instances:
+                          description: The instances that were tested.
+                          type: array
+                          items:
+                            description: The result of one instance.
+                            type: object
+                            required: [namespace, name, backup, passed, durationSeconds, message]
+                            properties:
+                              namespace:
+                                description: Its namespace in the backup.
+                                type: string
+                              name:
+                                description: Its name.
+                                type: string
+                              backup:
+                                description: The ID of the backup from which it was restored.
+                                type: string
+                              passed:
+                                description: Whether it was restored and became ready.
+                                type: boolean
+                              durationSeconds:
+                                description: The time from the start of its restore until it was ready, or had failed.
+                                type: integer
+                                format: int64
+                              message:
+                                description: What was checked, or what failed.
+                                type: string
                 conditions:
-                  description: Ready is True if the last run, if any, produced a complete backup.
+                  description: >-
+                    Ready is True if the last run, if any, produced a complete backup. Restorable is the result of the last drill,
+                    and absent before the first.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

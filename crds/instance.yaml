@@ -1433,8 +1433,8 @@ spec:
                       maximum: 65535
                 backup:
                   description: >-
-                    Commands that run as root in the instance when a backup captures it and its volumes. They are skipped while the
-                    instance is stopped or frozen.
+                    Commands that backups run as root in the instance. "before" and "after" are skipped while the instance is stopped
+                    or frozen.
                   type: object
                   properties:
                     before:
@@ -1460,7 +1460,7 @@ spec:
                         type: string
                         maxLength: 4096
                     timeoutSeconds:
-                      description: The time after which each command is killed and counts as failed. Default 60.
+                      description: The time after which "before" or "after" is killed and counts as failed. Default 60.
                       type: integer
                       format: int32
                       minimum: 1
@@ -1468,6 +1468,17 @@ spec:
                     continueOnError:
                       description: Captures the disks even if "before" fails, with a Warning Event. Default false.
                       type: boolean
+                    drillCommand:
+                      description: >-
+                        Replaces the readiness probe in a backup drill, where the instance has no network: a program with its
+                        arguments that must exit with 0 within 10 seconds. Default: the readiness probe.
+                      type: array
+                      minItems: 1
+                      maxItems: 100
+                      items:
+                        description: The program, or an argument.
+                        type: string
+                        maxLength: 4096
                 liveness:
                   description: >-
                     A liveness probe. When it fails repeatedly, the instance is drained, shut down and started again, with the same

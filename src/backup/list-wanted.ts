@@ -4,6 +4,7 @@ import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { backupLabel } from '../api/cluster/backup.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { defaultNamespace, instanceFinalizer, systemNamespace, volumeFinalizer } from '../api/names.ts';
+import { isDrillNamespace } from '../api/cluster/drill.ts';
 import { keyBeside, keyOf } from '../api/resource.ts';
 import type { BackupItem, Subject } from './backup-index.ts';
 
@@ -38,7 +39,7 @@ export function listWanted({ instances, volumes, images }: Objects): readonly Wa
       )
       .filter(isNowhereElse)
       .map((one) => ({ ...describe('Image', one), type: one.spec.type })),
-  ];
+  ].filter(({ namespace }) => !isDrillNamespace(namespace));
 }
 
 /** Of an instance or a volume: its member has deleted the disk, and somebody else's finalizer keeps the object. */

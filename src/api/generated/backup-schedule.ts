@@ -51,10 +51,32 @@ export interface BackupScheduleSpec {
    * Any string, such as the time. Each change starts a backup immediately.
    */
   run?: string | undefined;
+  drill?: BackupScheduleDrill | undefined;
   /**
    * A free-form description.
    */
   description?: string | undefined;
+}
+/**
+ * Tests the newest backup: restores some of its instances into a temporary namespace without a network, starts them, checks their readiness probes, and deletes them. The result is the condition Restorable.
+ */
+export interface BackupScheduleDrill {
+  /**
+   * When to run a drill, in the format of spec.schedule. Default: only on request.
+   */
+  schedule?: string | undefined;
+  /**
+   * The number of instances in each drill. They take turns in the order of their names. Instances that failed the last drill are tested in addition. Default 1.
+   */
+  sample?: number | undefined;
+  /**
+   * How long a restored instance may take to become ready. Default 300.
+   */
+  timeoutSeconds?: number | undefined;
+  /**
+   * Any string, such as the time. Each change starts a drill.
+   */
+  run?: string | undefined;
 }
 /**
  * What the member that writes the backups reports.
@@ -79,8 +101,9 @@ export interface BackupScheduleStatus {
   running?: BackupScheduleStatusRunning | undefined;
   lastRun?: BackupScheduleStatusLastRun | undefined;
   lastComplete?: BackupScheduleStatusLastComplete | undefined;
+  drill?: BackupScheduleStatusDrill | undefined;
   /**
-   * Ready is True if the last run, if any, produced a complete backup.
+   * Ready is True if the last run, if any, produced a complete backup. Restorable is the result of the last drill, and absent before the first.
    */
   conditions?: Condition[] | undefined;
 }
@@ -150,4 +173,98 @@ export interface BackupScheduleStatusLastComplete {
    * Total size of its files, before encryption.
    */
   sizeBytes: number;
+}
+/**
+ * The state of the drills.
+ */
+export interface BackupScheduleStatusDrill {
+  /**
+   * When the next drill is due, if that is within a year.
+   */
+  nextRunAt?: string | undefined;
+  /**
+   * The last spec.drill.run that was handled.
+   */
+  request?: string | undefined;
+  /**
+   * The NAMESPACE/NAME of the instance after which the next sample begins.
+   */
+  cursor?: string | undefined;
+  running?: BackupScheduleStatusDrillRunning | undefined;
+  lastRun?: BackupScheduleStatusDrillLastRun | undefined;
+}
+/**
+ * The drill in progress.
+ */
+export interface BackupScheduleStatusDrillRunning {
+  /**
+   * Identifies this drill.
+   */
+  id: string;
+  /**
+   * When it began.
+   */
+  startedAt: string;
+  /**
+   * It repeats a drill that was interrupted. A second interruption is a failure.
+   */
+  repeated?: boolean | undefined;
+  /**
+   * The progress.
+   */
+  message?: string | undefined;
+}
+/**
+ * The last finished drill.
+ */
+export interface BackupScheduleStatusDrillLastRun {
+  /**
+   * Skipped means that there was no backup, or no instance in it.
+   */
+  state: 'Passed' | 'Failed' | 'Skipped';
+  /**
+   * When it began.
+   */
+  startedAt: string;
+  /**
+   * How long the whole drill took.
+   */
+  durationSeconds: number;
+  /**
+   * A summary of the result.
+   */
+  message: string;
+  /**
+   * The instances that were tested.
+   */
+  instances?: BackupScheduleStatusDrillLastRunInstance[] | undefined;
+}
+/**
+ * The result of one instance.
+ */
+export interface BackupScheduleStatusDrillLastRunInstance {
+  /**
+   * Its namespace in the backup.
+   */
+  namespace: string;
+  /**
+   * Its name.
+   */
+  name: string;
+  /**
+   * The ID of the backup from which it was restored.
+   */
+  backup: string;
+  /**
+   * Whether it was restored and became ready.
+   */
+  passed: boolean;
+  /**
+   * The time from the start of its restore until it was ready, or had failed.
+   */
+  durationSeconds: number;
+  /**
+   * What was checked, or what failed.
+   */
+  message: string;
 }

@@ -786,7 +786,7 @@ export interface InstanceReadiness {
   port?: number | undefined;
 }
 /**
- * Commands that run as root in the instance when a backup captures it and its volumes. They are skipped while the instance is stopped or frozen.
+ * Commands that backups run as root in the instance. "before" and "after" are skipped while the instance is stopped or frozen.
  */
 export interface InstanceBackup {
   /**
@@ -804,13 +804,20 @@ export interface InstanceBackup {
    */
   after?: string[] | undefined;
   /**
-   * The time after which each command is killed and counts as failed. Default 60.
+   * The time after which "before" or "after" is killed and counts as failed. Default 60.
    */
   timeoutSeconds?: number | undefined;
   /**
    * Captures the disks even if "before" fails, with a Warning Event. Default false.
    */
   continueOnError?: boolean | undefined;
+  /**
+   * Replaces the readiness probe in a backup drill, where the instance has no network: a program with its arguments that must exit with 0 within 10 seconds. Default: the readiness probe.
+   *
+   * @minItems 1
+   * @maxItems 100
+   */
+  drillCommand?: string[] | undefined;
 }
 /**
  * A liveness probe. When it fails repeatedly, the instance is drained, shut down and started again, with the same backoff as after a crash. It is suspended while the instance is frozen, moves, or waits for cloud-init.

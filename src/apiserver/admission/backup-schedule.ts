@@ -14,14 +14,17 @@ const prefix = storagePrefix(musterGroup, backupSchedules.plural);
 export const admitBackupSchedule: AdmissionRule = ({ kind, place, object, user }, { authorizer }) => {
   if (kind.prefix !== prefix || object === undefined) return undefined;
   checkRight(authorizer, user, { verb: 'get', path: backupPath });
-  const { schedule = '' } = (object as unknown as BackupSchedule).spec; // validated before admission
-  try {
-    parseSchedule(schedule, '');
-  } catch (error) {
-    if (!(error instanceof ScheduleError)) throw error;
-    throw invalidObject(kind.served, place.name, [
-      fieldCause.invalid('spec.schedule', schedule, error.message),
-    ]);
+  const { spec } = object as unknown as BackupSchedule; // validated before admission
+  for (const [field, schedule = ''] of [
+    ['spec.schedule', spec.schedule],
+    ['spec.drill.schedule', spec.drill?.schedule],
+  ] as const) {
+    try {
+      parseSchedule(schedule, '');
+    } catch (error) {
+      if (!(error instanceof ScheduleError)) throw error;
+      throw invalidObject(kind.served, place.name, [fieldCause.invalid(field, schedule, error.message)]);
+    }
   }
   return undefined;
 };

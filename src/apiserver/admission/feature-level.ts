@@ -117,6 +117,7 @@ const novelties: readonly Novelty[] = [
   [4, identities, 'spec', 'certificates'],
   [4, identities, 'spec', 'trustToken'],
   [4, backupRestores],
+  [4, backupSchedules, 'spec', 'drill'],
   [4, members, 'spec', 'evacuation', 'remove'],
   [4, instances, 'spec', 'security', 'idmapSize'],
   [4, profiles, 'spec', 'security', 'idmapSize'],

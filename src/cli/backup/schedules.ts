@@ -18,6 +18,8 @@ import { UsageError } from '../usage-error.ts';
 
 interface CreateFlags extends Pick<BackupSchedule['spec'], 'keep' | 'member' | 'schedule'> {
   readonly keyFile?: string;
+  readonly drill?: string;
+  readonly drillSample?: number;
 }
 
 const lookEveryMs = 300;
@@ -42,6 +44,10 @@ export async function createSchedule(
   const secretName = `backup-${name}`;
   const spec = {
     ...{ to, member, region, schedule, keep },
+    drill:
+      (flags.drill ?? flags.drillSample) === undefined
+        ? undefined
+        : { schedule: flags.drill, sample: flags.drillSample },
     credentialsSecretName: isBucket(to) ? secretName : undefined,
     keySecretName: keyFile === undefined ? undefined : secretName,
   };
@@ -159,7 +165,10 @@ async function change(connection: ClusterConnection, name: string, spec: object)
   await connection.clusterApi.mergePatch(backupSchedules, { name }, { spec }, {}, connection.signal);
 }
 
-async function getSchedule({ clusterApi, signal }: ClusterConnection, name: string): Promise<BackupSchedule> {
+export async function getSchedule(
+  { clusterApi, signal }: ClusterConnection,
+  name: string,
+): Promise<BackupSchedule> {
   const found = await clusterApi.get(backupSchedules, { name }, signal);
   if (found === undefined)
     throw new UsageError(`schedule "${name}" not found; "muster backup list" lists the schedules`);

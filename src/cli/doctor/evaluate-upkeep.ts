@@ -8,7 +8,8 @@ import { bad, good, warning, type Finding } from './finding.ts';
 
 /** To have no schedule is a choice, and is only said. */
 export function evaluateBackups(schedules: readonly BackupSchedule[], nowMs: number): readonly Finding[] {
-  if (schedules.length > 0) return schedules.map((one) => evaluateSchedule(one, nowMs));
+  if (schedules.length > 0)
+    return schedules.flatMap((one) => [evaluateSchedule(one, nowMs), ...evaluateDrill(one)]);
   return [good('backups', 'none are scheduled; create a schedule with "muster backup create"')];
 }
 
@@ -31,6 +32,19 @@ function evaluateSchedule(schedule: BackupSchedule, nowMs: number): Finding {
   if (lastComplete === undefined && spec.schedule === undefined && trouble === '')
     return warning(subject, `${newest}, and it has no schedule`, `muster backup run ${name}`);
   return trouble === '' ? good(subject, newest) : warning(subject, `${newest}${trouble}`, help);
+}
+
+function evaluateDrill({ metadata: { name }, status }: BackupSchedule): readonly Finding[] {
+  const last = status?.drill?.lastRun;
+  if (last === undefined) return [];
+  const [subject, message, command] = [
+    `drill ${name}`,
+    `${last.startedAt}: ${last.message}`,
+    `muster backup drill ${name}`,
+  ];
+  if (last.state === 'Failed')
+    return [bad(subject, message, `fix the problem, take a backup, then run: ${command}`)];
+  return [last.state === 'Passed' ? good(subject, message) : warning(subject, message, command)];
 }
 
 export function evaluateUpgrade(

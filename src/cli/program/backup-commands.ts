@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { addBackupFileCommands } from './backup-file-commands.ts';
-import { addList, does, doesInCluster, listOption, longestMs, noWaitOption } from './flags.ts';
+import { addList, does, doesInCluster, listOption, longestMs, noWaitOption, readNumber } from './flags.ts';
 
 const places = `
 A place is a directory, or an S3 bucket as https://HOST/BUCKET/PREFIX with AWS_ACCESS_KEY_ID,
@@ -54,6 +54,11 @@ function addScheduleCommands(backup: Command): void {
       '--key-file <file>',
       'encrypt backups with the age key in this file, which is created if it does not exist',
     )
+    .option(
+      '--drill <cron>',
+      'when to test the newest backup by restoring instances; default: only on request',
+    )
+    .option('--drill-sample <count>', 'number of instances in each drill; default 1', readNumber(1, 20))
     .addHelpText('after', places)
     .action(doesInCluster(async () => (await load()).createSchedule));
   backup
@@ -61,6 +66,11 @@ function addScheduleCommands(backup: Command): void {
     .description('run a backup now')
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await load()).runSchedule, longestMs));
+  backup
+    .command('drill <name>')
+    .description('test the newest backup now: restore, start and probe some instances without a network')
+    .addOption(noWaitOption())
+    .action(doesInCluster(async () => (await import('../backup/drill.ts')).runDrill, longestMs));
   backup
     .command('suspend <name>')
     .description('suspend a schedule')

@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { createDirectoryProbe } from '../../backup/directory-probe.ts';
+import { reconcileDrills } from '../../backup/drill/reconcile-drills.ts';
 import { reconcilePoints } from '../../backup/points/reconcile-points.ts';
 import { reconcileBackups, type BackupDeps } from '../../backup/reconcile-backups.ts';
 import { oneAtATime } from '../../base/turns.ts';
@@ -47,6 +48,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
   };
   await Promise.all([
     reconcileBackups(backupDeps, signal),
+    reconcileDrills(backupDeps, signal),
     reconcilePoints({ ...backupDeps, readNamespaces }, signal),
   ]);
 }

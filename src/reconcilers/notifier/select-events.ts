@@ -14,7 +14,7 @@ const topics: Readonly<Record<Topic, readonly Match[]>> = {
       (reason) => ({ kind: 'Member', type: 'Warning', reason }) as const,
     ),
   ],
-  BackupFailed: ['BackupFailed', 'BackupInterrupted', 'BackupPartial'].map((reason) => ({
+  BackupFailed: ['BackupFailed', 'BackupInterrupted', 'BackupPartial', 'DrillFailed'].map((reason) => ({
     kind: 'BackupSchedule',
     reason,
   })),

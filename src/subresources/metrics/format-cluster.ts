@@ -1,4 +1,5 @@
 import { isOverdue } from '../../api/cluster/backup.ts';
+import { isDrillNamespace } from '../../api/cluster/drill.ts';
 import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import { findCondition, isTrue, type Conditioned } from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
@@ -49,10 +50,14 @@ export function formatCluster({ list }: Pick<StoreView, 'list'>, nowMs: number):
       ['ready', 'Whether all its data is available.', holds('Ready')],
       ['healthy', 'Whether it has no warnings.', holds('Healthy')],
     ]),
-    ...describe('muster_instance', list(instances), 'name', [
-      ['ready', 'Whether the instance matches its spec.', holds('Ready')],
-    ]),
+    ...describe(
+      'muster_instance',
+      list(instances).filter(({ metadata }) => !isDrillNamespace(metadata.namespace)),
+      'name',
+      [['ready', 'Whether the instance matches its spec.', holds('Ready')]],
+    ),
     ...describe('muster_backup', list(backupSchedules), 'schedule', listBackupReadings(nowMs)),
+    ...describe('muster_backup_drill', list(backupSchedules), 'schedule', listDrillReadings(nowMs)),
   ]);
 }
 
@@ -75,6 +80,26 @@ function listBackupReadings(nowMs: number): readonly Reading<BackupSchedule>[] {
         status?.lastComplete && Math.round((nowMs - Date.parse(status.lastComplete.startedAt)) / 1_000),
     ],
     ['size_bytes', 'Size of the newest complete backup.', ({ status }) => status?.lastComplete?.sizeBytes],
+  ];
+}
+
+function listDrillReadings(nowMs: number): readonly Reading<BackupSchedule>[] {
+  const lastOf = ({ status }: BackupSchedule) => status?.drill?.lastRun;
+  return [
+    [
+      'failed',
+      "Whether the schedule's last drill failed.",
+      (schedule) => lastOf(schedule)?.state === 'Failed',
+    ],
+    ['duration_seconds', 'Duration of the last drill.', (schedule) => lastOf(schedule)?.durationSeconds],
+    [
+      'age_seconds',
+      'Time since the start of the last drill.',
+      (schedule) => {
+        const last = lastOf(schedule);
+        return last && Math.round((nowMs - Date.parse(last.startedAt)) / 1_000);
+      },
+    ],
   ];
 }
 

@@ -1,0 +1,14 @@
+/** On the Namespaces and BackupRestores of a backup drill: its schedule. */
+export const drillLabel = 'muster.dev/drill';
+
+/** Of a BackupSchedule: the result of its last drill. */
+export const restorableCondition = 'Restorable';
+
+/** `id` has twelve hexadecimal digits. */
+export function nameDrillNamespace(id: string): string {
+  return `muster-drill-${id}`;
+}
+
+export function isDrillNamespace(name = ''): boolean {
+  return /^muster-drill-[0-9a-f]{12}$/.test(name);
+}

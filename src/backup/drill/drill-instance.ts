@@ -1,0 +1,123 @@
+import { isRestoreFinished } from '../../api/cluster/backup.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { backupRestores, instances } from '../../api/generated/resources.ts';
+import { isReady } from '../../api/instance/is-ready.ts';
+import type { ObjectMeta } from '../../api/meta.ts';
+import { readyCondition } from '../../api/report-condition.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { briefLine } from '../../base/plain-line.ts';
+import { createDrillNamespace, type NamespaceDeps } from './drill-namespaces.ts';
+import type { Candidate, InstanceResult } from './plan-drill.ts';
+
+interface Trial extends Candidate {
+  readonly schedule: BackupSchedule;
+  readonly backup: string;
+  /** Reports progress. Throws if the drill was cancelled. */
+  readonly report: (message: string) => Promise<unknown>;
+}
+
+const pollMs = 250;
+const defaultTimeoutSeconds = 300;
+const longestRestoreMs = 12 * 3_600_000;
+// Without a probe, an instance that crashes at once would pass.
+const steadySeconds = 5;
+
+/** Restores one instance into a new namespace, and checks it. The caller removes the namespace. */
+export async function drillInstance(
+  deps: NamespaceDeps,
+  trial: Trial,
+  signal: AbortSignal,
+): Promise<InstanceResult> {
+  const { clock } = deps;
+  const { backup, name, namespace, report, schedule } = trial;
+  const startMs = clock.monotonicMs();
+  const end = (passed: boolean, message: string): InstanceResult => ({
+    ...{ namespace, name, backup, passed, message: briefLine(message, 500) },
+    durationSeconds: Math.round((clock.monotonicMs() - startMs) / 1_000),
+  });
+  try {
+    await report(`restoring ${namespace}/${name}`);
+    const metadata = await createDrillNamespace(deps, schedule, signal);
+    await restore(deps, trial, metadata, signal);
+    await report(`checking ${namespace}/${name}`);
+    const { timeoutSeconds = defaultTimeoutSeconds } = schedule.spec.drill ?? {};
+    return end(true, await check(deps, { namespace: metadata.name, name }, timeoutSeconds, signal));
+  } catch (error) {
+    signal.throwIfAborted();
+    return end(false, describeError(error));
+  }
+}
+
+async function restore(
+  { clusterApi, clock }: NamespaceDeps,
+  { backup, name, namespace, schedule }: Trial,
+  metadata: ObjectMeta,
+  signal: AbortSignal,
+): Promise<void> {
+  const { apiVersion, kind } = backupRestores;
+  const spec = {
+    ...{ backup, schedule: schedule.metadata.name, isolated: true, to: { namespace: metadata.name } },
+    of: { kind: 'Instance', namespace, name } as const,
+  };
+  await clusterApi.create(backupRestores, { apiVersion, kind, metadata, spec }, signal);
+  const untilMs = clock.monotonicMs() + longestRestoreMs;
+  while (clock.monotonicMs() < untilMs) {
+    await clock.sleep(pollMs, signal);
+    const seen = await clusterApi.get(backupRestores, { name: metadata.name }, signal);
+    if (seen === undefined) throw new Error('not restored: its BackupRestore was deleted');
+    if (seen.status?.phase === 'Succeeded') return;
+    if (!isRestoreFinished(seen)) continue;
+    const why = findCondition(seen.status, 'Failed') ?? findCondition(seen.status, readyCondition);
+    throw new Error(`not restored: ${why?.message ?? 'the restore was cancelled'}`);
+  }
+  throw new Error(`not restored in ${longestRestoreMs / 3_600_000} hours`);
+}
+
+/** Returns what was checked. Throws if the instance is not ready in time. */
+async function check(
+  { clusterApi, clock }: NamespaceDeps,
+  restored: Candidate,
+  timeoutSeconds: number,
+  signal: AbortSignal,
+): Promise<string> {
+  const untilMs = clock.monotonicMs() + timeoutSeconds * 1_000;
+  let steady: { readonly startedAt: string; readonly sinceMs: number } | undefined;
+  for (;;) {
+    const instance = await clusterApi.get(instances, restored, signal);
+    if (instance === undefined) throw new Error('restored, but deleted before it was ready');
+    const { exit, startedAt, state } = instance.status ?? {};
+    const nowMs = clock.monotonicMs();
+    if (state === 'Stopped' && exit?.code === 0) return 'restored, started, and exited with 0';
+    if (isReady(instance) && startedAt !== undefined) {
+      const probe = describeProbe(instance);
+      if (probe !== undefined) return `restored, started, and ${probe}`;
+      if (steady?.startedAt !== startedAt) steady = { startedAt, sinceMs: nowMs };
+      if (nowMs - steady.sinceMs >= steadySeconds * 1_000)
+        return `restored, and ran for ${steadySeconds} s; it has no readiness probe`;
+    }
+    // A start that was in time may still complete its seconds.
+    const isSettling =
+      steady !== undefined && steady.sinceMs <= untilMs && nowMs <= untilMs + steadySeconds * 1_000 + pollMs;
+    if (nowMs > untilMs && !isSettling)
+      throw new Error(`restored, but not ready after ${timeoutSeconds} s: ${explainUnready(instance)}`);
+    await clock.sleep(pollMs, signal);
+  }
+}
+
+/** An isolated restore has merged the profiles into the spec. */
+function describeProbe({ spec }: Instance): string | undefined {
+  if (spec.backup?.drillCommand !== undefined) return 'passed backup.drillCommand';
+  const { command, port } = spec.readiness ?? {};
+  const parts = [
+    ...(port === undefined ? [] : [`port ${port}`]),
+    ...(command === undefined ? [] : ['command']),
+  ];
+  return parts.length === 0 ? undefined : `passed its readiness probe (${parts.join(', ')})`;
+}
+
+function explainUnready({ status }: Instance): string {
+  const ready = findCondition(status, readyCondition);
+  return ready?.status === 'True' ? 'it does not keep running' : (ready?.message ?? 'it has no status');
+}
