@@ -97,7 +97,13 @@ export default {
       severity: 'error',
       from: {
         path: '^src/',
-        pathNot: ['^src/hostagent/exec/', '^src/consensus/engine/', '^src/base/open-editor.ts$', '^src/cli/'],
+        pathNot: [
+          '^src/hostagent/exec/',
+          '^src/consensus/engine/',
+          '^src/base/open-editor.ts$',
+          '^src/backup/restic/launch-restic.ts$',
+          '^src/cli/',
+        ],
       },
       to: { path: '^(node:)?child_process$' },
     },

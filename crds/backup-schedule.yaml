@@ -86,7 +86,8 @@ spec:
                   pattern: ^(/.*|https?://[^/@?#]+/[^/?#][^?#]*)$
                 member:
                   description: >-
-                    The Member that collects the disks and writes the backup. Required for a directory. Default: the leader.
+                    The Member that runs the backup. Required for a directory. Default: the leader. In an incremental backup, the
+                    other members write their own disks if they can reach the destination.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -118,10 +119,87 @@ spec:
                 keep:
                   description: >-
                     The number of complete backups to keep. Partial backups are counted separately, and never replace a complete
-                    one. Default 7.
+                    one. Default 7, or 1 if keepDaily, keepWeekly or keepMonthly is set.
                   type: integer
                   format: int32
                   minimum: 1
+                keepDaily:
+                  description: Also keeps the newest backup of each of the last this many days that have one, in UTC.
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 10000
+                keepWeekly:
+                  description: Also keeps the newest backup of each of the last this many weeks that have one. Weeks start on Monday.
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 10000
+                keepMonthly:
+                  description: Also keeps the newest backup of each of the last this many months that have one.
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 10000
+                format:
+                  description: >-
+                    Incremental: backups share their data in a restic repository. Full: each backup has a file for each disk.
+                    The default is status.format. After a change, earlier backups stay readable until they expire.
+                  type: string
+                  enum: [Incremental, Full]
+                namespaces:
+                  description: >-
+                    Backs up only the disks and images in these namespaces. The store is always included. Default: all.
+                  type: array
+                  minItems: 1
+                  maxItems: 1000
+                  x-kubernetes-list-type: set
+                  items:
+                    description: The name of a namespace.
+                    type: string
+                    maxLength: 63
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                selector:
+                  description: >-
+                    Backs up only the instances, volumes and images with these labels, and the volumes and images that those
+                    instances use. Default: all.
+                  type: object
+                  properties:
+                    matchLabels:
+                      description: Labels that the objects must have.
+                      type: object
+                      maxProperties: 20
+                      additionalProperties:
+                        description: The value of the label.
+                        type: string
+                        maxLength: 63
+                    matchExpressions:
+                      description: Further requirements, all of which must match.
+                      type: array
+                      maxItems: 20
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: One requirement.
+                        type: object
+                        required: [key, operator]
+                        properties:
+                          key:
+                            description: The label.
+                            type: string
+                            maxLength: 317
+                          operator:
+                            description: How the label relates to the values.
+                            type: string
+                            enum: [In, NotIn, Exists, DoesNotExist]
+                          values:
+                            description: For In and NotIn.
+                            type: array
+                            maxItems: 50
+                            x-kubernetes-list-type: atomic
+                            items:
+                              description: One value.
+                              type: string
+                              maxLength: 63
                 suspend:
                   description: Suspends the schedule. Backups can still be requested with spec.run. Default false.
                   type: boolean
@@ -175,6 +253,12 @@ spec:
                   type: integer
                   format: int64
                   default: -1
+                format:
+                  description: >-
+                    The format of the next backup. A new schedule is Incremental. One that was created below feature level 4
+                    is Full until spec.format changes it.
+                  type: string
+                  enum: [Incremental, Full]
                 nextRunAt:
                   description: When the next run is due, if that is within a year.
                   type: string
@@ -248,12 +332,16 @@ spec:
                       format: date-time
                     verifiedAt:
                       description: >-
-                        When it was verified: all files were read back with the right checksums, and the store was loaded into a
+                        When it was verified: all files that it wrote were read back with the right checksums, and the store was loaded into a
                         new database.
                       type: string
                       format: date-time
                     sizeBytes:
-                      description: Total size of its files, before encryption.
+                      description: Total size of its files, before deduplication and encryption.
+                      type: integer
+                      format: int64
+                    addedBytes:
+                      description: For an incremental backup, how much it has added to the destination.
                       type: integer
                       format: int64
                 drill:

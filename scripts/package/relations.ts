@@ -16,7 +16,7 @@ export const memberPrograms = [
     'kmod',
   ],
   ...['rsync', 'tar', 'xz-utils', 'zstd', 'bzip2', 'squashfs-tools', 'e2fsprogs', 'mount', 'procps', 'attr'],
-  ...['ca-certificates', 'passwd'],
+  ...['ca-certificates', 'passwd', 'restic'],
 ];
 
 /** What a member does without, until somebody asks for it: lxcfs, btrfs, Git, images of registries, VMs. */

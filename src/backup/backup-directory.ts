@@ -1,15 +1,18 @@
-import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { isJsonObject, parseJson } from '../base/json-object.ts';
-import { labelFormat, type BackupIndex, type BackupLabel, type StoredFile } from './backup-index.ts';
+import { labelFormats, type BackupIndex, type BackupLabel, type StoredFile } from './backup-index.ts';
 import type { BackupKey } from './encryption.ts';
+import { measure } from './measure.ts';
+import { Repository } from './restic/repository.ts';
 import type { Chunks, BackupStore } from './backup-store.ts';
 
 const labelFile = 'backup.json';
 const indexFile = 'index.json';
 export const storeFile = 'store.tar';
 /** All that is ever written into a directory besides its label. */
-const ownFile = /^(backup\.json\.part|(index\.json|store\.tar|disk-[\da-f-]{36})(\.age)?(\.part)?)$/;
+const ownFile =
+  /^(backup\.json\.part|probe(\.part)?|(index\.json|store\.tar|disk-[\da-f-]{36})(\.age)?(\.part)?)$/;
+const formats: readonly unknown[] = Object.values(labelFormats);
 const mostLabelBytes = 64 * 1024;
 const mostIndexBytes = 256 * 1024 * 1024;
 
@@ -30,29 +33,24 @@ export class BackupDirectory {
   }
 
   async write(file: string, chunks: Chunks, signal: AbortSignal): Promise<StoredFile> {
-    const hash = createHash('sha256');
-    let sizeBytes = 0;
-    async function* counted(): Chunks {
-      for await (const chunk of chunks) {
-        hash.update(chunk);
-        sizeBytes += chunk.length;
-        yield chunk;
-      }
-    }
-    const content = (await this.#key?.encrypt(counted())) ?? counted();
+    const measured = measure(chunks);
+    const content = (await this.#key?.encrypt(measured.chunks)) ?? measured.chunks;
     await this.#backupStore.write(this.#id, this.#nameOf(file), content, signal);
-    return { file, digest: `sha256:${hash.digest('hex')}`, sizeBytes };
+    return { file, ...measured.finish() };
   }
 
   /** Fails at its end if it is not what was written. */
-  async *read({ file, digest }: StoredFile, signal: AbortSignal): Chunks {
-    const hash = createHash('sha256');
-    for await (const chunk of await this.#open(file, signal)) {
-      hash.update(chunk);
-      yield chunk;
-    }
-    if (`sha256:${hash.digest('hex')}` !== digest)
-      throw new Error(`${this.#id}/${this.#nameOf(file)} is damaged: checksum mismatch`);
+  async *read({ file, digest, restic }: StoredFile, signal: AbortSignal): Chunks {
+    const measured = measure(
+      restic ? this.#readSnapshot(file, restic, signal) : await this.#open(file, signal),
+    );
+    yield* measured.chunks;
+    if (measured.finish().digest !== digest)
+      throw new Error(`${this.#id}/${restic ? file : this.#nameOf(file)} is damaged: checksum mismatch`);
+  }
+
+  openRepository(name: string): Repository {
+    return new Repository({ backupStore: this.#backupStore, key: this.#key }, name);
   }
 
   async check(stored: StoredFile, signal: AbortSignal, onChunk?: () => void): Promise<void> {
@@ -83,20 +81,41 @@ export class BackupDirectory {
   async readLabel(signal: AbortSignal): Promise<BackupLabel | undefined> {
     const chunks = await this.#backupStore.open(this.#id, labelFile, signal);
     const label = chunks && (await readJson(chunks, mostLabelBytes));
-    const isOurs = isJsonObject(label) && label['format'] === labelFormat && label['id'] === this.#id;
+    const isOurs = isJsonObject(label) && formats.includes(label['format']) && label['id'] === this.#id;
     return isOurs ? (label as unknown as BackupLabel) : undefined; // whoever writes the format writes all of it
   }
 
-  /** What somebody else has put there stays. Cut short, it leaves a backup that says that it is none. */
-  async remove(label: BackupLabel, signal: AbortSignal): Promise<void> {
-    // On a full disk not even that can be written, and just then room has to be made.
+  /** Throws if this host cannot write here. */
+  async probe(signal: AbortSignal): Promise<void> {
+    await this.#backupStore.write(this.#id, 'probe', Readable.from([]), signal);
+    await this.#backupStore.remove(this.#id, 'probe', signal);
+  }
+
+  /** Call it before `remove`, so that an interrupted removal leaves no backup that seems complete. */
+  async invalidate(label: BackupLabel, signal: AbortSignal): Promise<void> {
+    // A full disk refuses even this write, and then the removal is needed most.
     await this.writeLabel({ ...label, state: 'Unfinished' }, signal).catch(() => undefined);
-    const files = (await this.#backupStore.listFiles(this.#id, signal)).filter((file) => ownFile.test(file));
+  }
+
+  /** Leaves files that Muster has not written. */
+  async remove(signal: AbortSignal): Promise<void> {
+    const files = (await this.#backupStore.listTree(this.#id, signal))
+      .map(({ path }) => path)
+      .filter((file) => ownFile.test(file));
     for (const file of [...files, labelFile]) await this.#backupStore.remove(this.#id, file, signal);
   }
 
   #nameOf(file: string): string {
     return this.#key === undefined ? file : `${file}.age`;
+  }
+
+  async *#readSnapshot(
+    file: string,
+    { repository, snapshot, head = '' }: NonNullable<StoredFile['restic']>,
+    signal: AbortSignal,
+  ): Chunks {
+    if (head !== '') yield Buffer.from(head, 'base64');
+    yield* this.openRepository(repository).read(snapshot, file, { signal });
   }
 
   async #open(file: string, signal: AbortSignal): Promise<Chunks> {

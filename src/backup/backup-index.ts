@@ -2,11 +2,15 @@ import type { Image, ImageSpec } from '../api/generated/image.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 
-export const labelFormat = 'muster-cluster-backup/1';
+/** A Full backup has a file for each disk. An Incremental one keeps them in a restic repository. */
+export const labelFormats = {
+  Full: 'muster-cluster-backup/1',
+  Incremental: 'muster-cluster-backup/2',
+} as const;
 
 /** A backup's unencrypted summary. It is written first, and again after the backup is verified. */
 export interface BackupLabel {
-  readonly format: typeof labelFormat;
+  readonly format: (typeof labelFormats)[keyof typeof labelFormats];
   /** The name of the backup's directory. */
   readonly id: string;
   readonly clusterId: string;
@@ -16,6 +20,11 @@ export interface BackupLabel {
   readonly state: 'Complete' | 'Partial' | 'Unfinished';
   readonly isEncrypted: boolean;
   readonly sizeBytes?: number;
+  /** Of an Incremental backup: the directory of its repository, and how much it has added there. */
+  readonly repository?: string | undefined;
+  readonly addedBytes?: number | undefined;
+  /** Its schedule selects namespaces or labels, so it does not have every disk. */
+  readonly isSelective?: true | undefined;
 }
 
 /** The digest and size are those of the unencrypted content. */
@@ -23,6 +32,14 @@ export interface StoredFile {
   readonly file: string;
   readonly digest: string;
   readonly sizeBytes: number;
+  /** Present if `file` is in a snapshot of restic, instead of the backup's directory. */
+  readonly restic?: {
+    readonly repository: string;
+    readonly snapshot: string;
+    readonly addedBytes: number;
+    /** The metadata that precedes a disk's tarball, in base64. It is kept here so that restic has a plain tarball. */
+    readonly head?: string | undefined;
+  };
 }
 
 /** An object that has content outside the store. */
@@ -52,6 +69,11 @@ const words = { Image: 'image', Instance: 'instance', StorageVolume: 'volume' } 
 
 export function nameSubject({ kind, namespace, name }: Omit<Subject, 'uid'>): string {
   return `${words[kind]} ${namespace}/${name}`;
+}
+
+/** Its name in a restic snapshot. */
+export function nameResticFile({ kind, namespace, name }: Omit<Subject, 'uid'>): string {
+  return `${words[kind]}.${namespace}.${name}${kind === 'Image' ? '' : '.tar'}`;
 }
 
 export function listMissing({ missing }: Pick<BackupIndex, 'missing'>): string[] {

@@ -1,15 +1,31 @@
 export type Chunks = AsyncIterable<Uint8Array>;
 
-/** Backup storage: one level of directories that contain files. */
+/** The bytes from `start` up to `end`, which is exclusive, or to the end of the file. */
+export interface ByteRange {
+  readonly start: number;
+  readonly end?: number | undefined;
+}
+
+export interface TreeFile {
+  /** Relative to the listed directory. */
+  readonly path: string;
+  readonly sizeBytes: number;
+}
+
+/** Backup storage. A `directory` is a relative path, which may have several components. */
 export interface BackupStore {
+  /** Lists the top level. */
   listDirectories(signal: AbortSignal): Promise<readonly string[]>;
-  listFiles(directory: string, signal: AbortSignal): Promise<readonly string[]>;
+  /** Lists the files at any depth. A directory that does not exist has none. */
+  listTree(directory: string, signal: AbortSignal): Promise<readonly TreeFile[]>;
   /** Writes the file atomically. */
   write(directory: string, file: string, chunks: Chunks, signal: AbortSignal): Promise<void>;
   /** Returns undefined if the file does not exist. */
-  open(directory: string, file: string, signal: AbortSignal): Promise<Chunks | undefined>;
-  /** Removes the directory too, with its last file. */
+  open(directory: string, file: string, signal: AbortSignal, range?: ByteRange): Promise<Chunks | undefined>;
+  /** Removes the directories too, with their last file. */
   remove(directory: string, file: string, signal: AbortSignal): Promise<void>;
+  /** Absent if the storage does not report its free space. */
+  readonly measureFreeBytes?: () => Promise<number>;
 }
 
 export interface BucketAccess {

@@ -38,34 +38,18 @@ export async function listBackups(
   return labels.toSorted((a, b) => compareText(b.startedAt, a.startedAt));
 }
 
-/** Of those of one place, newest first: the one that is named, else the newest complete one, else the newest. */
+/** Of those of one place, newest first: the one that is named, else the newest complete one, else the newest. One with all disks is preferred. */
 export function chooseBackup(labels: readonly BackupLabel[], id: string | undefined): BackupLabel {
   const usable = labels.filter((one) => one.state !== 'Unfinished' && (id ?? one.id) === one.id);
-  const chosen = usable.find(({ state }) => state === 'Complete') ?? usable[0];
+  const whole = usable.filter(({ isSelective }) => isSelective !== true);
+  const preferred = whole.length > 0 ? whole : usable;
+  const chosen = preferred.find(({ state }) => state === 'Complete') ?? preferred[0];
   const advice = '"muster backup list PLACE" lists the backups';
   if (chosen === undefined)
     throw new Error(`no completed backup found${id === undefined ? '' : ` ${id}`}; ${advice}`);
   if (usable.some(({ clusterId }) => clusterId !== chosen.clusterId))
     throw new Error(`there are backups of several clusters, so choose one with --id; ${advice}`);
   return chosen;
-}
-
-/**
- * What may go once `current` is finished, of all in a place, newest first. Partial backups never push out a complete one, and
- * the current one stays whatever the clock has done.
- */
-export function listExpired(
-  labels: readonly BackupLabel[],
-  current: BackupLabel,
-  keep: number,
-): readonly BackupLabel[] {
-  const all = [current, ...listSiblings(labels, current)];
-  const newer = { Complete: 0, Partial: 0, Unfinished: 0 };
-  return all.filter(({ state }) => {
-    const isExpired = state === 'Unfinished' || newer[state] >= keep || newer.Complete >= keep;
-    newer[state] += 1;
-    return isExpired;
-  });
 }
 
 /** The others that the same schedule of the same cluster has made: nothing else is ever removed. */

@@ -1,66 +1,106 @@
 import { constants } from 'node:fs';
-import { mkdir, open, readdir, rename, rm, rmdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { lstat, mkdir, open, readdir, rename, rm, rmdir, statfs, type FileHandle } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { ignoreCodes, systemCodeOf } from '../base/system-code-of.ts';
-import type { BackupStore } from './backup-store.ts';
+import type { BackupStore, TreeFile } from './backup-store.ts';
 
-const readAtOnceBytes = 1024 * 1024;
+const bufferBytes = 1024 * 1024;
 const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
 
 /**
- * The directory itself is never made: where it is missing, a disk is probably not mounted. What is in it may be the work of
- * a file server's owner, and root writes here: no link is followed, and nothing opened in a way that could wait.
+ * The directory itself is never created: if it is missing, a disk is probably not mounted. A file server's owner controls its
+ * content, and root writes here: no link is followed, and no open call can block.
  */
-export function openDirectoryStore(directory: string): BackupStore {
-  /** Its path leads to this very directory, whatever gets its name meanwhile. */
-  async function hold(dir: string) {
-    const handle = await open(join(directory, dir), O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
-    return { handle, path: `/proc/self/fd/${handle.fd}`, [Symbol.asyncDispose]: () => handle.close() };
-  }
+export function openDirectoryStore(root: string): BackupStore {
   return {
     async listDirectories() {
-      const entries = await readdir(directory, { withFileTypes: true }).catch((cause: unknown) => {
+      const entries = await readdir(root, { withFileTypes: true }).catch((cause: unknown) => {
         throw systemCodeOf(cause) === 'ENOENT'
-          ? new Error(`directory ${directory} does not exist: create or mount it`)
+          ? new Error(`directory ${root} does not exist: create or mount it`)
           : cause;
       });
       return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
     },
-    listFiles: (dir) => readdir(join(directory, dir)),
-    async write(dir, file, chunks, signal) {
-      await mkdir(join(directory, dir), { mode: 0o700 }).catch(ignoreCodes('EEXIST'));
-      await using parent = await hold(dir);
-      const draft = join(parent.path, `${file}.part`);
+    listTree: (directory) => listTree(root, directory),
+    async write(directory, file, chunks, signal) {
+      await using parent = await openBelow(root, directory, true);
+      const draft = pathIn(parent, `${file}.part`);
       await rm(draft, { force: true });
       try {
         const handle = await open(draft, 'wx', 0o600);
-        await pipeline(chunks, handle.createWriteStream({ flush: true }), { signal });
-        await rename(draft, join(parent.path, file));
+        await pipeline(chunks, handle.createWriteStream({ flush: true, highWaterMark: bufferBytes }), {
+          signal,
+        });
+        await rename(draft, pathIn(parent, file));
       } catch (error) {
         await rm(draft, { force: true });
-        throw error;
+        // Node's message would name the descriptor instead of the file.
+        throw ['ENOSPC', 'EDQUOT'].includes(systemCodeOf(error) ?? '') ? new Error(`${root} is full`) : error;
       }
-      // Older backups are removed on the strength of this one.
-      await using top = await open(directory, O_RDONLY | O_DIRECTORY);
-      for (const changed of [parent.handle, top]) await changed.sync().catch(ignoreCodes('EINVAL'));
+      // Older backups are removed once this one is written.
+      await sync(parent);
     },
-    async open(dir, file, signal) {
-      await using parent = await hold(dir).catch(ignoreCodes('ENOENT'));
+    async open(directory, file, signal, { start = 0, end = Infinity } = { start: 0 }) {
+      await using parent = await openBelow(root, directory).catch(ignoreCodes('ENOENT'));
       if (parent === undefined) return undefined;
       const flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
-      const handle = await open(join(parent.path, file), flags).catch(
-        ignoreCodes('ENOENT', 'ELOOP', 'ENXIO'),
-      );
+      const handle = await open(pathIn(parent, file), flags).catch(ignoreCodes('ENOENT', 'ELOOP', 'ENXIO'));
       if ((await handle?.stat())?.isFile() === true)
-        return handle?.createReadStream({ highWaterMark: readAtOnceBytes, signal });
+        return handle?.createReadStream({ start, end: end - 1, highWaterMark: bufferBytes, signal });
       await handle?.close();
       return undefined;
     },
-    async remove(dir, file) {
-      await using parent = await hold(dir).catch(ignoreCodes('ENOENT'));
-      if (parent !== undefined) await rm(join(parent.path, file), { force: true });
-      await rmdir(join(directory, dir)).catch(ignoreCodes('ENOTEMPTY', 'ENOENT'));
+    async remove(directory, file) {
+      for (
+        let [path, name] = [directory, file];
+        ;
+        [path, name] = [dirname(path), path.split('/').at(-1) ?? '']
+      ) {
+        await using parent = await openBelow(root, path).catch(ignoreCodes('ENOENT'));
+        if (parent === undefined) return;
+        if (path === directory) await rm(pathIn(parent, name), { force: true });
+        else await rmdir(pathIn(parent, name)).catch(ignoreCodes('ENOTEMPTY', 'ENOENT'));
+        if (path === '.') return;
+      }
     },
+    measureFreeBytes: () =>
+      // Some FUSE file systems report no size at all.
+      statfs(root).then(({ bavail, blocks, bsize }) => (blocks === 0 ? Infinity : bavail * bsize)),
   };
+}
+
+/** A path in this very directory, even if it is renamed or replaced meanwhile. */
+function pathIn({ fd }: FileHandle, name: string): string {
+  return `/proc/self/fd/${fd}/${name}`;
+}
+
+function sync(directory: FileHandle): Promise<void> {
+  return directory.sync().catch(ignoreCodes('EINVAL'));
+}
+
+/** Opens one component at a time, because O_NOFOLLOW applies only to the last one of a path. */
+async function openBelow(root: string, directory: string, isCreating = false): Promise<FileHandle> {
+  let handle = await open(root, O_RDONLY | O_DIRECTORY);
+  for (const name of directory.split('/')) {
+    await using parent = handle;
+    const path = pathIn(parent, name);
+    if (isCreating) await mkdir(path, { mode: 0o700 }).then(() => sync(parent), ignoreCodes('EEXIST'));
+    handle = await open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+  }
+  return handle;
+}
+
+async function listTree(root: string, directory: string): Promise<readonly TreeFile[]> {
+  await using handle = await openBelow(root, directory).catch(ignoreCodes('ENOENT'));
+  if (handle === undefined) return [];
+  const files: TreeFile[] = [];
+  for (const name of await readdir(pathIn(handle, ''))) {
+    const found = await lstat(pathIn(handle, name)).catch(ignoreCodes('ENOENT'));
+    if (found?.isFile() === true) files.push({ path: name, sizeBytes: found.size });
+    if (found?.isDirectory() !== true) continue;
+    for (const { path, sizeBytes } of await listTree(root, join(directory, name)))
+      files.push({ path: join(name, path), sizeBytes });
+  }
+  return files;
 }

@@ -2,6 +2,8 @@ import type { Chunks } from './backup-store.ts';
 
 /** An age identity, so that `age --decrypt` can read a backup without Muster. */
 export interface BackupKey {
+  /** The line AGE-SECRET-KEY-1…, which is also the password of the restic repository. */
+  readonly identity: string;
   encrypt(chunks: Chunks): Promise<Chunks>;
   decrypt(chunks: Chunks): Promise<Chunks>;
 }
@@ -22,6 +24,7 @@ export async function parseKey(text: string, what: string): Promise<BackupKey> {
     throw new Error(`${what} contains no key: expected a line AGE-SECRET-KEY-1…, as age-keygen writes it`);
   });
   return {
+    identity,
     encrypt(chunks) {
       const encrypter = new Encrypter();
       encrypter.addRecipient(recipient);

@@ -1,7 +1,11 @@
+import type { BackupScheduleSpec } from '../api/generated/backup-schedule.ts';
 import type { Image } from '../api/generated/image.ts';
 import type { Instance } from '../api/generated/instance.ts';
+import type { Profile } from '../api/generated/profile.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { backupLabel } from '../api/cluster/backup.ts';
+import { expandPresent } from '../api/instance/expand-instance.ts';
+import { selects } from '../api/label-selector.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { defaultNamespace, instanceFinalizer, systemNamespace, volumeFinalizer } from '../api/names.ts';
 import { isDrillNamespace } from '../api/cluster/drill.ts';
@@ -14,13 +18,17 @@ interface Objects {
   readonly instances: readonly Instance[];
   readonly volumes: readonly StorageVolume[];
   readonly images: readonly Image[];
+  readonly profiles: readonly Profile[];
 }
+
+export type Selection = Pick<BackupScheduleSpec, 'namespaces' | 'selector'>;
 
 /**
  * What a backup has to hold besides the store. Also what is being deleted, which may be in use for long. An image of a remote
  * is left to that while nothing refers to it: remotes drop their old versions.
  */
-export function listWanted({ instances, volumes, images }: Objects): readonly Wanted[] {
+export function listWanted(objects: Objects, selection: Selection = {}): readonly Wanted[] {
+  const { instances, volumes, images } = select(objects, selection);
   const used = new Set(instances.map((one) => keyBeside(one, one.spec.image ?? '')));
   const isNowhereElse = (image: Image): boolean =>
     (image.spec.source.remote ?? image.spec.source.url) === undefined || used.has(keyOf(image));
@@ -40,6 +48,29 @@ export function listWanted({ instances, volumes, images }: Objects): readonly Wa
       .filter(isNowhereElse)
       .map((one) => ({ ...describe('Image', one), type: one.spec.type })),
   ].filter(({ namespace }) => !isDrillNamespace(namespace));
+}
+
+/** A selected instance brings its volumes and its image, whatever their labels. */
+function select(
+  { profiles, ...all }: Objects,
+  { namespaces, selector = {} }: Selection,
+): Omit<Objects, 'profiles'> {
+  const matches = ({ metadata: { namespace = defaultNamespace, labels = {} } }: KubernetesObject): boolean =>
+    (namespaces?.includes(namespace) ?? true) && selects(selector, labels);
+  const instances = all.instances.filter(matches);
+  const profilesByKey = new Map(profiles.map((one) => [keyOf(one), one]));
+  const attached = new Set(
+    instances.flatMap((one) => {
+      const { devices } = expandPresent(one, (name) => profilesByKey.get(keyBeside(one, name)));
+      return [...devices.values()].map(({ disk }) => keyBeside(one, disk?.volume ?? ''));
+    }),
+  );
+  const used = new Set(instances.map((one) => keyBeside(one, one.spec.image ?? '')));
+  return {
+    instances,
+    volumes: all.volumes.filter((one) => matches(one) || attached.has(keyOf(one))),
+    images: all.images.filter((one) => matches(one) || used.has(keyOf(one))),
+  };
 }
 
 /** Of an instance or a volume: its member has deleted the disk, and somebody else's finalizer keeps the object. */

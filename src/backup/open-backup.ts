@@ -32,7 +32,7 @@ export async function openBackup(
   const backupStore = await openBackupStore(place, () => readBucketAccess(environment));
   const labels = await listBackups(backupStore, signal);
   const label = chooseBackup(labels, id);
-  const newest = labels.find(({ state }) => state !== 'Unfinished');
+  const newest = labels.find((one) => one.state !== 'Unfinished' && one.isSelective === label.isSelective);
   // One disk that always fails makes all partial, and the last complete one may be from long ago.
   if (id === undefined && newest !== label)
     throw new Error(
@@ -47,6 +47,7 @@ export async function openBackup(
   const directory = new BackupDirectory(backupStore, label.id, key);
   const index = await directory.readIndex(signal);
   report(`backup ${label.id} of ${label.startedAt} is ${label.state.toLowerCase()}`);
+  if (label.isSelective) report(`it has only the disks that schedule ${label.schedule} selects`);
   for (const line of listMissing(index)) report(`it lacks ${line}`);
   return { label, index, directory };
 }

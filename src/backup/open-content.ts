@@ -50,8 +50,9 @@ export async function openSnapshot(
   deps: ContentDeps,
   { metadata, status }: Snapshot,
   signal: AbortSignal,
+  compression?: 'none',
 ): Promise<Content> {
-  const path = `${resourcePath(snapshots, metadata)}/content`;
+  const path = `${resourcePath(snapshots, metadata)}/content${compression ? `?compression=${compression}` : ''}`;
   const response = await sendContent(
     await reach(deps, status?.member ?? '', signal),
     { method: 'GET', path },

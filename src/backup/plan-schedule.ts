@@ -1,4 +1,4 @@
-import type { ConditionText } from '../api/conditions.ts';
+import { findCondition, type ConditionText } from '../api/conditions.ts';
 import { humanizeBytes } from '../api/formats/quantity.ts';
 import { findDueMs, parseSchedule } from '../api/formats/schedule.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
@@ -28,6 +28,19 @@ export function planSchedule(stored: BackupSchedule, id: string, nowMs: number):
   return complete(stored, { ...status, request: spec.run, running: begun }, nowMs);
 }
 
+/** A schedule that an earlier release has reconciled stays Full until its spec says otherwise. Below level 4, no format is recorded. */
+export function chooseFormat(
+  { spec, status }: BackupSchedule,
+  featureLevel = 4,
+): BackupScheduleStatus['format'] {
+  if (featureLevel < 4) return undefined;
+  return (
+    spec.format ??
+    status?.format ??
+    (findCondition(status, readyCondition) === undefined ? 'Incremental' : 'Full')
+  );
+}
+
 /** The status after a run: with its backup, or with why there is none. */
 export function reportRun(
   stored: BackupSchedule,
@@ -41,11 +54,12 @@ export function reportRun(
     return complete(stored, status, nowMs);
   }
   const {
-    label: { sizeBytes = 0 },
+    label: { sizeBytes = 0, addedBytes },
     index,
   } = outcome;
   const missing = listMissing(index);
-  const held = `the store and ${index.items.length} disks and images, ${humanizeBytes(sizeBytes)}, read back and verified`;
+  const added = addedBytes === undefined ? '' : `of which ${humanizeBytes(addedBytes)} were new, `;
+  const held = `the store and ${index.items.length} disks and images, ${humanizeBytes(sizeBytes)}, ${added}read back and verified`;
   if (missing.length === 0) {
     status.lastRun = endRun(running, 'Complete', held, nowMs);
     status.lastComplete = {
@@ -53,6 +67,7 @@ export function reportRun(
       startedAt: running.startedAt,
       verifiedAt: formatTimestamp(nowMs),
       sizeBytes,
+      ...(addedBytes !== undefined && { addedBytes }),
     };
   } else {
     const message = `${missing.length} missing, starting with ${missing[0] ?? ''}; it contains ${held}`;

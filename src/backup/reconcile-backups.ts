@@ -1,7 +1,7 @@
 import { isApiError } from '../api/api-error.ts';
-import { keptBackups } from '../api/cluster/backup.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
-import { backupSchedules as resource } from '../api/generated/resources.ts';
+import { backupSchedules as resource, clusters } from '../api/generated/resources.ts';
+import { clusterName } from '../api/names.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { briefLine } from '../base/plain-line.ts';
@@ -12,17 +12,19 @@ import { ownKeys } from '../runtime/key-stream.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
-import { labelFormat } from './backup-index.ts';
+import { labelFormats, type BackupLabel } from './backup-index.ts';
 import { nameBackup } from './catalog.ts';
 import { openPlace, type PlaceDeps } from './open-place.ts';
-import { planSchedule, reportRun } from './plan-schedule.ts';
-import { removeExpired, takeBackup, type TakenBackup, type TakingDeps } from './take-backup.ts';
-import { whileMoving } from './while-moving.ts';
+import { chooseFormat, planSchedule, reportRun } from './plan-schedule.ts';
+import { runBackup } from './run-backup.ts';
+import type { TakenBackup, TakingDeps } from './take-backup.ts';
 
 export interface BackupDeps extends TakingDeps, Omit<PlaceDeps, 'clusterApi'> {
   /** Selects the schedules that run here, by `spec.member`. The leader runs those without one. */
   readonly member: string | undefined;
   readonly clusterId: string;
+  /** For restic's cache. */
+  readonly workDirectory: string;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly random: Random;
   readonly logger: Logger;
@@ -59,14 +61,19 @@ async function reconcile(
   // Not from the cache: a run must not begin twice.
   const stored = await clusterApi.get(resource, { name }, signal);
   if (stored === undefined || stored.spec.member !== deps.member) return undefined;
-  const status = planSchedule(stored, nameBackup(name, clock.now()), clock.now());
+  const { featureLevel } = (await clusterApi.get(clusters, { name: clusterName }, signal))?.status ?? {};
+  const format = chooseFormat(stored, featureLevel);
+  const status = {
+    ...planSchedule(stored, nameBackup(name, clock.now()), clock.now()),
+    ...(format && { format }),
+  };
   await commit(clusterApi, { resource, stored, draft: { ...stored, status }, fieldManager }, signal);
   const { running, nextRunAt } = status;
   if (running === undefined)
     return nextRunAt === undefined
       ? undefined
       : { recheckMs: Math.min(Date.parse(nextRunAt) - clock.now(), longestRestMs) };
-  const outcome = await run(deps, stored, running, signal).catch((error: unknown) => {
+  const outcome = await run(deps, { ...stored, status }, running, signal).catch((error: unknown) => {
     signal.throwIfAborted();
     return { failure: briefLine(describeError(error), 1_000) };
   });
@@ -80,28 +87,31 @@ async function run(
   running: Running,
   signal: AbortSignal,
 ): Promise<TakenBackup> {
-  const { clusterId, clock, events } = deps;
-  const { keep = keptBackups } = stored.spec;
-  const { backupStore, key } = await openPlace(deps, stored, signal);
-  const { name } = stored.metadata;
-  const label = {
-    ...({ format: labelFormat, id: running.id, clusterId, schedule: name, state: 'Unfinished' } as const),
-    // To the millisecond: it is what backups are put in order by.
-    ...{ startedAt: new Date(clock.now()).toISOString(), isEncrypted: key !== undefined },
+  const { clusterId, clock, events, workDirectory } = deps;
+  const {
+    metadata: { name },
+    spec,
+    status,
+  } = stored;
+  const place = { ...(await openPlace(deps, stored, signal)), workDirectory };
+  const label: BackupLabel = {
+    format: labelFormats[status?.format ?? 'Full'],
+    ...{ id: running.id, clusterId, schedule: name, state: 'Unfinished' as const },
+    // To the millisecond, because backups are ordered by it.
+    startedAt: new Date(clock.now()).toISOString(),
+    isEncrypted: place.key !== undefined,
+    isSelective: (spec.namespaces ?? spec.selector) === undefined ? undefined : true,
   };
   const notify = (message: string): Promise<void> =>
-    report(deps, name, ({ status }) => ({ ...status, running: { ...running, message } }), running, signal);
-  const taken = await takeBackup(deps, { backupStore, key, label, report: notify }, signal);
-  await whileMoving(clock, (_, until) => removeExpired(backupStore, taken.label, keep, until), signal).catch(
-    (error: unknown) =>
-      events.record(
-        stored,
-        'Warning',
-        'RemovalFailed',
-        `cannot prune older backups: ${describeError(error)}`,
-      ),
-  );
-  return taken;
+    report(
+      deps,
+      name,
+      (current) => ({ ...current.status, running: { ...running, message } }),
+      running,
+      signal,
+    );
+  const warn = (reason: string, message: string): void => events.record(stored, 'Warning', reason, message);
+  return runBackup(deps, { place, spec, label, report: notify, warn }, signal);
 }
 
 /** Patiently: hours of work are not to be lost to an election. Throws once the run is not this schedule's any more. */

@@ -1,9 +1,10 @@
+import { Readable } from 'node:stream';
 import { S3mini, type UploadPart } from 's3mini';
 import { systemClock } from '../base/clock.ts';
-import { systemCodeOf } from '../base/system-code-of.ts';
+import { ignoreCodes, systemCodeOf } from '../base/system-code-of.ts';
 import { createS3Fetch, EmbeddedS3Error } from './s3-fetch.ts';
 import { cutIntoParts } from './s3-parts.ts';
-import type { BucketAccess, Chunks, BackupStore } from './backup-store.ts';
+import type { BucketAccess, ByteRange, Chunks, BackupStore } from './backup-store.ts';
 
 // The errors that S3 tells clients to retry, whatever their status.
 const transientCodes = [
@@ -31,31 +32,41 @@ export function openS3Store(place: string, access: BucketAccess): BackupStore {
       ...{ accessKeyId, secretAccessKey, region, endpoint: `${origin}/${bucket}` },
       fetch: createS3Fetch(access, signal),
     });
-  async function list(prefix: string, signal: AbortSignal): Promise<readonly string[]> {
-    const found = await retried(
-      () => connect(signal).listObjects('/', prefix, undefined, { delimiter: '/' }),
-      signal,
-    );
+  async function list(prefix: string, options: { delimiter?: string }, signal: AbortSignal) {
+    const found = await retried(() => connect(signal).listObjects('/', prefix, undefined, options), signal);
     if (found === null) throw new Error(`${origin} has no bucket ${bucket ?? ''}: create it first`);
-    return found.map(({ Key }) => Key.slice(prefix.length));
+    return found.map(({ Key, Size }) => ({ path: Key.slice(prefix.length), sizeBytes: Size }));
   }
   return {
     listDirectories: async (signal) =>
-      (await list(root, signal)).filter((name) => name.endsWith('/')).map((name) => name.slice(0, -1)),
-    listFiles: (directory, signal) => list(`${root}${directory}/`, signal),
+      (await list(root, { delimiter: '/' }, signal)).flatMap(({ path }) =>
+        path.endsWith('/') ? path.slice(0, -1) : [],
+      ),
+    listTree: (directory, signal) => list(`${root}${directory}/`, {}, signal),
     write: (directory, file, chunks, signal) =>
       upload(connect, `${root}${directory}/${file}`, chunks, signal),
-    async open(directory, file, signal) {
-      const response = await retried(
-        () => connect(signal).getObjectResponse(`${root}${directory}/${file}`),
-        signal,
-      );
-      return response?.body ?? undefined;
+    async open(directory, file, signal, range) {
+      const key = `${root}${directory}/${file}`;
+      if (range !== undefined) return retried(() => readRange(connect(signal), key, range), signal);
+      return (await retried(() => connect(signal).getObjectResponse(key), signal))?.body ?? undefined;
     },
     async remove(directory, file, signal) {
       await retried(() => connect(signal).deleteObject(`${root}${directory}/${file}`), signal);
     },
   };
+}
+
+/** Reads all of it here, so that a connection that breaks in the middle is retried. A range is at most one pack of restic. */
+async function readRange(
+  bucket: S3mini,
+  key: string,
+  { start, end }: ByteRange,
+): Promise<Chunks | undefined> {
+  const response = await bucket.getObjectRaw(key, false, start, end).catch(ignoreCodes('NoSuchKey'));
+  if (response === undefined) return undefined;
+  const bytes = Buffer.from(await response.arrayBuffer());
+  // A server may ignore the range.
+  return Readable.from([response.status === 206 ? bytes : bytes.subarray(start, end)]);
 }
 
 async function upload(

@@ -1,17 +1,19 @@
 import { buffer } from 'node:stream/consumers';
 import { backupLabel } from '../api/cluster/backup.ts';
-import { images, instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
+import { humanizeBytes } from '../api/formats/quantity.ts';
+import { images, instances, profiles, snapshots, storageVolumes } from '../api/generated/resources.ts';
+import type { Snapshot } from '../api/generated/snapshot.ts';
 import { describeError } from '../base/describe-error.ts';
 import { briefLine } from '../base/plain-line.ts';
-import { BackupDirectory, nameDiskFile, storeFile } from './backup-directory.ts';
+import { repeat } from '../base/repeat.ts';
 import { nameSubject, type BackupIndex, type BackupItem, type BackupLabel } from './backup-index.ts';
+import type { Chunks } from './backup-store.ts';
+import type { BackupWriter } from './backup-writer.ts';
 import { captureGroup } from './capture/capture-group.ts';
-import { listBackups, listExpired, listSiblings } from './catalog.ts';
-import type { BackupKey } from './encryption.ts';
+import { groupSubjects, type Group } from './capture/group-subjects.ts';
 import { explainAbsence } from './explain-absence.ts';
-import { isRemnant, listWanted, type Wanted } from './list-wanted.ts';
-import { openImage, openSnapshot, type Content, type ContentDeps } from './open-content.ts';
-import type { Chunks, BackupStore } from './backup-store.ts';
+import { isRemnant, listWanted, type Selection, type Wanted } from './list-wanted.ts';
+import type { ContentDeps } from './open-content.ts';
 import { getSubject } from './subject-access.ts';
 import { whileMoving } from './while-moving.ts';
 
@@ -22,10 +24,9 @@ export interface TakingDeps extends ContentDeps {
 }
 
 export interface BackupOrder {
-  readonly backupStore: BackupStore;
-  readonly key: BackupKey | undefined;
-  /** The label of the unfinished backup. */
-  readonly label: BackupLabel;
+  readonly writer: BackupWriter;
+  readonly schedule: string;
+  readonly selection: Selection;
   /** Reports progress. Throws if the backup was cancelled. */
   readonly report: (message: string) => Promise<void>;
 }
@@ -35,107 +36,137 @@ export interface TakenBackup {
   readonly index: BackupIndex;
 }
 
-/** Writes one backup and reads all of it back. Only without the store is there none: whatever else fails is named in it. */
+const reportEveryMs = 10_000;
+
+/** Saves the store and each disk. Only a failure of the store rejects; the index lists any other. */
 export async function takeBackup(
   deps: TakingDeps,
   order: BackupOrder,
   signal: AbortSignal,
-): Promise<TakenBackup> {
-  const { backupStore, key, label, report } = order;
-  const directory = new BackupDirectory(backupStore, label.id, key);
-  const inTime = <T>(work: (until: AbortSignal) => Promise<T>) =>
-    whileMoving(deps.clock, (_, until) => work(until), signal);
-  await inTime(async (until) => {
-    const leftovers = listSiblings(await listBackups(backupStore, until), label).filter(
-      ({ state }) => state === 'Unfinished',
-    );
-    for (const one of leftovers) await new BackupDirectory(backupStore, one.id).remove(one, until);
-    await directory.writeLabel(label, until);
-  });
-  const atStart = await findWanted(deps, signal);
-  // Between two lists, which then have every disk that it knows of; and it knows of none of our snapshots.
-  const store = await inTime(async (until) => {
-    const written = await directory.write(storeFile, await deps.packStore(until), until);
-    await deps.tryStore(await buffer(directory.read(written, until)));
-    return written;
-  });
-  const listed = [...atStart, ...(await findWanted(deps, signal))];
-  const wanted = [...new Map(listed.map((one) => [one.uid, one])).values()];
-  const items: BackupItem[] = [];
-  const missing: BackupIndex['missing'][number][] = [];
-  for (const [at, one] of wanted.entries()) {
-    await report(`${at + 1} of ${wanted.length}: ${nameSubject(one)}`);
-    try {
-      items.push(await save(deps, directory, { ...one, schedule: label.schedule }, signal));
-    } catch (error) {
-      signal.throwIfAborted();
-      const failure = briefLine(describeError(error), 500);
-      const reason = await explainLack(deps, { one, failure, atStart }, signal).catch(() => failure);
-      if (reason !== undefined) missing.push({ ...one, reason });
-    }
-    // What cannot be deleted now goes with the next disk, or expires.
-    await removeSnapshots(deps, label.schedule, signal).catch(() => undefined);
-  }
-  const index = { store, items, missing };
-  const sizeBytes = items.reduce((sum, item) => sum + item.sizeBytes, store.sizeBytes);
-  const finished = { ...label, state: missing.length === 0 ? 'Complete' : 'Partial', sizeBytes } as const;
-  await report('finishing');
-  await inTime(async (until) => {
-    await directory.writeIndex(index, until);
-    await directory.writeLabel(finished, until);
-  });
-  return { label: finished, index };
-}
-
-/** Removes the backups that `current` makes too many. */
-export async function removeExpired(
-  backupStore: BackupStore,
-  current: BackupLabel,
-  keep: number,
-  signal: AbortSignal,
-): Promise<void> {
-  for (const one of listExpired(await listBackups(backupStore, signal), current, keep))
-    await new BackupDirectory(backupStore, one.id).remove(one, signal);
-}
-
-async function findWanted({ clusterApi }: TakingDeps, signal: AbortSignal): Promise<readonly Wanted[]> {
-  return listWanted({
-    instances: (await clusterApi.list(instances, {}, signal)).items,
-    volumes: (await clusterApi.list(storageVolumes, {}, signal)).items,
-    images: (await clusterApi.list(images, {}, signal)).items,
-  });
-}
-
-async function save(
-  deps: TakingDeps,
-  directory: BackupDirectory,
-  { schedule, ...wanted }: Wanted & { readonly schedule: string },
-  signal: AbortSignal,
-): Promise<BackupItem> {
-  const { kind, uid } = wanted;
-  const object = (await getSubject(deps.clusterApi, wanted, signal)) as BackupItem['object']; // by its kind
-  const snapshot =
-    kind === 'Image' ? undefined : (await captureGroup(deps, [wanted], schedule, signal)).get(uid);
-  if (snapshot instanceof Error) throw snapshot;
-  const open = (until: AbortSignal): Promise<Content> =>
-    snapshot === undefined ? openImage(deps, wanted, until) : openSnapshot(deps, snapshot, until);
-  return whileMoving(
+): Promise<BackupIndex> {
+  const { writer, schedule, selection, report } = order;
+  const atStart = listWanted(await listObjects(deps, signal), selection);
+  // Between two lists, which then have every disk that the store knows of; and it has none of our snapshots.
+  const [store] = await whileMoving(
     deps.clock,
     async (moved, until) => {
-      const { chunks, metadataBytes } = await open(until);
-      const stored = await directory.write(nameDiskFile(uid), watched(chunks, moved), until);
-      await directory.check(stored, until, moved);
-      return { ...wanted, ...stored, metadataBytes, object };
+      const archive = await buffer(await deps.packStore(until));
+      return Promise.all([
+        writer.saveStore(archive, { signal: until, onProgress: moved }),
+        deps.tryStore(archive),
+      ]);
     },
     signal,
   );
+  const objects = await listObjects(deps, signal);
+  const listed = [...atStart, ...listWanted(objects, selection)];
+  const wanted = [...new Map(listed.map((one) => [one.uid, one])).values()];
+  // Empty backups would otherwise replace the useful ones.
+  if (wanted.length === 0 && (selection.namespaces ?? selection.selector) !== undefined)
+    throw new Error("the schedule's namespaces and selector match no instance, volume or image");
+  const items: BackupItem[] = [];
+  const missing: BackupIndex['missing'][number][] = [];
+  const groups = [
+    ...groupSubjects(wanted, objects),
+    ...wanted.filter(({ kind }) => kind === 'Image').map((one) => [one]),
+  ];
+  let count = 0;
+  const describe = (one: Wanted): string => `${count + 1} of ${wanted.length}: ${nameSubject(one)}`;
+  try {
+    for (const group of groups) {
+      let captured: ReadonlyMap<string, Captured | Error> | undefined;
+      for (const one of group) {
+        await report(describe(one));
+        captured ??= await capture(deps, group, schedule, signal);
+        try {
+          items.push(
+            await save(deps, order, { one, doing: describe(one), captured: captured.get(one.uid) }, signal),
+          );
+        } catch (error) {
+          signal.throwIfAborted();
+          const failure = briefLine(describeError(error), 500);
+          const reason = await explainLack(deps, { one, failure, atStart }, signal).catch(() => failure);
+          if (reason !== undefined) missing.push({ ...one, reason });
+        }
+        count += 1;
+      }
+      // What cannot be deleted now goes with the next group, or expires.
+      await removeSnapshots(deps, schedule, signal).catch(() => undefined);
+    }
+  } catch (error) {
+    await removeSnapshots(deps, schedule, signal).catch(() => undefined);
+    throw error;
+  }
+  return { store, items, missing };
 }
 
-async function* watched(chunks: Chunks, moved: () => void): Chunks {
-  for await (const chunk of chunks) {
-    moved();
-    yield chunk;
+async function listObjects({ clusterApi }: TakingDeps, signal: AbortSignal) {
+  return {
+    instances: (await clusterApi.list(instances, {}, signal)).items,
+    volumes: (await clusterApi.list(storageVolumes, {}, signal)).items,
+    images: (await clusterApi.list(images, {}, signal)).items,
+    profiles: (await clusterApi.list(profiles, {}, signal)).items,
+  };
+}
+
+interface Captured {
+  readonly object: BackupItem['object'];
+  readonly snapshot: Snapshot | undefined;
+}
+
+async function capture(
+  deps: TakingDeps,
+  group: Group,
+  schedule: string,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, Captured | Error>> {
+  const disks = group.filter(({ kind }) => kind !== 'Image');
+  const taken = disks.length === 0 ? undefined : await captureGroup(deps, disks, schedule, signal);
+  const results = new Map<string, Captured | Error>();
+  for (const one of group) {
+    const snapshot = taken?.get(one.uid);
+    const found = await getSubject(deps.clusterApi, one, signal).catch(() => undefined);
+    // Without it, a restore takes the object from the store.
+    const object =
+      found?.metadata.uid === one.uid
+        ? { ...found, metadata: { ...found.metadata, managedFields: undefined } }
+        : undefined;
+    results.set(
+      one.uid,
+      snapshot instanceof Error ? snapshot : { snapshot, object: object as BackupItem['object'] },
+    ); // by its kind
   }
+  return results;
+}
+
+async function save(
+  { clock }: TakingDeps,
+  { writer, report }: BackupOrder,
+  {
+    one,
+    doing,
+    captured,
+  }: { readonly one: Wanted; readonly doing: string; readonly captured: Captured | Error | undefined },
+  signal: AbortSignal,
+): Promise<BackupItem> {
+  if (captured instanceof Error) throw captured;
+  const cancelled = new AbortController();
+  let readBytes = 0;
+  const show = (): void =>
+    void report(`${doing}, ${humanizeBytes(readBytes)}`).catch((error: unknown) => cancelled.abort(error));
+  const saved = await whileMoving(
+    clock,
+    (moved, until) =>
+      writer.saveItem(one, captured?.snapshot, {
+        signal: until,
+        onProgress(sizeBytes = readBytes) {
+          readBytes = sizeBytes;
+          moved();
+        },
+      }),
+    AbortSignal.any([signal, cancelled.signal]),
+  ).finally(repeat(clock, () => reportEveryMs, show));
+  return { ...one, ...saved, object: captured?.object };
 }
 
 interface Lack {

@@ -20,6 +20,7 @@ export function describePlaces(dataDir: string) {
     ports: place('ports'),
     pulls: place('pulls'),
     records: place('records'),
+    restic: place('restic'),
     /** The socket for sessions. Its path must not be longer than in earlier releases. */
     sessions: place('shells.sock'),
     virtualAddress: place('virtual-address'),

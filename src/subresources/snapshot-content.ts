@@ -8,6 +8,7 @@ import type { StreamedSubresource } from '../apiserver/subresources/streamed-sub
 import { describeError } from '../base/describe-error.ts';
 import type { Host } from '../hostagent/host.ts';
 import { openSnapshotContent } from '../hostagent/snapshot/open-content.ts';
+import type { Packing } from '../hostagent/storage/driver.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
 
@@ -18,19 +19,20 @@ export function createSnapshotContent(deps: SnapshotContentDeps): StreamedSubres
   return {
     ...{ group: musterGroup, plural: snapshots.plural, name: 'content', verbs: ['get'] },
     async handle(asked) {
-      const { object, response, signal } = asked;
+      const { object, query, response, signal } = asked;
       const snapshot = object as unknown as Snapshot; // the API server has validated it
       const { name } = snapshot.metadata;
       const { member, takenAt } = snapshot.status ?? {};
       if (member === undefined || takenAt === undefined) {
         throw apiError('Conflict', `snapshot ${name} has not been taken yet`);
       }
+      const packing = readPacking(query.get('compression') ?? 'gzip');
       const { host, clusterApi, ...started } = requireStarted(deps);
       if (member !== deps.memberName) return forwardRequest(asked, member, { ...started, what: 'snapshot' });
       const refuse = (error: unknown): never => {
         throw apiError('Conflict', describeError(error));
       };
-      const source = await openSnapshotContent(host, clusterApi, snapshot, signal).catch(refuse);
+      const source = await openSnapshotContent(host, clusterApi, { snapshot, packing }, signal).catch(refuse);
       const content = await source.open(signal).catch(refuse);
       response.statusCode = 200;
       response.setHeader('content-type', 'application/octet-stream');
@@ -39,4 +41,10 @@ export function createSnapshotContent(deps: SnapshotContentDeps): StreamedSubres
       await pipeline(content, response, { signal });
     },
   };
+}
+
+function readPacking(compression: string): Packing {
+  if (compression === 'gzip') return 'gzip';
+  if (compression === 'none') return 'stable';
+  throw apiError('BadRequest', 'compression must be gzip or none');
 }

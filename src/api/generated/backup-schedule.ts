@@ -20,7 +20,7 @@ export interface BackupScheduleSpec {
    */
   to: string;
   /**
-   * The Member that collects the disks and writes the backup. Required for a directory. Default: the leader.
+   * The Member that runs the backup. Required for a directory. Default: the leader. In an incremental backup, the other members write their own disks if they can reach the destination.
    */
   member?: string | undefined;
   /**
@@ -40,9 +40,33 @@ export interface BackupScheduleSpec {
    */
   schedule?: string | undefined;
   /**
-   * The number of complete backups to keep. Partial backups are counted separately, and never replace a complete one. Default 7.
+   * The number of complete backups to keep. Partial backups are counted separately, and never replace a complete one. Default 7, or 1 if keepDaily, keepWeekly or keepMonthly is set.
    */
   keep?: number | undefined;
+  /**
+   * Also keeps the newest backup of each of the last this many days that have one, in UTC.
+   */
+  keepDaily?: number | undefined;
+  /**
+   * Also keeps the newest backup of each of the last this many weeks that have one. Weeks start on Monday.
+   */
+  keepWeekly?: number | undefined;
+  /**
+   * Also keeps the newest backup of each of the last this many months that have one.
+   */
+  keepMonthly?: number | undefined;
+  /**
+   * Incremental: backups share their data in a restic repository. Full: each backup has a file for each disk. The default is status.format. After a change, earlier backups stay readable until they expire.
+   */
+  format?: ('Incremental' | 'Full') | undefined;
+  /**
+   * Backs up only the disks and images in these namespaces. The store is always included. Default: all.
+   *
+   * @minItems 1
+   * @maxItems 1000
+   */
+  namespaces?: string[] | undefined;
+  selector?: BackupScheduleSelector | undefined;
   /**
    * Suspends the schedule. Backups can still be requested with spec.run. Default false.
    */
@@ -56,6 +80,44 @@ export interface BackupScheduleSpec {
    * A free-form description.
    */
   description?: string | undefined;
+}
+/**
+ * Backs up only the instances, volumes and images with these labels, and the volumes and images that those instances use. Default: all.
+ */
+export interface BackupScheduleSelector {
+  /**
+   * Labels that the objects must have.
+   */
+  matchLabels?:
+    | {
+        [k: string]: string;
+      }
+    | undefined;
+  /**
+   * Further requirements, all of which must match.
+   *
+   * @maxItems 20
+   */
+  matchExpressions?: BackupScheduleSelectorMatchExpression[] | undefined;
+}
+/**
+ * One requirement.
+ */
+export interface BackupScheduleSelectorMatchExpression {
+  /**
+   * The label.
+   */
+  key: string;
+  /**
+   * How the label relates to the values.
+   */
+  operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
+  /**
+   * For In and NotIn.
+   *
+   * @maxItems 50
+   */
+  values?: string[] | undefined;
 }
 /**
  * Tests the newest backup: restores some of its instances into a temporary namespace without a network, starts them, checks their readiness probes, and deletes them. The result is the condition Restorable.
@@ -86,6 +148,10 @@ export interface BackupScheduleStatus {
    * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
+  /**
+   * The format of the next backup. A new schedule is Incremental. One that was created below feature level 4 is Full until spec.format changes it.
+   */
+  format?: ('Incremental' | 'Full') | undefined;
   /**
    * When the next run is due, if that is within a year.
    */
@@ -166,13 +232,17 @@ export interface BackupScheduleStatusLastComplete {
    */
   startedAt: string;
   /**
-   * When it was verified: all files were read back with the right checksums, and the store was loaded into a new database.
+   * When it was verified: all files that it wrote were read back with the right checksums, and the store was loaded into a new database.
    */
   verifiedAt: string;
   /**
-   * Total size of its files, before encryption.
+   * Total size of its files, before deduplication and encryption.
    */
   sizeBytes: number;
+  /**
+   * For an incremental backup, how much it has added to the destination.
+   */
+  addedBytes?: number | undefined;
 }
 /**
  * The state of the drills.

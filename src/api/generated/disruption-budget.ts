@@ -1,5 +1,6 @@
 // generated from crds/disruption-budget.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type { BackupScheduleSelectorMatchExpression } from './backup-schedule.ts';
 
 /**
  * Limits how many instances of a service may be disrupted at a time by evacuation, restore, kubectl drain and rebalancing. An instance is available while it is running, Ready and not moving.
@@ -45,25 +46,6 @@ export interface DisruptionBudgetSelector {
   matchExpressions?: DisruptionBudgetSelectorMatchExpression[] | undefined;
 }
 /**
- * One requirement.
- */
-export interface DisruptionBudgetSelectorMatchExpression {
-  /**
-   * The label.
-   */
-  key: string;
-  /**
-   * How the label relates to the values.
-   */
-  operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
-  /**
-   * For In and NotIn.
-   *
-   * @maxItems 50
-   */
-  values?: string[] | undefined;
-}
-/**
  * What the controllers report.
  */
 export interface DisruptionBudgetStatus {
@@ -88,3 +70,4 @@ export interface DisruptionBudgetStatus {
    */
   conditions?: Condition[] | undefined;
 }
+export type DisruptionBudgetSelectorMatchExpression = BackupScheduleSelectorMatchExpression;

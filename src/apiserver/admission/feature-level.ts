@@ -88,6 +88,7 @@ const rolloutFields = [
   'updateStrategy',
   'volumeClaimTemplates',
 ];
+const ofSchedule = ['drill', 'format', 'keepDaily', 'keepMonthly', 'keepWeekly', 'namespaces', 'selector'];
 const grants = ['gids', 'kernelModules', 'networks', 'rawLxc', 'sysctls', 'uids'];
 
 /** What a member of an earlier release would store and then ignore, at the cost of data or of a limit. */
@@ -117,7 +118,7 @@ const novelties: readonly Novelty[] = [
   [4, identities, 'spec', 'certificates'],
   [4, identities, 'spec', 'trustToken'],
   [4, backupRestores],
-  [4, backupSchedules, 'spec', 'drill'],
+  ...ofSchedule.map((field): Novelty => [4, backupSchedules, 'spec', field]),
   [4, members, 'spec', 'evacuation', 'remove'],
   [4, instances, 'spec', 'security', 'idmapSize'],
   [4, profiles, 'spec', 'security', 'idmapSize'],

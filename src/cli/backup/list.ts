@@ -56,6 +56,7 @@ const scheduleColumns: readonly Column<BackupSchedule>[] = [
     cell: ({ status }) => status?.lastComplete && humanizeBytes(status.lastComplete.sizeBytes),
   },
   { title: 'MESSAGE', cell: ({ status }) => (status?.running ?? status?.lastRun)?.message, isWide: true },
+  { title: 'FORMAT', cell: ({ status }) => status?.format, isWide: true },
 ];
 
 const backupColumns: readonly Column<BackupLabel>[] = [
@@ -64,4 +65,8 @@ const backupColumns: readonly Column<BackupLabel>[] = [
   { title: 'SIZE', cell: ({ sizeBytes }) => (sizeBytes === undefined ? '' : humanizeBytes(sizeBytes)) },
   { title: 'ENCRYPTED', cell: ({ isEncrypted }) => (isEncrypted ? 'yes' : 'no') },
   { title: 'CLUSTER', cell: ({ clusterId }) => clusterId },
+  {
+    title: 'ADDED',
+    cell: ({ addedBytes }) => (addedBytes === undefined ? undefined : humanizeBytes(addedBytes)),
+  },
 ];

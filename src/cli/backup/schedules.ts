@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { secrets } from '../../api/builtin.ts';
+import { namespaces, secrets } from '../../api/builtin.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules, members } from '../../api/generated/resources.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
@@ -10,16 +10,17 @@ import { systemNamespace } from '../../api/names.ts';
 import { createKeyText, parseKey } from '../../backup/encryption.ts';
 import { readBucketAccess } from '../../backup/open-backup-store.ts';
 import { isBucket } from '../../backup/backup-store.ts';
+import { mergePatch } from '../../base/merge-patch.ts';
+import { parseSelector } from '../../lxd/acl-rule.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { getMember } from '../members/member-access.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { openProgressLine } from '../progress-line.ts';
 import { UsageError } from '../usage-error.ts';
+import { readSettings, type SettingFlags } from './schedule-settings.ts';
 
-interface CreateFlags extends Pick<BackupSchedule['spec'], 'keep' | 'member' | 'schedule'> {
+interface CreateFlags extends Pick<BackupSchedule['spec'], 'member'>, SettingFlags {
   readonly keyFile?: string;
-  readonly drill?: string;
-  readonly drillSample?: number;
 }
 
 const lookEveryMs = 300;
@@ -28,7 +29,7 @@ export async function createSchedule(
   connection: ClusterConnection,
   name: string,
   to: string,
-  { schedule, keep, keyFile, ...flags }: CreateFlags,
+  { keyFile, ...flags }: CreateFlags,
 ): Promise<void> {
   const { clusterApi, signal } = connection;
   if (!isBucket(to) && !to.startsWith('/'))
@@ -36,18 +37,15 @@ export async function createSchedule(
       `"${to}" is not a valid destination: write the absolute path of a directory, or https://HOST/BUCKET`,
     );
   if ((await clusterApi.get(backupSchedules, { name }, signal)) !== undefined)
-    throw new UsageError(
-      `schedule "${name}" already exists; change it with "kubectl edit backupschedule ${name}"`,
-    );
+    throw new UsageError(`schedule "${name}" already exists; change it with "muster backup set ${name}"`);
+  await checkSelection(connection, flags);
   const member = await chooseMember(connection, to, flags.member);
   const { region, ...access } = isBucket(to) ? readBucketAccess(process.env) : { region: undefined };
   const secretName = `backup-${name}`;
   const spec = {
-    ...{ to, member, region, schedule, keep },
-    drill:
-      (flags.drill ?? flags.drillSample) === undefined
-        ? undefined
-        : { schedule: flags.drill, sample: flags.drillSample },
+    ...{ to, member, region },
+    // Applying the patch drops its nulls.
+    ...(mergePatch({}, readSettings(flags)) as object),
     credentialsSecretName: isBucket(to) ? secretName : undefined,
     keySecretName: keyFile === undefined ? undefined : secretName,
   };
@@ -81,6 +79,38 @@ export async function createSchedule(
       `Anyone who can read ${to} gets every Secret and the cluster's keys; pass --key-file to encrypt backups.`,
     );
   console.error(`Schedule ${name} created; "muster backup run ${name}" runs it now`);
+}
+
+export async function changeSchedule(
+  connection: ClusterConnection,
+  name: string,
+  flags: SettingFlags,
+): Promise<void> {
+  const settings = readSettings(flags);
+  if (Object.keys(settings).length === 0)
+    throw new UsageError('nothing to change; "muster backup set --help" lists the flags');
+  await checkSelection(connection, flags);
+  // A merge would keep the labels of the former selector.
+  const { selector } = (await getSchedule(connection, name)).spec;
+  const former = Object.fromEntries(Object.keys(selector?.matchLabels ?? {}).map((key) => [key, null]));
+  const replaced = flags.selector && {
+    selector: {
+      matchExpressions: null,
+      matchLabels: { ...former, ...parseSelector(flags.selector).matchLabels },
+    },
+  };
+  await change(connection, name, { ...settings, ...replaced });
+  console.error(`Schedule ${name} changed`);
+}
+
+async function checkSelection({ clusterApi, signal }: ClusterConnection, flags: SettingFlags): Promise<void> {
+  if (/[!()]|==/.test(flags.selector ?? ''))
+    throw new UsageError(
+      '--selector takes KEY=VALUE,...; write other requirements in spec.selector.matchExpressions',
+    );
+  for (const name of flags.namespaces ? flags.namespaces.split(',').map((one) => one.trim()) : [])
+    if (name === '' || (await clusterApi.get(namespaces, { name }, signal)) === undefined)
+      throw new UsageError(`--namespaces: namespace "${name}" not found`);
 }
 
 async function chooseMember(

@@ -1,6 +1,7 @@
 import { humanizeBytes } from '../../api/formats/quantity.ts';
-import { nameSubject } from '../../backup/backup-index.ts';
+import { nameSubject, type StoredFile } from '../../backup/backup-index.ts';
 import { openBackup, type BackupChoice } from '../../backup/open-backup.ts';
+import type { Repository } from '../../backup/restic/repository.ts';
 import { whileMoving } from '../../backup/while-moving.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -21,7 +22,14 @@ export async function verifyBackup(place: string, choice: BackupChoice): Promise
   ];
   const failures: string[] = [];
   using line = openProgressLine();
-  for (const [at, file] of files.entries()) {
+  line.show('reading the repository');
+  const damage =
+    label.repository &&
+    (await findDamage(directory.openRepository(label.repository), files, (count) =>
+      line.show(`reading the repository: ${count} files`),
+    ));
+  // restic's check reads each byte once. Only after damage must the files be read one by one, to name those that it affects.
+  for (const [at, file] of label.repository !== undefined && damage === undefined ? [] : files.entries()) {
     line.show(`${Math.floor((100 * at) / files.length)} %, ${file.what}`);
     await whileMoving(systemClock, (moved, until) => directory.check(file, until, moved), signal).catch(
       (error: unknown) => failures.push(`${file.what}: ${describeError(error)}`),
@@ -34,5 +42,32 @@ export async function verifyBackup(place: string, choice: BackupChoice): Promise
         '\n',
       ),
     );
+  if (damage)
+    throw new Error(
+      `all ${files.length} files of ${label.id} can be restored, but its repository is damaged, or was being pruned: ${damage}`,
+    );
   console.log(`all ${files.length} files of ${label.id}, ${humanizeBytes(label.sizeBytes)}, are intact`);
+}
+
+function findDamage(
+  repository: Repository,
+  files: readonly StoredFile[],
+  show: (count: number) => void,
+): Promise<string | undefined> {
+  let count = 0;
+  return whileMoving(
+    systemClock,
+    async (moved, signal) => {
+      const onProgress = (): void => {
+        moved();
+        show((count += 1));
+      };
+      const snapshots = files.flatMap(({ restic }) => restic?.snapshot ?? []);
+      const lost = await repository
+        .requireSnapshots(snapshots, { signal })
+        .then(() => undefined, describeError);
+      return lost ?? repository.findDamage(100, { signal, onProgress });
+    },
+    new AbortController().signal,
+  );
 }

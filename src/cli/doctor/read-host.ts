@@ -19,6 +19,7 @@ const programs: readonly (readonly [string, string])[] = [
   ['dnsmasq', 'dnsmasq-base'],
   ['dhcp_release', 'dnsmasq-utils'],
   ['conntrack', 'conntrack'],
+  ['restic', 'restic'],
   ['rsync', 'rsync'],
   ['tar', 'tar'],
   ['xz', 'xz-utils'],

@@ -1,4 +1,4 @@
-import { type Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { addBackupFileCommands } from './backup-file-commands.ts';
 import { addList, does, doesInCluster, listOption, longestMs, noWaitOption, readNumber } from './flags.ts';
 
@@ -41,14 +41,8 @@ export function addBackupCommands(program: Command): void {
 
 function addScheduleCommands(backup: Command): void {
   const load = () => import('../backup/schedules.ts');
-  backup
-    .command('create <name> <place>')
+  addSettings(backup.command('create <name> <place>'))
     .description('create a backup schedule')
-    .option(
-      '--schedule <cron>',
-      'cron schedule in UTC, such as "0 3 * * *" or @daily; default: only on request',
-    )
-    .option('--keep <count>', 'number of complete backups to keep; default 7', readCount)
     .option('--member <member>', 'the member that writes the backups; a directory must be on that member')
     .option(
       '--key-file <file>',
@@ -61,6 +55,11 @@ function addScheduleCommands(backup: Command): void {
     .option('--drill-sample <count>', 'number of instances in each drill; default 1', readNumber(1, 20))
     .addHelpText('after', places)
     .action(doesInCluster(async () => (await load()).createSchedule));
+  addSettings(backup.command('set <name>'))
+    .description(
+      'change the times, retention, selection or format of a schedule; an empty value restores the default',
+    )
+    .action(doesInCluster(async () => (await load()).changeSchedule));
   backup
     .command('run <name>')
     .description('run a backup now')
@@ -86,6 +85,30 @@ function addScheduleCommands(backup: Command): void {
     .action(doesInCluster(async () => (await load()).deleteSchedule));
 }
 
+function addSettings(command: Command): Command {
+  return command
+    .option(
+      '--schedule <cron>',
+      'cron schedule in UTC, such as "0 3 * * *" or @daily; default: only on request',
+    )
+    .option(
+      '--keep <count>',
+      'number of complete backups to keep; default 7, or 1 with the next three flags',
+      readCount,
+    )
+    .option('--keep-daily <count>', 'also keep the newest backup of this many days', readCount)
+    .option('--keep-weekly <count>', 'also keep the newest backup of this many weeks', readCount)
+    .option('--keep-monthly <count>', 'also keep the newest backup of this many months', readCount)
+    .option('--namespaces <names>', 'back up only these namespaces, separated by commas')
+    .option('-l, --selector <labels>', 'back up only what has these labels, as KEY=VALUE,...')
+    .addOption(
+      new Option(
+        '--format <format>',
+        'incremental needs restic; default for a new schedule: incremental',
+      ).choices(['incremental', 'full']),
+    );
+}
+
 function addChoice(command: Command): Command {
   return command
     .option('--id <backup>', 'the backup to use; default: the newest, unless it is partial')
@@ -93,7 +116,8 @@ function addChoice(command: Command): Command {
     .addHelpText('after', places);
 }
 
-function readCount(text: string): number {
+function readCount(text: string): number | '' {
+  if (text === '') return '';
   if (!/^[1-9]\d{0,5}$/.test(text)) throw new InvalidArgumentError('write a number of 1 or more');
   return Number(text);
 }

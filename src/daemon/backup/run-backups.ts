@@ -8,6 +8,7 @@ import { oneAtATime } from '../../base/turns.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
 import { withOfflineStore } from '../../consensus/recovery/offline-store.ts';
 import type { Store } from '../../consensus/store/store.ts';
+import { describePlaces } from '../../hostagent/host-places.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import type { MemberContext } from '../run/member-context.ts';
@@ -39,6 +40,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
   const trialDirectory = `dqlite.trying-as-${member === undefined ? 'leader' : 'member'}`;
   const backupDeps: BackupDeps = {
     ...{ clusterApi, findEndpoint, member, clusterId, events, clock, random },
+    workDirectory: describePlaces(context.dataDir.root).restic,
     probeDirectory: createDirectoryProbe(clock),
     logger: context.logger.child({ part: 'backups' }),
     packStore: async (until) =>

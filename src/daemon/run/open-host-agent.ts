@@ -36,7 +36,7 @@ import { createNetworkState } from '../../subresources/network-state.ts';
 import { createUsageReader, recordHistory, type UsageReader } from '../../subresources/read-usage.ts';
 import { createInstanceSubresources } from '../../subresources/instance-subresources.ts';
 import { createUploads } from '../../hostagent/image/uploads.ts';
-import type { Surroundings } from '../../subresources/forward-request.ts';
+import type { ServingDeps, Surroundings } from '../../subresources/forward-request.ts';
 import { MemberConnections } from '../../subresources/member-connections.ts';
 import { createExportImport } from '../../subresources/export-import.ts';
 import { createImageContent } from '../../subresources/image-content.ts';
@@ -61,6 +61,8 @@ export interface HostAgentDeps {
 export interface HostAgentPart {
   /** The subresources that this host serves. */
   readonly subresources: readonly StreamedSubresource[];
+  /** For subresources that need more than the host. */
+  readonly serving: ServingDeps<{ readonly host: Host }>;
   readonly usage: UsageReader;
   readonly askMember: ReturnType<typeof createAskMember>;
   readonly awaitInstanceStatus: StatusGate['pass'];
@@ -120,6 +122,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
   };
   const usage = createUsageReader(serving);
   return {
+    serving,
     usage,
     awaitInstanceStatus: gate.pass,
     askMember: createAskMember({ clock: context.clock, find: findSurroundings }),

@@ -24,6 +24,7 @@ import { formatPools } from '../../subresources/metrics/format-pools.ts';
 import { formatReplicators } from '../../subresources/metrics/format-replicators.ts';
 import { formatUsage } from '../../subresources/metrics/format-usage.ts';
 import { createBackupRoute } from '../backup/backup-route.ts';
+import { createOwnDiskSender } from '../backup/send-own-disk.ts';
 import { createWebhookRoute } from '../git/webhook-route.ts';
 import { describeAudit } from './audit-options.ts';
 import type { MemberContext } from './member-context.ts';
@@ -38,7 +39,7 @@ export interface ServeApiDeps {
   readonly clusterApi: ClusterApi;
   readonly hostAgent: Pick<
     HostAgentPart,
-    'askMember' | 'awaitInstanceStatus' | 'listPools' | 'subresources' | 'usage'
+    'askMember' | 'awaitInstanceStatus' | 'listPools' | 'serving' | 'subresources' | 'usage'
   >;
 }
 
@@ -62,6 +63,11 @@ export async function serveApi(
   const checkRelease = createReleaseCheck(store, { version, featureLevels });
   const links = createLinks(store);
   const linkProxy = starting.use(createLinkProxy(links, clock));
+  const diskSender = createOwnDiskSender({
+    ...hostAgent.serving,
+    clusterApi,
+    logger: context.logger.child({ part: 'backups' }),
+  });
   const apiServer = createApiServer({
     ...{ store, clock, logger: context.logger, version, memberName },
     ...(await describeShown(identity, { name: memberName, certPem: member.certPem }, clock)),
@@ -69,7 +75,7 @@ export async function serveApi(
     tokenKeys: () => authority.tokenKeys,
     signCertificate: (request) => signClientCertificate(authority, { ...request, groups: [] }, clock.now()),
     webDirectory: findReleasePaths().web,
-    subresources: [...hostAgent.subresources, linkProxy],
+    subresources: [...hostAgent.subresources, linkProxy, diskSender],
     planner: createPlanner(context.logger.child({ part: 'plan' })),
     readUsage: hostAgent.usage.read,
     readSamples: hostAgent.usage.readSamples,

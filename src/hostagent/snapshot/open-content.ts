@@ -11,6 +11,7 @@ import { publishSnapshot } from '../image/publish-snapshot.ts';
 import { createKeptTemplates } from '../image/template/kept-templates.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
 import { createRecordStore } from '../record-store.ts';
+import type { Packing } from '../storage/driver.ts';
 import { findVolumePool } from '../storage/find-volume-pool.ts';
 import { locatePool } from '../storage/locate-pool.ts';
 import type { PoolRecord } from '../storage/pool-agent.ts';
@@ -21,10 +22,11 @@ import { locateSnapshot } from './locate-snapshot.ts';
 export async function openSnapshotContent(
   { imageStore, places, storage }: Pick<Host, 'imageStore' | 'places' | 'storage'>,
   clusterApi: Pick<ClusterApi, 'get'>,
-  snapshot: Snapshot,
+  { snapshot, packing }: { readonly snapshot: Snapshot; readonly packing: Packing },
   signal: AbortSignal,
 ): Promise<ImageSource & { readonly idCount?: number | undefined }> {
-  if (snapshot.spec.of.kind === 'StorageVolume') return openVolumeContent({ places, storage }, snapshot);
+  if (snapshot.spec.of.kind === 'StorageVolume')
+    return openVolumeContent({ places, storage }, snapshot, packing);
   const pools = createRecordStore<PoolRecord>(join(places.records, 'pools'));
   const records = createRecordStore<InstanceRecord>(join(places.records, 'instances'));
   const { namespace = 'default', name } = snapshot.metadata;
@@ -39,7 +41,7 @@ export async function openSnapshotContent(
       const found = record && locatePool(storage, pool, record);
       if (found?.driver.pack === undefined)
         throw new HostError('NotFound', `packing a snapshot: pool ${pool} is not on this member`);
-      return found.driver.pack(found.pool, place, until);
+      return found.driver.pack(found.pool, place, until, packing);
     },
   };
   const deps = {
@@ -73,6 +75,7 @@ type PackSnapshot = NonNullable<Host['storage']['dir']['pack']>;
 async function openVolumeContent(
   host: Pick<Host, 'places' | 'storage'>,
   snapshot: Snapshot,
+  packing: Packing,
 ): Promise<ImageSource> {
   const description = `snapshot ${snapshot.metadata.name}`;
   const place = locateSnapshot(snapshot);
@@ -89,7 +92,7 @@ async function openVolumeContent(
     description,
     metadataBytes: metadata.length,
     async open(signal) {
-      const files = await pack(pool, place, signal);
+      const files = await pack(pool, place, signal, packing);
       files.unshift(metadata);
       return files;
     },

@@ -29,8 +29,13 @@ export interface StorageDriver {
   /** Fetches a volume with its snapshots. The volume gets its name only once it is complete and flushed. */
   receive(pool: PoolRef, reception: Reception, signal: AbortSignal, report: ReportProgress): Promise<void>;
 
-  /** The root file system of a snapshot as a gzipped tarball. Absent where there are no files. */
-  readonly pack?: (pool: PoolRef, snapshot: SnapshotRef, signal: AbortSignal) => Promise<Readable>;
+  /** The root file system of a snapshot as a tarball, gzipped by default. Absent where there are no files. */
+  readonly pack?: (
+    pool: PoolRef,
+    snapshot: SnapshotRef,
+    signal: AbortSignal,
+    packing?: Packing,
+  ) => Promise<Readable>;
 
   /** Grows a file-backed pool, even while it is in use. Does nothing for other pools. */
   readonly grow?: (pool: PoolRef, sizeBytes: number, signal: AbortSignal) => Promise<void>;
@@ -43,6 +48,9 @@ export interface StorageDriver {
     signal: AbortSignal,
   ) => Promise<void>;
 }
+
+/** `stable` is uncompressed, and unchanged files give the same bytes each time, so that a backup can deduplicate them. */
+export type Packing = 'gzip' | 'stable';
 
 export interface Sending {
   readonly volume: string;

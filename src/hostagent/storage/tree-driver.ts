@@ -58,12 +58,12 @@ export function createTreeDriver(
     observe: (pool, signal) => observe(deps, pool, signal),
     measure: (pool, signal) => measure(deps, pool, signal),
     apply: (pool, step, signal, report = () => undefined) => applyStep(deps, pool, step, report, signal),
-    async pack(pool, snapshot, signal) {
+    async pack(pool, snapshot, signal, packing) {
       const { entries } = await lookInto(deps.files, pool, signal);
       const directory = findEntry(pool, entries, nameSnapshot(snapshot));
       const tree = await readOwned(deps, directory, signal);
       const rights = rightsFor(await auditTree(deps.files, tree, signal));
-      return packTree(deps.sessions, equipReader(tree, rights), signal);
+      return packTree(deps.sessions, equipReader(tree, rights), signal, packing);
     },
   };
 }

@@ -128,7 +128,10 @@ describe('backup/s3-store', function () {
     replies = { complete: [formatError('InvalidPart')] };
     await assert.rejects(writeDisk(backupStore), /InvalidPart/);
     await backupStore.write('f', 'label', Readable.from([]), signal);
-    assert.deepEqual(await backupStore.listFiles('f', signal), ['disk']);
+    assert.deepEqual(
+      (await backupStore.listTree('f', signal)).map(({ path }) => path),
+      ['disk'],
+    );
     await text((await backupStore.open('f', 'label', signal)) ?? Readable.from([]));
     await backupStore.remove('f', 'label', signal);
     assert.equal(listCalls(), 'create complete abort put list get delete');

@@ -5,9 +5,9 @@ import path from 'node:path';
 import { Readable } from 'node:stream';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { instanceFinalizer } from '../../../src/api/names.ts';
-import { labelFormat } from '../../../src/backup/backup-index.ts';
+import { labelFormats } from '../../../src/backup/backup-index.ts';
 import { openDirectoryStore } from '../../../src/backup/directory-store.ts';
-import { takeBackup } from '../../../src/backup/take-backup.ts';
+import { runBackup } from '../../../src/backup/run-backup.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { buildCondition, buildInstance } from '../../support/build-objects.ts';
@@ -17,7 +17,7 @@ type Moment = 'tell' | 'tryStore';
 
 const label = {
   ...{ id: 'one', clusterId: 'c', schedule: 'nightly', startedAt: '2026-01-01T00:00:00Z' },
-  ...({ format: labelFormat, state: 'Unfinished', isEncrypted: false } as const),
+  ...({ format: labelFormats.Full, state: 'Unfinished', isEncrypted: false } as const),
 };
 const build = (name: string, renamedFrom?: string, uid = name, namespace = 'blue') =>
   buildInstance(name, { namespace, uid, status: { imageDigest: 'd', member: 'n1', renamedFrom } });
@@ -51,8 +51,9 @@ describe('backup: an instance that goes before its turn', () => {
       packStore: () => Promise.resolve(Readable.from([Buffer.from('store')])),
       tryStore: pass('tryStore'),
     };
-    const order = { backupStore: openDirectoryStore(directory), key: undefined, label, report: pass('tell') };
-    const taken = await takeBackup(deps, order, new AbortController().signal);
+    const run = { place: { backupStore: openDirectoryStore(directory), key: undefined }, label, spec: {} };
+    const hooks = { report: pass('tell'), warn: (_reason: string, message: string) => assert.fail(message) };
+    const taken = await runBackup(deps, { ...run, ...hooks }, new AbortController().signal);
     const reason = taken.index.missing.find(({ uid }) => uid === 'web')?.reason;
     return { state: taken.label.state, reason, isRead: asked.includes('holder') };
   }

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
-import { labelFormat, type BackupLabel } from '../../../src/backup/backup-index.ts';
-import { chooseBackup, listExpired, splitBackupDirectory } from '../../../src/backup/catalog.ts';
+import { labelFormats, type BackupLabel } from '../../../src/backup/backup-index.ts';
+import { chooseBackup, splitBackupDirectory } from '../../../src/backup/catalog.ts';
 import { listWanted } from '../../../src/backup/list-wanted.ts';
+import { listExpired } from '../../../src/backup/retention.ts';
 import { buildImage, buildInstance, buildVolume } from '../../support/build-objects.ts';
 
 /** Newest first: C is complete, P partial, U unfinished; s is of another schedule, c of another cluster. */
 function buildLabels(letters: string): readonly BackupLabel[] {
   return letters.split('').map((letter, at) => ({
-    ...{ format: labelFormat, id: `${at}`, startedAt: '', isEncrypted: false },
+    ...{ format: labelFormats.Full, id: `${at}`, startedAt: '', isEncrypted: false },
     clusterId: letter === 'c' ? 'other' : 'own',
     schedule: letter === 's' ? 'other' : 'own',
     state: letter === 'P' ? 'Partial' : letter === 'U' ? 'Unfinished' : 'Complete',
@@ -40,7 +41,7 @@ describe('backup: retention', () => {
     it(`of ${letters}, keeping ${keep}, removes [${gone}]`, () => {
       const labels = buildLabels(letters);
       assert.equal(
-        listExpired(labels, labels[0] ?? assert.fail(), keep)
+        listExpired(labels, labels[0] ?? assert.fail(), { keep })
           .map(({ id }) => id)
           .join(''),
         gone,
@@ -49,7 +50,7 @@ describe('backup: retention', () => {
 
   it('keeps the one just made although the clock was set back', () => {
     const labels = buildLabels('CC');
-    assert.deepEqual(listExpired(labels, labels[1] ?? assert.fail(), 1), [labels[0]]);
+    assert.deepEqual(listExpired(labels, labels[1] ?? assert.fail(), { keep: 1 }), [labels[0]]);
   });
 });
 
@@ -75,6 +76,7 @@ describe('backup: what it has to hold', () => {
     const status = { digest: 'sha256:1' };
     const remote = { spec: { source: { remote: 'images', alias: 'debian/13' } }, status };
     const wanted = listWanted({
+      profiles: [],
       instances: [
         buildInstance('made', { spec: { image: 'used' }, status: { imageDigest: 'none' } }),
         buildInstance('pending'),

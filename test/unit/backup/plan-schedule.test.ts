@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { BackupSchedule, BackupScheduleStatus } from '../../../src/api/generated/backup-schedule.ts';
-import { labelFormat } from '../../../src/backup/backup-index.ts';
+import { labelFormats } from '../../../src/backup/backup-index.ts';
 import { planSchedule, reportRestored, reportRun } from '../../../src/backup/plan-schedule.ts';
 import { evaluateBackups } from '../../../src/cli/doctor/evaluate-upkeep.ts';
 
@@ -44,7 +44,7 @@ describe('backup: a schedule', () => {
     const stored = build({}, { running, lastRun, lastComplete });
     const label = {
       ...running,
-      format: labelFormat,
+      format: labelFormats.Full,
       clusterId: 'own',
       schedule: 'nightly',
       isEncrypted: false,

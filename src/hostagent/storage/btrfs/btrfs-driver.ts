@@ -75,7 +75,7 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
       return usage;
     },
     grow: (pool, sizeBytes, signal) => disks.grow(pool, mounted(pool).source, sizeBytes, signal),
-    pack: (pool, snapshot, signal) => volumes.pack(mounted(pool), snapshot, signal),
+    pack: (pool, ...rest) => volumes.pack(mounted(pool), ...rest),
     send: (pool, sending, signal) => sendTree(tools, mounted(pool), sending, signal),
     receive: (pool, reception, signal, report) =>
       orDrop(pool, receiveTree(tools, mounted(pool), reception, signal, report), signal),

@@ -5,20 +5,35 @@ import { HostError } from '../../exec/host-error.ts';
 import type { SessionRunner } from '../../exec/session.ts';
 import { readCommand, type StreamedCommand } from '../../exec/stream-command.ts';
 import { diskProgram } from '../disk-program.ts';
+import type { Packing } from '../driver.ts';
 import { asRootOf, type OwnedTree } from './as-root-of.ts';
 import { encodeFlags, mostFlagBytes } from './flags-entry.ts';
 
-/** The files of a tree as a gzipped tarball, with the owners that they have inside. The same tree gives the same bytes. */
+const tarPrograms: Readonly<Record<Packing, readonly string[]>> = {
+  gzip: ['tar', '--use-compress-program=gzip -1 -n'],
+  // tar puts its process ID into the header of each sparse file, which on ZFS is every compressed file.
+  stable: [
+    'unshare',
+    '--pid',
+    '--kill-child',
+    'tar',
+    '--format=posix',
+    '--pax-option=delete=atime,delete=ctime',
+  ],
+};
+
+/** The files of a tree as a tarball, with the owners that they have inside. */
 export async function packTree(
   sessions: SessionRunner,
   tree: OwnedTree,
   signal: AbortSignal,
+  packing: Packing = 'gzip',
 ): Promise<Readable> {
   // Before the first byte: an error in the middle of a download reaches the client without its message.
   const flags = await readFlags(sessions, tree, signal);
   async function* read(): AsyncGenerator<Buffer> {
-    if (flags !== undefined) yield gzipSync(flags);
-    yield* readCommand(sessions, describePacking(tree, ['--use-compress-program=gzip -1 -n']), signal);
+    if (flags !== undefined) yield packing === 'gzip' ? gzipSync(flags) : flags;
+    yield* readCommand(sessions, describePacking(tree, tarPrograms[packing]), signal);
   }
   return Readable.from(read(), { objectMode: false });
 }
@@ -32,12 +47,12 @@ export async function* archiveTree(
   const flags = await readFlags(sessions, tree, signal);
   if (flags !== undefined) yield flags;
   // tar exits with 1 if a file changed or vanished while it was read.
-  yield* readCommand(sessions, { ...describePacking(tree, []), tolerated: [1] }, signal);
+  yield* readCommand(sessions, { ...describePacking(tree, ['tar']), tolerated: [1] }, signal);
 }
 
-function describePacking(tree: OwnedTree, options: readonly string[]): StreamedCommand {
+function describePacking(tree: OwnedTree, program: readonly string[]): StreamedCommand {
   const tar = [
-    ...['tar', '--create', '--file=-', ...options, '--sort=name', '--numeric-owner', '--sparse'],
+    ...[...program, '--create', '--file=-', '--sort=name', '--numeric-owner', '--sparse'],
     ...['--xattrs', '--xattrs-include=*', `--directory=${join(tree.directory, 'rootfs')}`, '.'],
   ];
   return { ...asRootOf(tree, tar), doing: `packing ${tree.directory}` };

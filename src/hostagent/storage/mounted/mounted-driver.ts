@@ -37,11 +37,11 @@ export function createMountedDriver({ name, defaultSource, ...tools }: MountedDr
     send: (pool, sending, signal) => sendDisk(begin(pool, signal), sending),
     receive: (pool, reception, signal, report) =>
       inTurn(begin(pool, signal, report), reception.volume, (turn) => receiveDisk(turn, reception)),
-    async pack(pool, snapshot, signal) {
+    async pack(pool, snapshot, signal, packing) {
       const work = await look(begin(pool, signal));
       requireDisk(work, nameSnapshot(snapshot));
       const rights = await findPackingRights(work, snapshot);
-      return Readable.from(packDisk(work, snapshot, rights), { objectMode: false });
+      return Readable.from(packDisk(work, snapshot, rights, packing), { objectMode: false });
     },
     async ensureSpace(pool, volume, wanted, signal) {
       const work = begin(pool, signal);

@@ -10,7 +10,7 @@ import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
 import { readOwned } from '../content/tree-owners.ts';
 import type { Rights } from '../content/tree-needs.ts';
 import { equipReader, rightsFor } from '../content/tree-rights.ts';
-import type { Sending, SnapshotRef } from '../driver.ts';
+import type { Packing, Sending, SnapshotRef } from '../driver.ts';
 import { subjectOf } from './disk-names.ts';
 import type { StreamCall } from './disk-streams.ts';
 import { discard, inTurn, inTurnAsFound } from './drafts.ts';
@@ -45,10 +45,11 @@ export async function* packDisk(
   work: PoolWork,
   snapshot: SnapshotRef,
   rights: Rights,
+  packing: Packing | undefined,
 ): AsyncGenerator<Buffer> {
   await using read = await borrow(work, nameSnapshot(snapshot));
   const tree = equipReader(await readOwned(work, read.directory, work.signal), rights);
-  yield* await packTree(work.sessions, tree, work.signal);
+  yield* await packTree(work.sessions, tree, work.signal, packing);
 }
 
 function describeStream(work: PoolWork, name: string, call: StreamCall): Promise<StreamedCommand> {

@@ -31,7 +31,7 @@ export function createCephfsDriver({ directory, ...deps }: Omit<MountedTools, 'f
     defaultSource: (_directory, name) => name,
     observe: async (pool, signal) => (await unlessSaid(brokenMount, observe(pool, signal))) ?? missing,
     measure: (pool, signal) => volumes.measure(mounted(pool), signal),
-    pack: (pool, snapshot, signal) => volumes.pack(mounted(pool), snapshot, signal),
+    pack: (pool, ...rest) => volumes.pack(mounted(pool), ...rest),
     send(pool, sending, signal) {
       const { call, volume } = sending;
       if (call.kind !== 'offer' && call.kind !== 'end' && call.snapshot === undefined)

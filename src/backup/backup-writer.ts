@@ -1,0 +1,105 @@
+import { Readable } from 'node:stream';
+import { createInterface } from 'node:readline';
+import { ignoreReasons } from '../api/api-error.ts';
+import { snapshots } from '../api/generated/resources.ts';
+import type { Snapshot } from '../api/generated/snapshot.ts';
+import { resourcePath } from '../api/resource.ts';
+import { sendContent } from '../runtime/send-content.ts';
+import { nameDiskFile, storeFile, type BackupDirectory } from './backup-directory.ts';
+import { nameResticFile, type BackupLabel, type StoredFile, type Subject } from './backup-index.ts';
+import type { Chunks } from './backup-store.ts';
+import { openImage, openSnapshot, reach, type ContentDeps } from './open-content.ts';
+import type { Repository } from './restic/repository.ts';
+import { saveContent, type SavedContent, type Transfer } from './restic/save-content.ts';
+
+/** Writes and verifies the content of one backup, in one of the formats. */
+export interface BackupWriter {
+  saveStore(archive: Buffer, transfer: Transfer): Promise<StoredFile>;
+  /** An image has no snapshot. */
+  saveItem(subject: Subject, snapshot: Snapshot | undefined, transfer: Transfer): Promise<SavedContent>;
+}
+
+/** A line of the response of `snapshots/backup`. */
+export interface SendingStatus {
+  readonly sizeBytes?: number | undefined;
+  readonly saved?: SavedContent;
+  readonly failure?: string;
+}
+
+export function createFullWriter(deps: ContentDeps, directory: BackupDirectory): BackupWriter {
+  async function save(file: string, chunks: Chunks, { signal, onProgress }: Transfer): Promise<StoredFile> {
+    const stored = await directory.write(file, watch(chunks, onProgress), signal);
+    await directory.check(stored, signal, onProgress);
+    return stored;
+  }
+  return {
+    saveStore: (archive, transfer) => save(storeFile, Readable.from([archive]), transfer),
+    async saveItem(subject, snapshot, transfer) {
+      const { signal } = transfer;
+      const { chunks, metadataBytes } = await (snapshot
+        ? openSnapshot(deps, snapshot, signal)
+        : openImage(deps, subject, signal));
+      return { ...(await save(nameDiskFile(subject.uid), chunks, transfer)), metadataBytes };
+    },
+  };
+}
+
+export function createIncrementalWriter(
+  deps: ContentDeps,
+  repository: Repository,
+  label: BackupLabel,
+): BackupWriter {
+  const relayed = new Set<string | undefined>();
+  return {
+    saveStore: (archive, transfer) =>
+      saveContent(repository, { label, file: storeFile, chunks: Readable.from([archive]) }, transfer),
+    async saveItem(subject, snapshot, transfer) {
+      const { signal } = transfer;
+      if (snapshot !== undefined && !relayed.has(snapshot.status?.member)) {
+        const saved = await askMemberToSend(deps, snapshot, transfer);
+        if (saved !== undefined) return saved;
+        relayed.add(snapshot.status?.member);
+      }
+      const { chunks, metadataBytes } = await (snapshot
+        ? openSnapshot(deps, snapshot, signal, 'none')
+        : openImage(deps, subject, signal));
+      const saving = { label, file: nameResticFile(subject), chunks, headBytes: snapshot && metadataBytes };
+      return { ...(await saveContent(repository, saving, transfer)), metadataBytes };
+    },
+  };
+}
+
+/** Returns undefined if the snapshot's member cannot reach the destination. */
+async function askMemberToSend(
+  deps: ContentDeps,
+  { metadata, status }: Snapshot,
+  { signal, onProgress }: Transfer,
+): Promise<SavedContent | undefined> {
+  const member = status?.member ?? '';
+  const request = { method: 'PUT', path: `${resourcePath(snapshots, metadata)}/backup` } as const;
+  const response = await sendContent(await reach(deps, member, signal), request, signal).catch(
+    ignoreReasons('Conflict'),
+  );
+  if (response === undefined) return undefined;
+  try {
+    for await (const line of createInterface({ input: response, signal })) {
+      const { sizeBytes, saved, failure } = JSON.parse(line) as SendingStatus; // written by a member
+      if (saved !== undefined) return saved;
+      if (failure !== undefined) throw new Error(failure);
+      onProgress(sizeBytes);
+    }
+    throw new Error('the connection was closed');
+  } catch (cause) {
+    throw new Error(`member ${member} cannot send it`, { cause });
+  } finally {
+    response.destroy();
+  }
+}
+
+async function* watch(chunks: Chunks, onProgress: Transfer['onProgress']): Chunks {
+  let sizeBytes = 0;
+  for await (const chunk of chunks) {
+    onProgress((sizeBytes += chunk.length));
+    yield chunk;
+  }
+}

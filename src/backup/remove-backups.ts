@@ -1,0 +1,39 @@
+import { BackupDirectory } from './backup-directory.ts';
+import type { BackupLabel } from './backup-index.ts';
+import { listBackups, listSiblings } from './catalog.ts';
+import { Repository, type RepositoryPlace, type Work } from './restic/repository.ts';
+
+/**
+ * Removes the backups that `choose` picks from those of `current`'s schedule, and the repositories that only they use. Each label
+ * goes last, so the next run finishes an interrupted removal. The space in a repository that stays is freed by a prune.
+ */
+export async function removeBackups(
+  place: RepositoryPlace,
+  current: BackupLabel,
+  choose: (siblings: readonly BackupLabel[]) => readonly BackupLabel[],
+  work: Work,
+): Promise<void> {
+  const { backupStore } = place;
+  const { signal, onProgress } = work;
+  const labels = await listBackups(backupStore, signal);
+  const chosen = choose(listSiblings(labels, current));
+  const remaining = [current, ...labels.filter((one) => !chosen.includes(one))];
+  const directoryOf = ({ id }: BackupLabel): BackupDirectory => new BackupDirectory(backupStore, id);
+  for (const one of chosen) await directoryOf(one).invalidate(one, signal);
+  for (const [name, users] of Map.groupBy(chosen, ({ repository }) => repository)) {
+    if (name === undefined) continue;
+    const repository = new Repository(place, name);
+    if (!remaining.some((one) => one.repository === name))
+      await repository.files.removeAll(signal, onProgress);
+    // A former repository may have another key, or be damaged. It is removed whole with its last backup.
+    else if (name === current.repository)
+      await repository.forget(
+        users.map(({ id }) => id),
+        work,
+      );
+  }
+  for (const one of chosen) {
+    await directoryOf(one).remove(signal);
+    onProgress?.();
+  }
+}

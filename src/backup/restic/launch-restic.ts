@@ -1,0 +1,113 @@
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { constants } from 'node:fs';
+import { chown, mkdir, mkdtemp, open, rm, writeFile } from 'node:fs/promises';
+import { createServer, type RequestListener, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { isThere } from '../../base/is-there.ts';
+import { findReleaseRoot } from '../../base/release-root.ts';
+
+export interface Launch {
+  readonly args: readonly string[];
+  readonly password: string;
+  /** Serves the repository by restic's REST protocol. */
+  readonly serve: RequestListener;
+  /** Holds the cache and temporary files. Without it, nothing is cached. */
+  readonly workDirectory?: string | undefined;
+}
+
+const jailProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-vm');
+// Just above the users of git's jails. It is fixed, because the cache outlives the process.
+const jailUser = 2_100_000_000;
+const jailPort = 8_000;
+
+/**
+ * Starts restic, which reaches its repository only through `serve`, and so never has the destination's credentials. Under root it
+ * runs in a jail without privileges, network or the host's files. `stack` removes what it needed.
+ */
+export async function launchRestic(
+  launch: Launch,
+  stack: AsyncDisposableStack,
+): Promise<ChildProcessWithoutNullStreams> {
+  const program = await findRestic();
+  // The work of a large request is bounded by the caller's deadline.
+  const server = createServer({ requestTimeout: 0, keepAliveTimeout: 0 });
+  stack.defer(() => server.close().closeAllConnections());
+  const isJailed = process.getuid?.() === 0 && (await isThere(jailProgram));
+  return (isJailed ? launchJailed : launchAsUser)(program, launch, server, stack);
+}
+
+export async function findRestic(): Promise<string> {
+  const directories = [...(process.env['PATH'] ?? '').split(':'), '/usr/bin'].filter((one) =>
+    one.startsWith('/'),
+  );
+  for (const path of directories.map((directory) => join(directory, 'restic')))
+    if (await isThere(path, constants.X_OK)) return path;
+  throw new Error('incremental backups need restic 0.14 or later: run "apt-get install restic" on this host');
+}
+
+async function launchJailed(
+  program: string,
+  { args, password, serve, workDirectory }: Launch,
+  server: Server,
+  stack: AsyncDisposableStack,
+): Promise<ChildProcessWithoutNullStreams> {
+  if (workDirectory !== undefined) await mkdir(workDirectory, { recursive: true, mode: 0o700 });
+  const home = await mkdtemp(join(workDirectory ?? tmpdir(), 'muster-restic-'));
+  stack.defer(() => rm(home, { recursive: true, force: true }));
+  const [etc, disk] = [join(home, 'etc'), join(workDirectory ?? home, 'cache')];
+  for (const path of [etc, disk]) await mkdir(path, { recursive: true, mode: 0o700 });
+  const passwordFile = join(etc, 'password');
+  await writeFile(passwordFile, password, { mode: 0o600 });
+  // A socket's path is limited to about 100 bytes.
+  const door = `/proc/self/fd/${stack.use(await open(etc)).fd}/door-${jailPort}`;
+  // Closing removes the socket by its path, which needs the descriptor.
+  stack.defer(() => void server.close());
+  await once(server.on('request', serve).listen(door), 'listening');
+  for (const path of [etc, disk, passwordFile, door]) await chown(path, jailUser, jailUser);
+  // restic has read it by then. It must not remain if this process is killed.
+  server.once('connection', () => void rm(passwordFile, { force: true }).catch(() => undefined));
+  const words = [
+    // The database and the instances get the CPU first, and the OOM killer picks restic first.
+    ...[
+      'choom',
+      '--adjust=500',
+      '--',
+      'prlimit',
+      '--core=0',
+      '--',
+      jailProgram,
+      'jail',
+      `--user=${jailUser}`,
+    ],
+    ...[`--disk=${disk}`, `--etc=${etc}`, `--door=${jailPort}`, `--program=${program}`],
+    ...['--', 'env', 'TMPDIR=/disk', 'HOME=/disk', '/program', `--repo=rest:http://127.0.0.1:${jailPort}/`],
+    ...[
+      '--password-file=/etc/password',
+      ...(workDirectory === undefined ? ['--no-cache'] : ['--cache-dir=/disk/restic', '--cleanup-cache']),
+    ],
+  ];
+  return spawn('nice', [...words, ...args], { env: { PATH: '/usr/bin:/bin' } });
+}
+
+/** Other users can connect to the loopback port, so the URL has a secret, which only restic's environment holds. */
+async function launchAsUser(
+  program: string,
+  { args, password, serve }: Launch,
+  server: Server,
+): Promise<ChildProcessWithoutNullStreams> {
+  const prefix = `/${randomBytes(16).toString('hex')}`;
+  server.on('request', (request, response) => {
+    if (request.url?.startsWith(`${prefix}/`) !== true) return void response.writeHead(404).end();
+    request.url = request.url.slice(prefix.length);
+    serve(request, response);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = server.address() as AddressInfo; // it listens on TCP
+  const repository = `rest:http://127.0.0.1:${port}${prefix}/`;
+  const env = { RESTIC_REPOSITORY: repository, RESTIC_PASSWORD: password, TMPDIR: tmpdir() };
+  return spawn(program, ['--no-cache', ...args], { env });
+}

@@ -1,0 +1,153 @@
+import { text } from 'node:stream/consumers';
+import { isDeepStrictEqual } from 'node:util';
+import type { BackupStore, Chunks } from '../backup-store.ts';
+import type { BackupKey } from '../encryption.ts';
+import { RepositoryFiles } from './repository-files.ts';
+import { MissingFileError, RestSession, type Access } from './rest-session.ts';
+import { ResticError, runRestic } from './run-restic.ts';
+
+export interface RepositoryPlace {
+  readonly backupStore: BackupStore;
+  readonly key: BackupKey | undefined;
+  /** Where a member keeps restic's cache. */
+  readonly workDirectory?: string | undefined;
+}
+
+/** Each operation calls `onProgress` as data moves, and has no deadline of its own. */
+export interface Work {
+  readonly signal: AbortSignal;
+  readonly onProgress?: (() => void) | undefined;
+}
+
+/** restic requires a password. This one is documented, and protects nothing. */
+const keylessPassword = 'muster';
+const namePattern = /^[a-z][a-z\d-]*\.restic$/;
+const forgetAtOnce = 5_000;
+const mostReads = 3;
+
+/** A restic repository in a directory of the destination. Each file in it is a snapshot, tagged with the ID of its backup. */
+export class Repository {
+  readonly files: RepositoryFiles;
+  readonly #place: RepositoryPlace;
+
+  constructor(place: RepositoryPlace, name: string) {
+    if (!namePattern.test(name)) throw new Error(`${JSON.stringify(name)} is not the name of a repository`);
+    this.files = new RepositoryFiles(place.backupStore, name);
+    this.#place = place;
+  }
+
+  async create(work: Work): Promise<void> {
+    await this.#run('create', ['init', '--repository-version=2'], work);
+  }
+
+  async save(
+    { file, backup, host }: { readonly file: string; readonly backup: string; readonly host: string },
+    input: Chunks,
+    work: Work,
+  ): Promise<{ readonly snapshot: string; readonly addedBytes: number }> {
+    // --force: the search for a parent would read every snapshot, and a stream cannot use one.
+    const flags = [
+      '--quiet',
+      '--force',
+      '--stdin',
+      `--stdin-filename=${file}`,
+      `--tag=${backup}`,
+      `--host=${host}`,
+    ];
+    const { session, output } = this.#start('append', ['backup', ...flags], work, input);
+    await text(output);
+    const { snapshot, addedBytes } = session;
+    if (snapshot === undefined) throw new Error('restic wrote no snapshot');
+    return { snapshot, addedBytes };
+  }
+
+  /** Takes no lock, so that read-only access is enough. If a prune moves the data meanwhile, it reads again. */
+  async *read(snapshot: string, file: string, work: Work): Chunks {
+    let yieldedBytes = 0;
+    for (let reads = 1; ; reads += 1) {
+      const index = await this.files.list('index', work.signal);
+      let readBytes = 0;
+      try {
+        for await (const chunk of this.#start('read', ['dump', '--', snapshot, `/${file}`], work).output) {
+          readBytes += chunk.length;
+          if (readBytes > yieldedBytes) yield chunk.subarray(chunk.length - (readBytes - yieldedBytes));
+          yieldedBytes = Math.max(yieldedBytes, readBytes);
+        }
+        return;
+      } catch (error) {
+        if (reads === mostReads || !isDamage(error)) throw error;
+        if (isDeepStrictEqual(index, await this.files.list('index', work.signal))) throw error;
+      }
+    }
+  }
+
+  /** Checks the structure, and reads that share of the data. Rejects if it cannot tell. */
+  async findDamage(percent: number, work: Work): Promise<string | undefined> {
+    if (!(await this.files.has({ type: 'config', name: 'config' }, work.signal)))
+      return `${this.files.name}/config is missing`;
+    try {
+      await this.#run(
+        'read',
+        ['check', '--quiet', percent === 100 ? '--read-data' : `--read-data-subset=${percent}%`],
+        work,
+      );
+      return undefined;
+    } catch (error) {
+      if (isDamage(error)) return error.message;
+      throw error;
+    }
+  }
+
+  async requireSnapshots(ids: readonly string[], { signal }: Work): Promise<void> {
+    const present = new Set((await this.files.list('snapshots', signal)).map(({ name }) => name));
+    const lost = ids.find((id) => !present.has(id));
+    if (lost !== undefined)
+      throw new MissingFileError(`${this.files.describe({ type: 'snapshots', name: lost })} is missing`);
+  }
+
+  /** Removes the snapshots of these backups. Their data remains until a prune. */
+  async forget(backups: readonly string[], work: Work): Promise<void> {
+    if (backups.length === 0) return;
+    const listing = await this.#run(
+      'read',
+      ['snapshots', '--json', ...backups.map((id) => `--tag=${id}`)],
+      work,
+    );
+    const ids = (JSON.parse(listing) as readonly { readonly id: string }[]).map(({ id }) => id); // restic's documented output
+    for (let start = 0; start < ids.length; start += forgetAtOnce)
+      await this.#run('prune', ['forget', '--quiet', '--', ...ids.slice(start, start + forgetAtOnce)], work);
+  }
+
+  async prune(work: Work): Promise<void> {
+    // Repacking writes before it frees, so it must fit in the free space. Wholly unused packs are removed anyway.
+    const freeBytes = (await this.#place.backupStore.measureFreeBytes?.()) ?? Infinity;
+    const limit = freeBytes === Infinity ? [] : [`--max-repack-size=${Math.floor(freeBytes / 2)}`];
+    await this.#run('prune', ['prune', '--quiet', ...limit], work);
+  }
+
+  #run(access: Access, args: readonly string[], work: Work): Promise<string> {
+    return text(this.#start(access, args, work).output);
+  }
+
+  #start(
+    access: Access,
+    words: readonly string[],
+    { signal, onProgress = () => undefined }: Work,
+    input?: Chunks,
+  ) {
+    const { key, workDirectory } = this.#place;
+    const session = new RestSession(this.files, access, onProgress);
+    const args = access === 'read' ? ['--no-lock', ...words] : words;
+    const password = key?.identity ?? keylessPassword;
+    // A reader must see the destination itself: the cache would hide damage.
+    const cache = access === 'read' ? undefined : workDirectory;
+    return {
+      session,
+      output: runRestic({ files: this.files, session, args, password, workDirectory: cache, input }, signal),
+    };
+  }
+}
+
+function isDamage(error: unknown): error is Error {
+  return error instanceof ResticError || error instanceof MissingFileError;
+}

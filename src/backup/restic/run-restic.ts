@@ -1,0 +1,97 @@
+import type { ChildProcessWithoutNullStreams } from 'node:child_process';
+import { once } from 'node:events';
+import type { Writable } from 'node:stream';
+import { orAborted } from '../../base/or-aborted.ts';
+import { briefLine } from '../../base/plain-line.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
+import type { Chunks } from '../backup-store.ts';
+import { launchRestic, type Launch } from './launch-restic.ts';
+import type { RepositoryFiles } from './repository-files.ts';
+import type { RestSession } from './rest-session.ts';
+
+export interface ResticCommand extends Omit<Launch, 'serve'> {
+  readonly files: RepositoryFiles;
+  readonly session: RestSession;
+  readonly input?: Chunks | undefined;
+}
+
+/** restic itself has reported a failure, as opposed to the storage or the input. */
+export class ResticError extends Error {
+  override readonly name = 'ResticError';
+}
+
+const mostErrorBytes = 4_000;
+const unlockMs = 15_000;
+
+/** Yields restic's output, and then throws if it failed. The process is killed when the caller stops reading. */
+export async function* runRestic(
+  { files, session, input, ...launch }: ResticCommand,
+  parent: AbortSignal,
+): Chunks {
+  await using stack = new AsyncDisposableStack();
+  const failed = new AbortController();
+  const signal = AbortSignal.any([parent, failed.signal]);
+  const fail = (error: unknown): void => failed.abort(error);
+  const child = await launchRestic(
+    {
+      ...launch,
+      serve: (request, response) =>
+        void session.handle(request, response, signal).catch((error: unknown) => {
+          // restic has dropped the request itself, and its exit says why.
+          if (error !== request.errored || systemCodeOf(error) !== 'ECONNRESET') fail(error);
+        }),
+    },
+    stack,
+  );
+  const ended = describeEnd(child);
+  const kill = (): void => void child.kill('SIGKILL');
+  stack.defer(async () => {
+    parent.removeEventListener('abort', kill);
+    fail(new Error('restic has ended'));
+    await ended;
+    // What remains is removed when the next backup starts.
+    const deadline = AbortSignal.timeout(unlockMs);
+    for (const name of session.locks)
+      await orAborted(files.remove({ type: 'locks', name }, deadline), deadline).catch(() => undefined);
+  });
+  stack.defer(() => void child.stdout.destroy());
+  for (const one of [parent, failed.signal]) one.addEventListener('abort', kill);
+  signal.throwIfAborted();
+  feed(child.stdin, input ?? [], signal).catch(fail);
+  yield* child.stdout as AsyncIterable<Buffer>;
+  const failure = await ended;
+  signal.throwIfAborted();
+  if (failure !== undefined) throw failure;
+}
+
+/** Closes the pipe only after complete input: restic takes any end of its input for the end of the disk. */
+async function feed(stdin: Writable, input: Chunks | readonly never[], signal: AbortSignal): Promise<void> {
+  // If restic stops reading, its exit says why.
+  stdin.on('error', () => undefined);
+  for await (const chunk of input) {
+    if (stdin.write(chunk)) continue;
+    const isDrained = await once(stdin, 'drain', { signal }).then(
+      () => true,
+      () => false,
+    );
+    if (!isDrained) return;
+  }
+  stdin.end();
+}
+
+async function describeEnd(child: ChildProcessWithoutNullStreams): Promise<Error | undefined> {
+  let text = '';
+  child.stderr
+    .setEncoding('utf8')
+    .on('data', (chunk: string) => (text = (text + chunk).slice(0, mostErrorBytes)));
+  try {
+    await once(child, 'close');
+  } catch (cause) {
+    return new Error('cannot start restic', { cause });
+  }
+  if (child.exitCode === 0) return undefined;
+  if (child.exitCode === null) return new Error(`restic was killed by ${child.signalCode ?? ''}`);
+  // Go's stack trace follows some messages.
+  const message = briefLine(text.replace(/^(github\.com\/|main\.)[\s\S]*/m, ''), 500);
+  return new ResticError(`restic failed: ${message || `exit code ${child.exitCode}`}`);
+}

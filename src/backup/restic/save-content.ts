@@ -1,0 +1,44 @@
+import type { BackupItem, BackupLabel, StoredFile } from '../backup-index.ts';
+import type { Chunks } from '../backup-store.ts';
+import { measure } from '../measure.ts';
+import type { Repository } from './repository.ts';
+
+export type SavedContent = Pick<BackupItem, 'metadataBytes'> & StoredFile;
+
+export interface Saving {
+  readonly label: Pick<BackupLabel, 'id' | 'schedule'>;
+  readonly file: string;
+  readonly chunks: Chunks;
+  /** This many bytes at the start go into the index instead. */
+  readonly headBytes?: number | undefined;
+}
+
+export interface Transfer {
+  readonly signal: AbortSignal;
+  /** Called whenever data moves, with the bytes read so far if they are known. */
+  readonly onProgress: (sizeBytes?: number) => void;
+}
+
+export async function saveContent(
+  repository: Repository,
+  { label, file, chunks, headBytes = 0 }: Saving,
+  transfer: Transfer,
+): Promise<StoredFile> {
+  const measured = measure(chunks, transfer.onProgress);
+  const head: Uint8Array[] = [];
+  async function* skipHead(): Chunks {
+    let leftBytes = headBytes;
+    for await (const chunk of measured.chunks) {
+      if (leftBytes > 0) head.push(Buffer.from(chunk.subarray(0, leftBytes)));
+      if (chunk.length > leftBytes) yield chunk.subarray(leftBytes);
+      leftBytes = Math.max(0, leftBytes - chunk.length);
+    }
+  }
+  const saved = await repository.save({ file, backup: label.id, host: label.schedule }, skipHead(), transfer);
+  const restic = {
+    repository: repository.files.name,
+    ...saved,
+    head: Buffer.concat(head).toString('base64') || undefined,
+  };
+  return { file, ...measured.finish(), restic };
+}

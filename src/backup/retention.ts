@@ -1,0 +1,46 @@
+import { keptBackups } from '../api/cluster/backup.ts';
+import type { BackupScheduleSpec } from '../api/generated/backup-schedule.ts';
+import type { BackupLabel } from './backup-index.ts';
+import { listSiblings } from './catalog.ts';
+
+export type Retention = Pick<BackupScheduleSpec, 'keep' | 'keepDaily' | 'keepMonthly' | 'keepWeekly'>;
+
+const dayMs = 86_400_000;
+const dayOf = ({ startedAt }: BackupLabel): number => Math.floor(Date.parse(startedAt) / dayMs);
+// Day 0 was a Thursday, and weeks start on Monday.
+const weekOf = (label: BackupLabel): number => Math.floor((dayOf(label) + 3) / 7);
+const monthOf = ({ startedAt }: BackupLabel): string => startedAt.slice(0, 'YYYY-MM'.length);
+
+/**
+ * Returns the backups that no rule keeps once `current` is finished. `labels` are all those of the destination, newest first. A
+ * partial backup never displaces a complete one, and the current one stays even if the clock was set back.
+ */
+export function listExpired(
+  labels: readonly BackupLabel[],
+  current: BackupLabel,
+  retention: Retention,
+): readonly BackupLabel[] {
+  const { keepDaily = 0, keepWeekly = 0, keepMonthly = 0 } = retention;
+  const { keep = keepDaily + keepWeekly + keepMonthly > 0 ? 1 : keptBackups } = retention;
+  const all = [current, ...listSiblings(labels, current)];
+  const complete = all.filter(({ state }) => state === 'Complete');
+  const finished = all.filter(({ state }) => state !== 'Unfinished');
+  const oldestComplete = complete[keep - 1];
+  const recent =
+    oldestComplete === undefined ? finished : finished.slice(0, finished.indexOf(oldestComplete));
+  const byCalendar = (periodOf: (label: BackupLabel) => number | string, count: number): BackupLabel[] =>
+    // The second list adds a partial backup for each period that has no complete one.
+    [complete, finished].flatMap((candidates) =>
+      [...Map.groupBy(candidates, periodOf).values()]
+        .slice(0, count)
+        .flatMap((period) => period.find(({ state }) => state === 'Complete') ?? period.slice(0, 1)),
+    );
+  const kept = new Set([
+    ...complete.slice(0, keep),
+    ...recent.filter(({ state }) => state === 'Partial').slice(0, keep),
+    ...byCalendar(dayOf, keepDaily),
+    ...byCalendar(weekOf, keepWeekly),
+    ...byCalendar(monthOf, keepMonthly),
+  ]);
+  return all.filter((one) => !kept.has(one));
+}

@@ -1,0 +1,90 @@
+import type { BackupScheduleSpec } from '../api/generated/backup-schedule.ts';
+import { describeError } from '../base/describe-error.ts';
+import { BackupDirectory } from './backup-directory.ts';
+import { labelFormats, type BackupIndex, type BackupLabel } from './backup-index.ts';
+import { createFullWriter, createIncrementalWriter } from './backup-writer.ts';
+import { removeBackups } from './remove-backups.ts';
+import { chooseRepository } from './restic/choose-repository.ts';
+import { findRestic } from './restic/launch-restic.ts';
+import { Repository, type RepositoryPlace, type Work } from './restic/repository.ts';
+import { listExpired } from './retention.ts';
+import { takeBackup, type BackupOrder, type TakenBackup, type TakingDeps } from './take-backup.ts';
+import { whileMoving } from './while-moving.ts';
+
+export interface Run extends Pick<BackupOrder, 'report'> {
+  readonly place: RepositoryPlace;
+  readonly spec: Omit<BackupScheduleSpec, 'to'>;
+  /** The label of the unfinished backup. */
+  readonly label: BackupLabel;
+  /** Reports a problem that does not fail the backup. */
+  readonly warn: (reason: 'RemovalFailed' | 'RepositoryDamaged', message: string) => void;
+}
+
+/** Writes one backup, and then removes those that have expired. */
+export async function runBackup(deps: TakingDeps, run: Run, signal: AbortSignal): Promise<TakenBackup> {
+  const { place, spec, report, warn } = run;
+  const inTime = <T>(act: (work: Work) => Promise<T>): Promise<T> =>
+    whileMoving(deps.clock, (moved, until) => act({ signal: until, onProgress: moved }), signal);
+  const tidy = (act: (work: Work) => Promise<void>): Promise<void> =>
+    inTime(act).catch((error: unknown) => {
+      signal.throwIfAborted();
+      warn('RemovalFailed', `cannot prune older backups: ${describeError(error)}`);
+    });
+  const isIncremental = run.label.format === labelFormats.Incremental;
+  if (isIncremental) await findRestic();
+  const chosen = isIncremental ? await inTime((work) => chooseRepository(place, run.label, work)) : undefined;
+  if (chosen?.damage !== undefined)
+    warn(
+      'RepositoryDamaged',
+      `starting a new repository; run "muster backup verify" on earlier backups, because ${chosen.damage}`,
+    );
+  const label = { ...run.label, repository: chosen?.name };
+  const repository = chosen && new Repository(place, chosen.name);
+  const directory = new BackupDirectory(place.backupStore, label.id, place.key);
+  const removeUnfinished = (work: Work): Promise<void> =>
+    removeBackups(place, label, (siblings) => siblings.filter(({ state }) => state === 'Unfinished'), work);
+  // Without the label of an interrupted run, nothing would name its repository. On a full disk, the order must be the reverse.
+  await inTime((work) =>
+    directory
+      .writeLabel(label, work.signal)
+      .catch(() => removeUnfinished(work).then(() => directory.writeLabel(label, work.signal))),
+  );
+  await tidy(removeUnfinished);
+  if (chosen?.isNew === true) await inTime(async (work) => repository?.create(work));
+  const writer = repository
+    ? createIncrementalWriter(deps, repository, label)
+    : createFullWriter(deps, directory);
+  try {
+    const index = await takeBackup(
+      deps,
+      { writer, schedule: label.schedule, selection: spec, report },
+      signal,
+    );
+    const finished = finishLabel(label, index);
+    await report('finishing');
+    await inTime(async (work) => {
+      await repository?.requireSnapshots(listSnapshots(index), work);
+      await directory.writeIndex(index, work.signal);
+      await directory.writeLabel(finished, work.signal);
+    });
+    await tidy((work) =>
+      removeBackups(place, finished, (siblings) => listExpired(siblings, finished, spec), work),
+    );
+    return { label: finished, index };
+  } finally {
+    // Also after a failure: the data of failed runs may be what fills the destination.
+    if (chosen?.isNew === false && !signal.aborted)
+      await tidy(async (work) => report('pruning').then(() => repository?.prune(work)));
+  }
+}
+
+function listSnapshots({ store, items }: BackupIndex): readonly string[] {
+  return [store, ...items].flatMap(({ restic }) => restic?.snapshot ?? []);
+}
+
+function finishLabel(label: BackupLabel, { store, items, missing }: BackupIndex): BackupLabel {
+  const files = [store, ...items];
+  const sizeBytes = files.reduce((sum, file) => sum + file.sizeBytes, 0);
+  const addedBytes = store.restic && files.reduce((sum, { restic }) => sum + (restic?.addedBytes ?? 0), 0);
+  return { ...label, state: missing.length === 0 ? 'Complete' : 'Partial', sizeBytes, addedBytes };
+}

@@ -1,0 +1,109 @@
+import { apiError } from '../../api/api-error.ts';
+import { backupLabel } from '../../api/cluster/backup.ts';
+import { backupSchedules, snapshots } from '../../api/generated/resources.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { controllersGroup, defaultNamespace } from '../../api/names.ts';
+import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';
+import { BackupDirectory } from '../../backup/backup-directory.ts';
+import { nameResticFile, type BackupLabel } from '../../backup/backup-index.ts';
+import type { SendingStatus } from '../../backup/backup-writer.ts';
+import { createDirectoryProbe } from '../../backup/directory-probe.ts';
+import { openPlace, type PlaceDeps } from '../../backup/open-place.ts';
+import { findRestic } from '../../backup/restic/launch-restic.ts';
+import { Repository } from '../../backup/restic/repository.ts';
+import { saveContent } from '../../backup/restic/save-content.ts';
+import { createDeadline } from '../../base/deadline.ts';
+import { describeError } from '../../base/describe-error.ts';
+import type { Logger } from '../../base/logger.ts';
+import { orAborted } from '../../base/or-aborted.ts';
+import type { Host } from '../../hostagent/host.ts';
+import { openSnapshotContent } from '../../hostagent/snapshot/open-content.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { requireStarted, type ServingDeps } from '../../subresources/forward-request.ts';
+
+export interface SendingDeps extends ServingDeps<{ readonly host: Host }> {
+  /** Authenticates as a controller, which may read the schedule's Secrets. */
+  readonly clusterApi: ClusterApi;
+  readonly logger: Logger;
+}
+
+const reachMs = 20_000;
+const progressEveryMs = 2_000;
+
+/**
+ * `snapshots/backup`: writes a snapshot on this member into the running backup that it was taken for, and streams the progress.
+ * Conflict means that this member cannot reach the destination; the member that runs the schedule then relays the disk.
+ */
+export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
+  const { clusterApi, clock, logger } = deps;
+  const probeDirectory = createDirectoryProbe(clock);
+  return {
+    ...{ group: musterGroup, plural: snapshots.plural, name: 'backup', verbs: ['update'] },
+    async handle({ object, user, response, signal }) {
+      if (!user.groups.includes(controllersGroup))
+        throw apiError('Forbidden', 'snapshots/backup is for members only');
+      const { host } = requireStarted(deps);
+      const snapshot = object as unknown as Snapshot; // the API server has validated it
+      const { namespace = defaultNamespace, labels } = snapshot.metadata;
+      using deadline = createDeadline(clock, reachMs, 'reaching the destination', signal);
+      const reaching = reachBackup(
+        { clusterApi, probeDirectory },
+        labels?.[backupLabel] ?? '',
+        host.places.restic,
+        deadline.signal,
+      );
+      const { label, repository } = await orAborted(reaching, deadline.signal).catch((error: unknown) => {
+        logger.info(
+          { reason: describeError(error) },
+          "the schedule's member relays this member's disks to the backup",
+        );
+        throw apiError('Conflict', describeError(error));
+      });
+      response.writeHead(200, { 'content-type': 'application/x-ndjson' }).flushHeaders();
+      const send = (status: SendingStatus): void => void response.write(`${JSON.stringify(status)}\n`);
+      const progress = { sizeBytes: 0, sentMs: clock.monotonicMs() };
+      const onProgress = (sizeBytes = progress.sizeBytes): void => {
+        progress.sizeBytes = sizeBytes;
+        if (clock.monotonicMs() - progress.sentMs < progressEveryMs) return;
+        progress.sentMs = clock.monotonicMs();
+        send({ sizeBytes });
+      };
+      try {
+        const source = await openSnapshotContent(host, clusterApi, { snapshot, packing: 'stable' }, signal);
+        const { metadataBytes } = source;
+        const file = nameResticFile({ ...snapshot.spec.of, namespace });
+        const chunks = await source.open(signal);
+        const saving = saveContent(
+          repository,
+          { label, file, chunks, headBytes: metadataBytes },
+          { signal, onProgress },
+        );
+        send({ saved: { ...(await saving.finally(() => chunks.destroy())), metadataBytes } });
+      } catch (error) {
+        send({ failure: describeError(error) });
+      }
+      response.end();
+    },
+  };
+}
+
+/** The label has a random name, so finding it proves that this host sees the same storage as the schedule's member. */
+async function reachBackup(
+  deps: PlaceDeps,
+  name: string,
+  workDirectory: string,
+  signal: AbortSignal,
+): Promise<{ readonly label: BackupLabel; readonly repository: Repository }> {
+  await findRestic();
+  const schedule = await deps.clusterApi.get(backupSchedules, { name }, signal);
+  const id = schedule?.status?.running?.id;
+  if (schedule === undefined || id === undefined) throw new Error(`schedule ${name} is not running`);
+  const place = { ...(await openPlace(deps, schedule, signal)), workDirectory };
+  const directory = new BackupDirectory(place.backupStore, id);
+  const label = await directory.readLabel(signal);
+  if (label?.repository === undefined)
+    throw new Error(`${schedule.spec.to} does not have the backup ${id} on this member`);
+  await directory.probe(signal);
+  return { label, repository: new Repository(place, label.repository) };
+}
