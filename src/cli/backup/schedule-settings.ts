@@ -7,12 +7,21 @@ export interface SettingFlags extends Partial<
   readonly schedule?: string;
   readonly namespaces?: string;
   readonly selector?: string;
-  readonly format?: 'full' | 'incremental';
+  readonly backupFormat?: 'full' | 'incremental';
 }
 
 /** Returns a merge patch for the spec of a BackupSchedule. */
 export function readSettings(flags: SettingFlags): Readonly<Record<string, unknown>> {
-  const { schedule, keep, keepDaily, keepWeekly, keepMonthly, namespaces, selector, format } = flags;
+  const {
+    schedule,
+    keep,
+    keepDaily,
+    keepWeekly,
+    keepMonthly,
+    namespaces,
+    selector,
+    backupFormat: format,
+  } = flags;
   const settings = {
     ...{ schedule, keep, keepDaily, keepWeekly, keepMonthly },
     namespaces: namespaces && [...new Set(namespaces.split(',').map((name) => name.trim()))],

@@ -103,7 +103,7 @@ function addSettings(command: Command): Command {
     .option('-l, --selector <labels>', 'back up only what has these labels, as KEY=VALUE,...')
     .addOption(
       new Option(
-        '--format <format>',
+        '--backup-format <format>',
         'incremental needs restic; default for a new schedule: incremental',
       ).choices(['incremental', 'full']),
     );
