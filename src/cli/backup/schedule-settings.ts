@@ -5,6 +5,8 @@ export interface SettingFlags extends Partial<
   Record<'keep' | 'keepDaily' | 'keepMonthly' | 'keepWeekly', number | ''>
 > {
   readonly schedule?: string;
+  readonly drill?: string;
+  readonly drillSample?: number;
   readonly namespaces?: string;
   readonly selector?: string;
   readonly backupFormat?: 'full' | 'incremental';
@@ -25,9 +27,17 @@ export function readSettings(flags: SettingFlags): Readonly<Record<string, unkno
   const settings = {
     ...{ schedule, keep, keepDaily, keepWeekly, keepMonthly },
     namespaces: namespaces && [...new Set(namespaces.split(',').map((name) => name.trim()))],
+    drill:
+      (flags.drill ?? flags.drillSample) === undefined
+        ? undefined
+        : toPatch({ schedule: flags.drill, sample: flags.drillSample }),
     selector: selector && parseSelector(selector),
     format: format && { full: 'Full', incremental: 'Incremental' }[format],
   };
+  return toPatch(settings);
+}
+
+function toPatch(settings: object): Readonly<Record<string, unknown>> {
   const given = Object.entries(settings).filter(([, value]) => value !== undefined);
   return Object.fromEntries(given.map(([field, value]) => [field, value === '' ? null : value]));
 }

@@ -10,7 +10,7 @@ import { systemNamespace } from '../../api/names.ts';
 import { createKeyText, parseKey } from '../../backup/encryption.ts';
 import { readBucketAccess } from '../../backup/open-backup-store.ts';
 import { isBucket } from '../../backup/backup-store.ts';
-import { mergePatch } from '../../base/merge-patch.ts';
+import { applyMergePatch } from '../../base/merge-patch.ts';
 import { parseSelector } from '../../lxd/acl-rule.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { getMember } from '../members/member-access.ts';
@@ -45,7 +45,7 @@ export async function createSchedule(
   const spec = {
     ...{ to, member, region },
     // Applying the patch drops its nulls.
-    ...(mergePatch({}, readSettings(flags)) as object),
+    ...(applyMergePatch({}, readSettings(flags)) as object),
     credentialsSecretName: isBucket(to) ? secretName : undefined,
     keySecretName: keyFile === undefined ? undefined : secretName,
   };

@@ -48,16 +48,11 @@ function addScheduleCommands(backup: Command): void {
       '--key-file <file>',
       'encrypt backups with the age key in this file, which is created if it does not exist',
     )
-    .option(
-      '--drill <cron>',
-      'when to test the newest backup by restoring instances; default: only on request',
-    )
-    .option('--drill-sample <count>', 'number of instances in each drill; default 1', readNumber(1, 20))
     .addHelpText('after', places)
     .action(doesInCluster(async () => (await load()).createSchedule));
   addSettings(backup.command('set <name>'))
     .description(
-      'change the times, retention, selection or format of a schedule; an empty value restores the default',
+      'change the times, retention, selection, drills or format of a schedule; an empty value restores the default',
     )
     .action(doesInCluster(async () => (await load()).changeSchedule));
   backup
@@ -101,6 +96,11 @@ function addSettings(command: Command): Command {
     .option('--keep-monthly <count>', 'also keep the newest backup of this many months', readCount)
     .option('--namespaces <names>', 'back up only these namespaces, separated by commas')
     .option('-l, --selector <labels>', 'back up only what has these labels, as KEY=VALUE,...')
+    .option(
+      '--drill <cron>',
+      'when to test the newest backup by restoring instances; default: only on request',
+    )
+    .option('--drill-sample <count>', 'number of instances in each drill; default 1', readNumber(1, 20))
     .addOption(
       new Option(
         '--backup-format <format>',
