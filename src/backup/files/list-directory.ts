@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import type { FileEntry } from '../../api/instance/file-entry.ts';
+import { compareText } from '../../base/compare-text.ts';
 import type { Entry } from '../../base/tar/entry.ts';
 import type { Disk } from './open-disk.ts';
 import { findBelow, readSubtree } from './read-subtree.ts';
@@ -22,7 +23,7 @@ export async function listDirectory(disk: Disk, name: string): Promise<readonly 
     if (findBelow(top, entry.name)?.includes('/') === false) listed.push(describe(entry));
     if (listed.length > mostEntries) throw new Error(`the directory has more than ${mostEntries} entries`);
   }
-  return listed;
+  return listed.toSorted((a, b) => compareText(a.name, b.name));
 }
 
 function describe({ name, type, target, mode, uid, gid, sizeBytes, mtime }: Entry): ListedFile {

@@ -11,8 +11,11 @@ import type { OpenedBackup } from '../open-backup.ts';
 
 /** The files of an instance or volume in a backup. */
 export interface Disk {
-  /** Each call reads from the start. A directory comes directly before everything below it. */
-  readonly read: () => AsyncIterable<Entry>;
+  /**
+   * Each call reads from the start. A directory comes directly before everything below it. Entries that are neither on the way
+   * to `name` nor below it may be left out.
+   */
+  readonly read: (name?: string) => AsyncIterable<Entry>;
   /** Whether damage is detected only by the checksum at the end. Encryption authenticates each chunk. */
   readonly isVerifiedAtEnd: boolean;
 }

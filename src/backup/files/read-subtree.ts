@@ -20,7 +20,7 @@ export function findBelow(directory: string, name: string): string | undefined {
 export async function* readSubtree(disk: Disk, name: string): AsyncGenerator<Entry> {
   let wanted = name;
   for (let links = 0; links <= mostLinks; links += 1) {
-    const entries = withRoot(disk.read());
+    const entries = withRoot(disk.read(wanted));
     try {
       const found = await seek(entries, wanted);
       if (found === undefined) {

@@ -1,4 +1,4 @@
-import { open } from 'node:fs/promises';
+import { open, type FileHandle } from 'node:fs/promises';
 import { isZero } from '../../base/tar/byte-reader.ts';
 import type { Entry } from '../../base/tar/entry.ts';
 
@@ -7,13 +7,18 @@ const zeros = Buffer.alloc(1024 ** 2);
 /** Creates a sparse file. It fails if the path exists, also as a link. Run by root, a setuid bit would give root to the file's author. */
 export async function writeFile(path: Buffer | string, entry: Entry): Promise<void> {
   await using file = await open(path, 'wx', entry.mode & 0o777);
+  await writeContent(file, entry);
+  await file.utimes(readTime(entry), readTime(entry));
+}
+
+/** Into an empty file. Zeros become holes. */
+export async function writeContent(file: FileHandle, entry: Entry): Promise<void> {
   for await (const { at, bytes } of entry.content) {
     if (isZero(bytes)) continue;
     for (let done = 0; done < bytes.length;)
       done += (await file.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
   }
   await file.truncate(entry.sizeBytes);
-  await file.utimes(readTime(entry), readTime(entry));
 }
 
 /** The content with its holes filled, for a pipe or a device. */

@@ -1,9 +1,12 @@
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import { nameSubject, type BackupItem } from '../../backup/backup-index.ts';
 import { openDisk, type Disk } from '../../backup/files/open-disk.ts';
+import { openRawDisk } from '../../backup/files/open-raw-disk.ts';
 import { openBackup, type BackupChoice, type OpenedBackup } from '../../backup/open-backup.ts';
 import { whileMoving } from '../../backup/while-moving.ts';
 import { systemClock } from '../../base/clock.ts';
+import { valueAt } from '../../base/json-object.ts';
+import { openNamelessFile } from '../../base/nameless-file.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { openQuietProgress } from '../progress-line.ts';
 import { UsageError } from '../usage-error.ts';
@@ -11,6 +14,12 @@ import { UsageError } from '../usage-error.ts';
 export interface DiskFlags extends BackupChoice {
   readonly namespace?: string;
   readonly volume?: boolean;
+  readonly raw?: boolean;
+  readonly partition?: number;
+}
+
+function report(line: string): void {
+  console.error(plainLine(line));
 }
 
 export function openForReading(
@@ -18,7 +27,6 @@ export function openForReading(
   choice: BackupChoice,
   signal: AbortSignal,
 ): Promise<OpenedBackup> {
-  const report = (line: string): void => console.error(plainLine(line));
   return openBackup(place, choice, { environment: process.env, report }, signal);
 }
 
@@ -30,8 +38,17 @@ export async function withDisk<T>(
 ): Promise<T> {
   const backup = await openForReading(place, flags, signal);
   const item = findItem(backup, name, flags);
+  if (item.kind === 'Instance' && !isRawDisk(item) && (flags.raw ?? flags.partition) !== undefined)
+    throw new UsageError(`${name} is a container; --raw and --partition are for VMs and block volumes`);
   const subject = plainLine(nameSubject(item));
+  const isInside = flags.partition !== undefined || (flags.raw !== true && isRawDisk(item));
+  // /tmp is often in memory.
+  const spoolDirectory = process.env['TMPDIR'] ?? '/var/tmp';
   using line = openQuietProgress();
+  const reportBelow = (text: string): void => {
+    line[Symbol.dispose]();
+    report(text);
+  };
   let running: Promise<unknown> | undefined;
   const run = (moved: () => void, until: AbortSignal): Promise<T> => {
     const show = (readBytes: number): void => {
@@ -39,7 +56,18 @@ export async function withDisk<T>(
       const percent = Math.min(100, Math.floor((100 * readBytes) / Math.max(1, item.sizeBytes)));
       line.show(`${percent} % of ${humanizeBytes(item.sizeBytes)} read, ${subject}`);
     };
-    const result = work(openDisk(backup, item, show, until));
+    const packed = openDisk(backup, item, show, until);
+    const inside = async (): Promise<T> => {
+      await using spool = await openNamelessFile(spoolDirectory).catch((cause: unknown) => {
+        throw new Error(
+          `cannot create a temporary file in ${spoolDirectory}; set TMPDIR to another directory`,
+          { cause },
+        );
+      });
+      const options = { spool, partition: flags.partition, onRead: moved, report: reportBelow };
+      return await work(await openRawDisk(packed, options, until));
+    };
+    const result = isInside ? inside() : work(packed);
     running = result;
     return result;
   };
@@ -49,9 +77,13 @@ export async function withDisk<T>(
     // It removes what it has written.
     await running?.catch(() => undefined);
     if (cause instanceof UsageError) throw cause;
-    const hint = item.type === 'virtual-machine' ? ' (a VM, whose disk is the one file /root.img)' : '';
-    throw new Error(`${subject}${hint}`, { cause });
+    throw new Error(subject, { cause });
   }
+}
+
+/** A backup of 0.2 does not record the content type of a volume. */
+function isRawDisk({ type, object }: BackupItem): boolean {
+  return type === 'virtual-machine' || valueAt(object, ['spec', 'contentType']) === 'block';
 }
 
 function findItem(

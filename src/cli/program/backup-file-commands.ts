@@ -1,5 +1,13 @@
-import type { Command } from 'commander';
-import { addList, addNamespaced, does, doesInCluster, formatOption, outputOption } from './flags.ts';
+import { Option, type Command } from 'commander';
+import {
+  addList,
+  addNamespaced,
+  does,
+  doesInCluster,
+  formatOption,
+  outputOption,
+  readNumber,
+} from './flags.ts';
 
 /** `muster backup points`, `muster backup items` and `muster backup file …`. `addChoice` adds the flags that select and decrypt a backup. */
 export function addBackupFileCommands(backup: Command, addChoice: (command: Command) => Command): void {
@@ -20,6 +28,15 @@ export function addBackupFileCommands(backup: Command, addChoice: (command: Comm
   const addDisk = (command: Command): Command =>
     addChoice(command)
       .option('--volume', 'the path begins with the name of a volume, not of an instance')
+      .option('--raw', 'for a VM or block volume: read its disk as the one file /root.img')
+      .addOption(
+        new Option(
+          '--partition <number>',
+          'for a VM or block volume: the partition to read, or 0 for a disk without any; default: the largest with ext4',
+        )
+          .argParser(readNumber(0, 1_024))
+          .conflicts('raw'),
+      )
       .option('-n, --namespace <namespace>', 'the namespace; default: the only one that has this name');
   addDisk(addList(file, 'list a directory in a backup, such as web/etc', 'list <place> <directory>')).action(
     does(async () => (await load()).listFiles),

@@ -23,6 +23,11 @@ const fill = String.raw`
   echo odd >"$(printf 'etc/e\033[2J\n\377')"; echo long >etc/$(printf 'n%.0s' $(seq 200)); mkfifo etc/pipe
   echo tool >usr/bin/tool; ln -s usr/bin bin; ln -s ../../../bin/tool var/up; ln -s /etc/passwd etc/out; ln -s loop loop
   head -c 300000 /dev/urandom >zz/last; touch -d 2020-02-02T02:02:02Z etc/hosts etc/sub`;
+const partitioned = String.raw`
+  mkdir vm boot; echo kernel >boot/vmlinuz; truncate -s 64M vm/root.img
+  printf 'label: gpt\n,8M\n,40M\n,8M\n' | sfdisk -q vm/root.img
+  mkfs.ext4 -qF -d boot -E offset=$((1 << 20)) vm/root.img 8M >&2; mkfs.ext4 -qF -d tree -E offset=$((9 << 20)) vm/root.img 40M >&2
+  tar -c --sparse -C vm .`;
 
 describe('backup: single files', function () {
   this.timeout(60_000);
@@ -47,6 +52,7 @@ describe('backup: single files', function () {
       ['Instance', 'blue', 'web', gzipped],
       ['StorageVolume', 'blue', 'data', tar],
       ['StorageVolume', 'red', 'data', tar],
+      ['Instance', 'blue', 'vm', shell(partitioned)],
     ] as const;
     const { signal } = new AbortController();
     const backup = new BackupDirectory(openDirectoryStore(at('place')), id);
@@ -62,7 +68,15 @@ describe('backup: single files', function () {
         Readable.from([metadata, content]),
         signal,
       );
-      items.push({ kind, namespace, name, uid: uidOf(index), metadataBytes: metadata.length, ...stored });
+      items.push({
+        ...(name === 'vm' && { type: 'virtual-machine' }),
+        kind,
+        namespace,
+        name,
+        uid: uidOf(index),
+        metadataBytes: metadata.length,
+        ...stored,
+      });
     }
     const store = await backup.write(storeFile, Readable.from([]), signal);
     await backup.writeIndex({ store, items, missing: [] }, signal);
@@ -106,7 +120,22 @@ describe('backup: single files', function () {
     assert.match((await pull('web/etc', at('new'), '-r')).stderr, /new\/etc already exists/);
   });
 
+  it('reads the largest ext4 partition of a VM, another one, or the raw disk', async () => {
+    const { code, stderr } = await pull('vm/etc', at('of-vm'), '-rp');
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, /reading partition 2/);
+    shell('diff -r --no-dereference -x pipe of-vm/etc tree/etc');
+    assert.equal((await pull('vm/vmlinuz', '-', '--partition', '1')).stdout, 'kernel\n');
+    await pull('vm/root.img', at('out'), '--raw');
+    shell('cmp out/root.img vm/root.img');
+  });
+
   for (const [source, flags, want] of [
+    [
+      'vm/etc/hosts',
+      ['--partition', '3'],
+      /partition 3 has no ext2, ext3 or ext4 file system; these have one: 1 .*, 2 /,
+    ],
     ['web/etc/out', [], /\/etc\/passwd, to which \/etc\/out links, not found/],
     ['web/loop', [], /more than 16 links/],
     ['web/etc', [], /is a directory; pass --recursive/],
