@@ -1,5 +1,5 @@
 /*
- * muster-vm: runs QEMU and its tools, git, kustomize and skopeo, which read what tenants wrote, without any right on this host.
+ * muster-vm: runs QEMU and its tools, git, kustomize, skopeo and restic, which read what tenants wrote, without any right on this host.
  *
  *   muster-vm jail  JAIL [--etc=FOLDER] [--program=FILE] [--network | --door=PORT...] -- PROGRAM...
  *                                          becomes the program; for --door, see relays.c

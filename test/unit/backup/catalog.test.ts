@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { labelFormats, type BackupLabel } from '../../../src/backup/backup-index.ts';
 import { chooseBackup, splitBackupDirectory } from '../../../src/backup/catalog.ts';
-import { listWanted } from '../../../src/backup/list-wanted.ts';
+import { listWanted, type Selection } from '../../../src/backup/list-wanted.ts';
 import { listExpired } from '../../../src/backup/retention.ts';
 import { buildImage, buildInstance, buildVolume } from '../../support/build-objects.ts';
 
@@ -48,6 +48,35 @@ describe('backup: retention', () => {
       );
     });
 
+  // Monday, 2 March 2026, and earlier. A question mark is a partial backup.
+  const days = '03-02T12 03-02T00 03-01T23 02-28T12 02-23T00 02-22T23 01-31T23 01-01T00';
+  for (const [times, retention, kept] of [
+    [days, { keepDaily: 3 }, '03-02T12 03-01T23 02-28T12'],
+    [days, { keepWeekly: 4 }, '03-02T12 03-01T23 02-22T23 01-31T23'],
+    [days, { keepMonthly: 12 }, '03-02T12 02-28T12 01-31T23'],
+    [days, { keep: 2, keepMonthly: 2 }, '03-02T12 03-02T00 02-28T12'],
+    [
+      '03-04T00? 03-03T00? 03-02T00? 03-01T00 02-28T00 02-27T00',
+      { keepDaily: 2 },
+      '03-04T00? 03-03T00? 03-01T00 02-28T00',
+    ],
+    ['03-02T00 03-01T12? 03-01T00', { keepDaily: 2 }, '03-02T00 03-01T00'],
+  ] as const)
+    it(`with ${JSON.stringify(retention)}, keeps ${kept}`, () => {
+      const labels = times.split(' ').map((id): BackupLabel => ({
+        ...(buildLabels(id.endsWith('?') ? 'P' : 'C')[0] ?? assert.fail()),
+        ...{ id, startedAt: `2026-${id.slice(0, 8)}:00:00.000Z` },
+      }));
+      const expired = listExpired(labels, labels[0] ?? assert.fail(), retention);
+      assert.equal(
+        labels
+          .filter((one) => !expired.includes(one))
+          .map(({ id }) => id)
+          .join(' '),
+        kept,
+      );
+    });
+
   it('keeps the one just made although the clock was set back', () => {
     const labels = buildLabels('CC');
     assert.deepEqual(listExpired(labels, labels[1] ?? assert.fail(), { keep: 1 }), [labels[0]]);
@@ -72,6 +101,31 @@ describe('backup: which one is read', () => {
 });
 
 describe('backup: what it has to hold', () => {
+  const devices = { data: { type: 'disk', disk: { path: '/data', volume: 'rows' } } } as const;
+  const [labels, status] = [{ tier: 'db' }, { imageDigest: 'none' }];
+  const objects = {
+    profiles: [],
+    instances: [
+      buildInstance('db', { labels, spec: { image: 'base', devices }, status }),
+      buildInstance('web', { status }),
+      buildInstance('far', { namespace: 'red', labels, status }),
+    ],
+    volumes: [buildVolume('rows'), buildVolume('spare')],
+    images: ['base', 'unused'].map((name) => buildImage(name, { status: { digest: 'sha256:1' } })),
+  };
+  for (const [selection, want] of [
+    [{ namespaces: ['red'] }, 'far'],
+    [{ selector: { matchLabels: labels } }, 'db far rows base'],
+    [{ namespaces: ['default'], selector: { matchLabels: labels } }, 'db rows base'],
+  ] satisfies [Selection, string][])
+    it(`is ${want} for ${JSON.stringify(selection)}`, () =>
+      assert.equal(
+        listWanted(objects, selection)
+          .map(({ name }) => name)
+          .join(' '),
+        want,
+      ));
+
   it('is what has been made, without images that a remote has and nobody uses', () => {
     const status = { digest: 'sha256:1' };
     const remote = { spec: { source: { remote: 'images', alias: 'debian/13' } }, status };

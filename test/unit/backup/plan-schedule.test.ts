@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { BackupSchedule, BackupScheduleStatus } from '../../../src/api/generated/backup-schedule.ts';
 import { labelFormats } from '../../../src/backup/backup-index.ts';
-import { planSchedule, reportRestored, reportRun } from '../../../src/backup/plan-schedule.ts';
+import { chooseFormat, planSchedule, reportRestored, reportRun } from '../../../src/backup/plan-schedule.ts';
 import { evaluateBackups } from '../../../src/cli/doctor/evaluate-upkeep.ts';
 
 const at = (day: number, time = '12:00'): string => `2026-01-0${day}T${time}:00Z`;
@@ -72,4 +72,22 @@ describe('backup: a schedule', () => {
     ]);
     assert.match(evaluate(Date.parse(at(6))).join(), /^bad: overdue/);
   });
+});
+
+describe('backup: the format of a schedule', () => {
+  const reconciled = planSchedule(build({}, {}), 'id', nowMs);
+  for (const [what, spec, status, level, want] of [
+    ['that is new', {}, {}, 4, 'Incremental'],
+    ['that is new beside an earlier release', {}, {}, 3, undefined],
+    ['of an earlier release', {}, reconciled, 4, 'Full'],
+    [
+      'whose owner asks for another',
+      { format: 'Incremental' },
+      { ...reconciled, format: 'Full' },
+      4,
+      'Incremental',
+    ],
+    ['whose owner has removed that request', {}, { ...reconciled, format: 'Incremental' }, 4, 'Incremental'],
+  ] as const)
+    it(`${what} is ${want}`, () => assert.equal(chooseFormat(build(spec, status), level), want));
 });
