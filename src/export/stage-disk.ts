@@ -29,7 +29,7 @@ export async function stageDisk(
   created: CreatedObjects,
   { digest, type, member, metadataBytes, content }: StagedDisk,
 ): Promise<Image> {
-  const { endpoint, namespace, signal } = client;
+  const { namespace } = client;
   const { apiVersion, kind } = images;
   const name = `import-${randomBytes(4).toString('hex')}`;
   const metadata = { name, namespace, annotations: { [exportedAnnotation]: 'true' } };
@@ -37,16 +37,30 @@ export async function stageDisk(
   const spec = { source: { file: name, member }, digest, type, expiresAt };
   const image = await created.create(images, { apiVersion, kind, metadata, spec });
   if (content !== undefined) {
-    await waitFor(client, images, image, (seen) => {
-      const { reason, message = '' } = findCondition(seen.status, 'Ready') ?? {};
-      if (reason === 'MemberNotFound') throw apiError('BadRequest', message);
-      return reason !== undefined && importerOf(seen) !== undefined;
-    });
-    const query = metadataBytes === 0 ? {} : { metadataBytes: String(metadataBytes) };
-    const path = withQuery(`${resourcePath(images, metadata)}/content`, query);
-    const body = Readable.from(content, { objectMode: false });
-    (await sendContent(endpoint, { method: 'PUT', path, body }, signal)).resume();
+    await waitForImporter(client, image);
+    await uploadDisk(client, image, metadataBytes, content);
   }
   // `Stalled` is no reason to give up: until the upload, the member reported the file as missing.
   return waitFor(client, images, image, ({ status }) => isTrue(status, 'Ready'));
+}
+
+/** Resolves when the Image has a member that accepts its content. */
+export async function waitForImporter(client: Client, image: Image): Promise<void> {
+  await waitFor(client, images, image, (seen) => {
+    const { reason, message = '' } = findCondition(seen.status, 'Ready') ?? {};
+    if (reason === 'MemberNotFound') throw apiError('BadRequest', message);
+    return reason !== undefined && importerOf(seen) !== undefined;
+  });
+}
+
+export async function uploadDisk(
+  { endpoint, signal }: Pick<Client, 'endpoint' | 'signal'>,
+  { metadata }: Pick<Image, 'metadata'>,
+  metadataBytes: number,
+  content: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  const query = metadataBytes === 0 ? {} : { metadataBytes: String(metadataBytes) };
+  const path = withQuery(`${resourcePath(images, metadata)}/content`, query);
+  const body = Readable.from(content, { objectMode: false });
+  (await sendContent(endpoint, { method: 'PUT', path, body }, signal)).resume();
 }

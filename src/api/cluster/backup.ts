@@ -39,6 +39,12 @@ export function isOverdue({ status }: BackupSchedule, nowMs: number): boolean {
 /** The reason of a BackupRestore that failed because its spec does not fit the cluster. It has changed nothing. */
 export const restoreRejectedReason = 'Rejected';
 
+/** On the objects that a BackupRestore has created: its UID. A failed restore deletes them by it. */
+export const restoredByAnnotation = 'muster.dev/restored-by';
+
+/** On an instance whose disk came from a backup, and on the Snapshot that delivers such a disk: the instance's name there. */
+export const restoredFromAnnotation = 'muster.dev/restored-from';
+
 export function isRestoreFinished({ status }: BackupRestore): boolean {
   return ['Succeeded', 'Failed', 'Cancelled'].includes(status?.phase ?? '');
 }

@@ -21,12 +21,10 @@ export const admitBackupRestore: AdmissionRule = (request, { authorizer }) => {
     throw forbiddenWrite(kind, place.name, 'status.requester cannot be changed');
   if (operation !== 'create' || after === undefined) return undefined;
   const { metadata, spec } = after;
-  if (spec.of === undefined) {
-    // It assigns members and supplies disks in any namespace.
-    for (const resource of ['instances', 'storagevolumes', 'images', 'storagepools'])
-      checkRight(authorizer, user, { verb: 'patch', group: musterGroup, resource, subresource: 'status' });
-    return undefined;
-  }
+  // A restore assigns members and supplies disks in any namespace.
+  for (const resource of ['instances', 'storagevolumes', 'images', 'storagepools'])
+    checkRight(authorizer, user, { verb: 'patch', group: musterGroup, resource, subresource: 'status' });
+  if (spec.of === undefined) return undefined;
   if (!user.groups.includes(controllersGroup)) {
     // A backup has the data of all namespaces. These Secrets have its key, or receive the objects that a client uploads.
     checkRight(authorizer, user, { verb: 'get', group: '', resource: 'secrets', namespace: systemNamespace });

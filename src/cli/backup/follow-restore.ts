@@ -1,12 +1,14 @@
+import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { isRestoreFinished, restoreRejectedReason } from '../../api/cluster/backup.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
-import type { BackupRestore } from '../../api/generated/backup-restore.ts';
+import type { BackupRestore, BackupRestoreSpec } from '../../api/generated/backup-restore.ts';
 import { backupRestores, images } from '../../api/generated/resources.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { resourcePath } from '../../api/resource.ts';
+import { resourcePath, type ObjectName } from '../../api/resource.ts';
 import { nameSubject, type BackupItem } from '../../backup/backup-index.ts';
 import type { OpenedBackup } from '../../backup/open-backup.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -24,6 +26,18 @@ const results: Readonly<Record<string, string>> = {
   Absent: 'is not in this cluster',
   Failed: 'was not restored',
 };
+
+/** Continues the restore of an interrupted command, if it is still running. */
+export async function requestRestore(
+  { clusterApi, signal }: ClusterConnection,
+  spec: BackupRestoreSpec,
+): Promise<BackupRestore> {
+  const { items } = await clusterApi.list(backupRestores, {}, signal);
+  const running = items.find((one) => !isRestoreFinished(one) && isDeepStrictEqual(one.spec, spec));
+  const { apiVersion, kind } = backupRestores;
+  const metadata = { name: `restore-${randomBytes(4).toString('hex')}` };
+  return running ?? clusterApi.create(backupRestores, { apiVersion, kind, metadata, spec }, signal);
+}
 
 /** Prints each item's progress and uploads what the status asks for. Returns the finished restore. */
 export async function followRestore(
@@ -48,7 +62,12 @@ export async function followRestore(
       }
       if (state !== 'AwaitingUpload' || sent.has(image)) continue;
       sent.add(image);
-      void upload({ ...connection, signal: uploads.signal }, image, backup, item);
+      void uploadItem(
+        { ...connection, signal: uploads.signal },
+        { namespace: systemNamespace, name: image },
+        backup,
+        item,
+      );
     }
     const { reason, message = '' } = findCondition(seen.status, 'Failed') ?? {};
     if (reason === restoreRejectedReason) throw new UsageError(message);
@@ -58,14 +77,13 @@ export async function followRestore(
   }
 }
 
-/** After a failure, deleting the Image makes the restore continue with the other items. */
-async function upload(
+/** After a failure, deleting the Image reports that to the restore. */
+export async function uploadItem(
   { clusterApi, endpoint, signal }: ClusterConnection,
-  image: string,
+  name: ObjectName,
   { directory }: OpenedBackup,
   item: BackupItem,
 ): Promise<void> {
-  const name = { namespace: systemNamespace, name: image };
   const query = item.metadataBytes === undefined ? '' : `?metadataBytes=${item.metadataBytes}`;
   const path = `${resourcePath(images, name)}/content${query}`;
   console.error(`${nameSubject(item)}: sending ${humanizeBytes(item.sizeBytes)}`);

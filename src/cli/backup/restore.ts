@@ -1,15 +1,12 @@
-import { randomBytes } from 'node:crypto';
-import { isDeepStrictEqual } from 'node:util';
-import { isRestoreFinished } from '../../api/cluster/backup.ts';
-import type { BackupRestore, BackupRestoreSpec } from '../../api/generated/backup-restore.ts';
-import { backupRestores, backupSchedules } from '../../api/generated/resources.ts';
-import { openBackup, type BackupChoice } from '../../backup/open-backup.ts';
+import { backupSchedules } from '../../api/generated/resources.ts';
+import { openBackup } from '../../backup/open-backup.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { requireFeatureLevel } from '../members/require-feature-level.ts';
 import { UsageError } from '../usage-error.ts';
-import { followRestore } from './follow-restore.ts';
+import { followRestore, requestRestore } from './follow-restore.ts';
+import { restoreInto, selectSubject, type RestoreIntoFlags } from './restore-into.ts';
 
-interface RestoreFlags extends BackupChoice {
+interface RestoreFlags extends RestoreIntoFlags {
   readonly replace: readonly string[];
   readonly newPool: readonly string[];
 }
@@ -17,8 +14,23 @@ interface RestoreFlags extends BackupChoice {
 /** The limit of a BackupRestore. A larger backup takes several, one after the other. */
 const mostItems = 1_000;
 
+export async function restoreBackup(
+  connection: ClusterConnection,
+  place: string,
+  flags: RestoreFlags,
+): Promise<void> {
+  const of = selectSubject(flags, connection.namespace);
+  if (of !== undefined && flags.replace.length + flags.newPool.length > 0)
+    throw new UsageError(
+      '--replace and --new-pool are for lost disks; choose a member with --target, and a pool with --storage',
+    );
+  await (of === undefined
+    ? restoreDisks(connection, place, flags)
+    : restoreInto(connection, place, of, flags));
+}
+
 /** Asks the cluster to restore whatever has lost its data, and uploads the content that it requests. */
-export async function restoreDisks(
+async function restoreDisks(
   connection: ClusterConnection,
   place: string,
   flags: RestoreFlags,
@@ -62,16 +74,4 @@ function parseReplacement(word: string): readonly [string, string] {
   if (lost === undefined || target === undefined)
     throw new UsageError(`--replace ${word}: write LOST=MEMBER, such as n3=n1`);
   return [lost, target];
-}
-
-/** Continues the restore of an interrupted command, if it is still running. */
-async function requestRestore(
-  { clusterApi, signal }: ClusterConnection,
-  spec: BackupRestoreSpec,
-): Promise<BackupRestore> {
-  const { items } = await clusterApi.list(backupRestores, {}, signal);
-  const running = items.find((one) => !isRestoreFinished(one) && isDeepStrictEqual(one.spec, spec));
-  const { apiVersion, kind } = backupRestores;
-  const metadata = { name: `restore-${randomBytes(4).toString('hex')}` };
-  return running ?? clusterApi.create(backupRestores, { apiVersion, kind, metadata, spec }, signal);
 }

@@ -1,6 +1,16 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { addBackupFileCommands } from './backup-file-commands.ts';
-import { addList, does, doesInCluster, listOption, longestMs, noWaitOption, readNumber } from './flags.ts';
+import {
+  addList,
+  does,
+  doesInCluster,
+  listOption,
+  longestMs,
+  namespaceOption,
+  noWaitOption,
+  targetProjectOption,
+  readNumber,
+} from './flags.ts';
 
 const places = `
 A place is a directory, or an S3 bucket as https://HOST/BUCKET/PREFIX with AWS_ACCESS_KEY_ID,
@@ -20,11 +30,31 @@ export function addBackupCommands(program: Command): void {
     .action(does(async () => (await import('../backup/verify.ts')).verifyBackup));
   addChoice(backup.command('restore <place>'))
     .description(
-      'restore the instances, volumes and images that have lost their data; others are not changed',
+      'restore an instance, a volume or a namespace; by default, the disks and images that have lost their data',
     )
     .addOption(listOption('--replace <lost=member>', 'restore what was on a lost member to another member'))
     .addOption(listOption('--new-pool <pool>', 'recreate a lost shared pool, empty'))
-    .action(doesInCluster(async () => (await import('../backup/restore.ts')).restoreDisks, longestMs));
+    .option(
+      '--instance <name>',
+      'recreate this instance with its volumes, from the newest backup that has it',
+    )
+    .option('--volume <name>', 'recreate this volume')
+    .option(
+      '--whole-namespace',
+      'recreate the namespace with its instances, volumes and the objects that they need',
+    )
+    .addOption(namespaceOption())
+    .option('--as <name>', 'the new name of the instance or volume')
+    .addOption(targetProjectOption())
+    .option('--target <member>', 'the target member')
+    .option('--storage <pool>', 'the target pool')
+    .option(
+      '--overwrite',
+      'replace instances and volumes that exist, and keep each former disk as a snapshot',
+    )
+    .option('--keep-volumes', 'attach the volumes that still exist, instead of restoring copies of them')
+    .option('--isolated', 'start it without network access and host devices, to test the backup')
+    .action(doesInCluster(async () => (await import('../backup/restore.ts')).restoreBackup, longestMs));
   addBackupFileCommands(backup, addChoice);
   backup
     .command('store <file>', { isDefault: true })

@@ -1,9 +1,11 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
+import type { ApiServer } from '../../apiserver/api-server.ts';
 import { createDirectoryProbe } from '../../backup/directory-probe.ts';
 import { reconcileDrills } from '../../backup/drill/reconcile-drills.ts';
 import { reconcilePoints } from '../../backup/points/reconcile-points.ts';
 import { reconcileBackups, type BackupDeps } from '../../backup/reconcile-backups.ts';
+import { reconcileRestores, type RestoreDeps } from '../../backup/restore/reconcile-restores.ts';
 import { oneAtATime } from '../../base/turns.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
 import { withOfflineStore } from '../../consensus/recovery/offline-store.ts';
@@ -15,11 +17,13 @@ import type { MemberContext } from '../run/member-context.ts';
 import { packStore } from './backup-route.ts';
 import { openStore } from './open-store.ts';
 import { readNamespaces } from './read-namespaces.ts';
+import { readStagingBytes } from './read-staging-bytes.ts';
 
 export interface RunBackupsDeps extends Pick<BackupDeps, 'events' | 'member'> {
   readonly context: MemberContext;
   /** Authenticates as a controller. */
   readonly endpoint: ApiEndpoint;
+  readonly connectInside: ApiServer['connectInside'];
   readonly membership: Pick<Membership, 'peers'>;
   readonly store: Store;
 }
@@ -48,7 +52,13 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     // One at a time, and always in the same place: what a crash leaves there goes with the next one.
     tryStore: (archive) => inTurn(() => tryStore(context, trialDirectory, archive)),
   };
+  const restoreDeps: RestoreDeps = {
+    ...{ ...backupDeps, endpoint, memberName },
+    endpointAs: (user) => ({ ...endpoint, connectInside: () => deps.connectInside(user) }),
+    readStagingBytes: (name, until) => readStagingBytes(findEndpoint(name), until),
+  };
   await Promise.all([
+    reconcileRestores(restoreDeps, signal),
     reconcileBackups(backupDeps, signal),
     reconcileDrills(backupDeps, signal),
     reconcilePoints({ ...backupDeps, readNamespaces }, signal),

@@ -1,3 +1,4 @@
+import { restoredFromAnnotation } from '../../api/cluster/backup.ts';
 import { totalmem } from 'node:os';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import { snapshots as resource } from '../../api/generated/resources.ts';
@@ -163,7 +164,13 @@ async function findImage(
   const found = digest === undefined ? undefined : await store.find(digest);
   if (found === undefined) return 'missing';
   const isTrusted = deps.allowsPrivileged(snapshot.metadata.namespace ?? 'default');
-  const image = { ...found.file, isData: spec.of.kind === 'StorageVolume', isTrusted };
+  const keepsHostname = snapshot.metadata.annotations?.[restoredFromAnnotation] !== undefined;
+  const image = {
+    ...found.file,
+    isData: spec.of.kind === 'StorageVolume',
+    isTrusted,
+    ...(keepsHostname && { keepsHostname }),
+  };
   return withUnpackLimit({ kind: 'image', digest: found.digest, image } as const, findSize(deps, snapshot));
 }
 

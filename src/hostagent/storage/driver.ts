@@ -155,6 +155,8 @@ export interface VolumeImage {
   readonly isData?: boolean;
   /** The archive is from a backup: its host name is kept, and it is used only once. */
   readonly isOfOneHost?: boolean;
+  /** Unpacks `/etc/hostname` too. Unlike `isOfOneHost`, a tenant may ask for it. */
+  readonly keepsHostname?: boolean;
   /** Its owner may run privileged containers, so the host's root may unpack special files into a shared volume. */
   readonly isTrusted?: boolean;
   /** The most that it may unpack to. */

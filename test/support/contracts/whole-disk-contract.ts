@@ -53,7 +53,7 @@ for i in 1 2 3; do mkdir -p up/$p; mv deep up/$p; mv up deep; done
 `;
 
 // Tools that take a path cannot reach a deep file, so each directory is described from within. tar has no type for sockets.
-const describeTree = String.raw`
+export const describeTree = String.raw`
 export LC_ALL=C
 find . -type s -o -type d -printf '%p %m %U:%G %T@\n' -o -printf '%p %y %m %U:%G %n %s %T@ %l\n' | sort
 find . \( -name top -o -name deep \) -execdir env -C {} sh -c '[ -e plain ] || [ -e fixed ] || exit 0
@@ -72,7 +72,7 @@ interface Case {
 
 const within = (directory: string, script: string): string =>
   `mkdir ${directory}; (cd ${directory}\n${script}\n)\n`;
-const cases: readonly Case[] = [
+export const cases: readonly Case[] = [
   { name: 'an unprivileged container', shape: {}, script: within('top', ordinary) },
   { name: 'an unprivileged container with long paths', shape: {}, script: within('deep', ordinary) + bury },
   {

@@ -5,6 +5,7 @@ import type { Instance } from '../../../api/generated/instance.ts';
 import { expandInstance, type ExpandedInstance } from '../../../api/instance/expand-instance.ts';
 import { defaultNamespace } from '../../../api/names.ts';
 import { formatKey } from '../../../api/resource.ts';
+import { restoredFromAnnotation } from '../../../api/cluster/backup.ts';
 import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { isJsonObject } from '../../../base/json-object.ts';
@@ -81,12 +82,14 @@ async function findPresent(
 
 /** The copy of an instance that never ran has not had those for `create` either. */
 function listFirstTriggers(
-  { spec, status }: Instance,
+  { metadata, spec, status }: Instance,
   origin: Image | undefined,
   hasRun: boolean,
 ): readonly string[] {
   // Those for `create` would overwrite what its owner has made of them. Most images write the host name on `copy` alone.
   if (status?.renamedFrom !== undefined && hasRun) return ['rename', 'copy'];
+  const former = metadata.annotations?.[restoredFromAnnotation];
+  if (former !== undefined && hasRun) return former === metadata.name ? [] : ['copy'];
   const isImported = origin?.metadata.annotations?.[exportedAnnotation] !== undefined;
   if (spec.from === undefined) return isImported && hasRun ? [] : ['create'];
   return hasRun ? ['copy'] : ['copy', 'create'];

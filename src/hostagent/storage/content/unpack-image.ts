@@ -171,9 +171,9 @@ export function buildUnpackCommand(image: VolumeImage, directory: string, idMap:
   });
 }
 
-function leftOutOf({ isData, isOfOneHost }: VolumeImage): readonly string[] {
+function leftOutOf({ isData, isOfOneHost, keepsHostname }: VolumeImage): readonly string[] {
   if (isData === true) return [];
-  return isOfOneHost === true ? [devices] : notOfSystems;
+  return isOfOneHost === true || keepsHostname === true ? [devices] : notOfSystems;
 }
 
 function exclusionsOf(image: VolumeImage): readonly string[] {

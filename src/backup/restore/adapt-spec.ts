@@ -1,0 +1,123 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Instance, InstanceDevice, InstanceSpec } from '../../api/generated/instance.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import { nicHwaddr } from '../../api/instance/device-names.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandSpec } from '../../api/instance/expand-spec.ts';
+import { withoutTakenAddresses } from '../../api/instance/without-history.ts';
+
+export type GetProfile = (name: string) => Profile | undefined;
+
+export interface Adapted {
+  readonly spec: InstanceSpec;
+  readonly notes: readonly string[];
+}
+
+/** Changes the instance's devices, also those from its profiles, which it then overrides. */
+export function changeDevices(
+  spec: InstanceSpec,
+  getProfile: GetProfile,
+  change: (device: InstanceDevice, name: string) => InstanceDevice,
+): InstanceSpec {
+  const changed = [...expandPresent({ spec }, getProfile).devices].flatMap(([name, device]) => {
+    const next = change(structuredClone(device), name);
+    return isDeepStrictEqual(next, device) ? [] : [[name, next] as const];
+  });
+  return changed.length === 0
+    ? spec
+    : { ...spec, devices: { ...spec.devices, ...Object.fromEntries(changed) } };
+}
+
+export function listVolumeNames(spec: InstanceSpec, getProfile: GetProfile): readonly string[] {
+  const { devices } = expandPresent({ spec }, getProfile);
+  return [...new Set([...devices.values()].flatMap(({ disk }) => disk?.volume ?? []))];
+}
+
+export function findRootPool(spec: InstanceSpec, getProfile: GetProfile): string | undefined {
+  const { devices } = expandPresent({ spec }, getProfile);
+  return [...devices.values()].find(({ disk }) => disk?.path === '/')?.disk?.pool;
+}
+
+/** For a copy beside its original: drops everything that only one of the two can have. */
+export function withoutClaims({ dnsAliases, ...spec }: InstanceSpec, getProfile: GetProfile): Adapted {
+  const notes = dnsAliases === undefined ? [] : ['its DNS aliases stay with the original'];
+  const adapted = changeDevices(spec, getProfile, (device, name) => {
+    if (isExclusive(device, spec)) {
+      notes.push(`device ${name} stays with the original`);
+      return { type: 'none' };
+    }
+    const { nic } = device;
+    if (nic === undefined) return device;
+    const { hwaddr: _mac, ipv4Address: _v4, ipv6Address: _v6, ...unaddressed } = nic;
+    const { hostName: _hostName, ipv4Routes: _routes4, ipv6Routes: _routes6, ...shared } = unaddressed;
+    if (!isDeepStrictEqual(shared, nic)) notes.push(`NIC ${name} gets new addresses`);
+    return { ...device, nic: shared };
+  });
+  return { spec: adapted, notes };
+}
+
+function isExclusive({ type, proxy, disk }: InstanceDevice, spec: InstanceSpec): boolean {
+  if (type === 'proxy') return proxy?.bind !== 'instance';
+  // Two writers would damage a host's block device or directory.
+  if (type === 'disk') return disk?.source?.startsWith('/') === true && disk.readOnly !== true;
+  return (
+    ['infiniband', 'pci', 'unix-block', 'usb'].includes(type) ||
+    (type === 'gpu' && spec.type === 'virtual-machine')
+  );
+}
+
+/**
+ * For an instance that takes its original's place. A default MAC address derives from the UID, which changes; the guest's
+ * network configuration and its DHCP lease depend on the former one.
+ */
+export function withFormerHwaddrs(spec: InstanceSpec, getProfile: GetProfile, uid: string): InstanceSpec {
+  return changeDevices(spec, getProfile, (device, name) =>
+    device.nic === undefined ? device : { ...device, nic: { hwaddr: nicHwaddr(uid, name), ...device.nic } },
+  );
+}
+
+/** Drops the addresses that one of `others` has reserved since the backup. */
+export function withoutTaken(spec: InstanceSpec, others: readonly Instance[]): Adapted {
+  const free = withoutTakenAddresses(
+    spec,
+    others.map((other) => other.spec),
+  );
+  const notes = Object.entries(spec.devices ?? {})
+    .filter(([name, device]) => !isDeepStrictEqual(device, free.devices?.[name]))
+    .map(([name]) => `NIC ${name} gets new addresses, because another instance has its former ones`);
+  return { spec: free, notes };
+}
+
+/** Lists what is kept rather than what is dropped, so that a future field cannot let a test of a backup reach outside. */
+export function isolateSpec(original: Instance, profiles: readonly Profile[]): InstanceSpec {
+  const whole = expandSpec(original, profiles);
+  if (whole === undefined)
+    throw new Error(`the backup lacks a profile of instance ${original.metadata.name}`);
+  const { type, image, description, architecture, application, cloudInit, config } = whole;
+  const { env, envFrom, files, readiness, resources = {}, security = {} } = whole;
+  const devices = Object.entries(whole.devices ?? {}).filter(([, { type: deviceType, disk }]) =>
+    deviceType === 'disk'
+      ? disk?.source?.startsWith('/') !== true
+      : deviceType === 'tpm' && type === 'virtual-machine',
+  );
+  const { cpuSet: _cpuSet, hugePages: _hugePages, ...shared } = resources;
+  const { idmapSize, secureBoot } = security;
+  return {
+    ...{
+      type,
+      image,
+      description,
+      architecture,
+      application,
+      cloudInit,
+      config,
+      env,
+      envFrom,
+      files,
+      readiness,
+    },
+    ...{ profiles: [], running: true, healing: 'never', resources: shared },
+    security: { idmapSize, secureBoot },
+    devices: Object.fromEntries(devices),
+  };
+}

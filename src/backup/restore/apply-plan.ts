@@ -1,0 +1,99 @@
+import { ignoreReasons } from '../../api/api-error.ts';
+import { wantsRunning } from '../../api/defaults.ts';
+import type { InstanceSet } from '../../api/generated/instance-set.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { images, instances, instanceSets, storageVolumes } from '../../api/generated/resources.ts';
+import { buildReplica, findOwningSet, nameReplica } from '../../api/instance/instance-set.ts';
+import { buildRunPatch } from '../../api/instance/run-patch.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { read } from '../../export/client.ts';
+import { mergeDiff } from '../../runtime/commit.ts';
+import { outlastElection } from '../../runtime/outlast-election.ts';
+import { createInstance, createVolume } from './create-disks.ts';
+import { findResource } from './kinds.ts';
+import { describeDisk, nameFormerSnapshot, overwriteDisks, replaceSpec } from './overwrite-disks.ts';
+import { comesWithNamespace } from './plan-restore.ts';
+import { createMarked, patch, type Job } from './restore-job.ts';
+import type { RestorePlan } from './restore-plan.ts';
+import { supplyImage, type Source } from './supply-content.ts';
+
+const mostNotes = 100;
+
+/** Has the API check the disks as the requester, for permissions, quotas and restrictions. Changes nothing. */
+export async function tryPlan(job: Job, plan: RestorePlan): Promise<void> {
+  const { clusterApi, signal } = job.user;
+  // The API would refuse them for what the restore has yet to create.
+  if (plan.first.length > 0) return;
+  for (const { object, existing } of [...plan.volumes, ...plan.instances])
+    if (existing === undefined)
+      await outlastElection(() =>
+        clusterApi.create(findResource(object), object, signal, { isDryRun: true }),
+      );
+  for (const planned of plan.instances) await replaceSpec(job, planned, true);
+}
+
+/** Nothing starts before every disk is in place. Returns the message of success. */
+export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Promise<string> {
+  const disks = [...plan.volumes, ...plan.instances];
+  const kept = disks
+    .filter(({ existing }) => existing !== undefined)
+    .map(describeDisk)
+    .map((of) => `the former disk of ${of.name} is kept as Snapshot ${nameFormerSnapshot(job, of)}`);
+  await job.report('creating objects', {
+    restored: disks.map(describeDisk),
+    notes: [...kept, ...plan.notes].slice(0, mostNotes),
+  });
+  for (const object of plan.first) await createDependency(job, object);
+  for (const { object, item } of plan.images) {
+    await job.report(`restoring image ${object.metadata.name}`);
+    await supplyImage(job, source, object, item);
+  }
+  let done = 0;
+  const advance = (name: string): Promise<void> =>
+    job.report(`restoring ${name}`, { progress: `${done++}/${disks.length}` });
+  const isNew = ({ existing }: (typeof disks)[number]): boolean => existing === undefined;
+  for (const planned of plan.volumes.filter(isNew)) {
+    await advance(`volume ${planned.object.metadata.name}`);
+    await createVolume(job, source, planned);
+  }
+  for (const planned of plan.instances.filter(isNew)) {
+    await advance(`instance ${planned.object.metadata.name}`);
+    await createInstance(job, source, planned);
+  }
+  await overwriteDisks(job, source, disks);
+  for (const planned of plan.instances) await replaceSpec(job, planned, false);
+  for (const object of plan.last) await createDependency(job, object);
+  await job.report('starting', { progress: `${disks.length}/${disks.length}` });
+  for (const { object, specAfterwards } of plan.images)
+    await patch(job.user, images, object, { spec: specAfterwards });
+  for (const { object, original } of plan.instances) await release(job, object, original);
+  const count = (length: number, { kind }: { readonly kind: string }): string =>
+    `${length} ${kind}${length === 1 ? '' : 's'}`;
+  return `restored ${count(plan.instances.length, instances)} and ${count(plan.volumes.length, storageVolumes)}`;
+}
+
+async function createDependency(job: Job, object: KubernetesObject): Promise<void> {
+  const resource = findResource(object);
+  const created = await createMarked(job, resource, object).catch(ignoreReasons('AlreadyExists'));
+  if (created !== undefined || !comesWithNamespace(object)) return;
+  const specOf = (one: KubernetesObject | undefined): unknown => (one && 'spec' in one ? one.spec : {});
+  const spec = mergeDiff(specOf(await read(job.own, resource, object.metadata.name)), specOf(object));
+  await patch(job.user, resource, object, { metadata: object.metadata, spec });
+}
+
+/** Starts the instance if it was running, and returns a replica to its set. */
+async function release(job: Job, { metadata, spec }: Instance, original: Instance): Promise<void> {
+  const current = await read(job.own, instances, metadata.name);
+  if (current === undefined) throw new Error(`instance ${metadata.name} was deleted meanwhile`);
+  if (wantsRunning(spec)) await patch(job.user, instances, current, buildRunPatch(current, true));
+  const owner = job.restore.spec.isolated === true ? undefined : findOwningSet(original);
+  const set = owner && (await read(job.own, instanceSets, owner.name));
+  if (set === undefined || findOwningSet(current) !== undefined || !hasReplica(set, metadata.name)) return;
+  // With the set's current template hash, because the set would otherwise replace the restored disk at once.
+  await patch(job.user, instances, current, { metadata: buildReplica(set, metadata.name).metadata });
+}
+
+/** A set deletes an instance of its own beyond its size. */
+function hasReplica(set: InstanceSet, name: string): boolean {
+  return Array.from({ length: set.spec.replicas }, (_, ordinal) => nameReplica(set, ordinal)).includes(name);
+}

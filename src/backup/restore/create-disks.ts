@@ -1,0 +1,87 @@
+import { awaitsBackupReason } from '../../api/cluster/backup.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import { instanceProfiles } from '../../api/defaults.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { images, instances, storagePools, storageVolumes } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
+import { read } from '../../export/client.ts';
+import { withImage } from '../../export/plan-import.ts';
+import { createMarked, patch, remove, waitUntil, type Job } from './restore-job.ts';
+import type { PlannedDisk } from './restore-plan.ts';
+import { stageItem, type Source } from './supply-content.ts';
+
+/** Enough for the members to create a network that was just restored. */
+const placementMs = 2 * 60_000;
+
+export async function createVolume(
+  job: Job,
+  source: Source,
+  { object, item, member }: PlannedDisk<StorageVolume>,
+): Promise<void> {
+  if (item === undefined) {
+    await createMarked(job, storageVolumes, object);
+    return;
+  }
+  const image = await stageItem(job, source, item, member);
+  await job.report(`unpacking volume ${object.metadata.name}`);
+  const volume = await createMarked(
+    job,
+    storageVolumes,
+    withImage(object, image.metadata.name) as StorageVolume,
+  ); // as it was given
+  await waitUntil(job.own, storageVolumes, volume, ({ status }) => isTrue(status, 'Ready'));
+  await remove(job.own, images, image);
+}
+
+/**
+ * Creates the instance, stopped, as one that has lost its disk: its member then takes the disk from `status.recovery`. Unlike an
+ * import, it keeps its own Image and needs no copy of the backup afterwards.
+ */
+export async function createInstance(
+  job: Job,
+  source: Source,
+  planned: PlannedDisk<Instance>,
+): Promise<Instance> {
+  const { object, item } = planned;
+  const { user, own } = job;
+  if (item === undefined) throw new Error(`the backup lacks the disk of ${object.metadata.name}`);
+  // A profile that does not exist keeps it from being placed, and from getting an empty disk, until its status is written.
+  const profiles = [...instanceProfiles(object.spec), `restore-${job.restore.metadata.uid ?? ''}`];
+  const instance = await createMarked(job, instances, {
+    ...object,
+    spec: { ...object.spec, running: false, profiles },
+  });
+  const recovery = { backup: job.restore.spec.backup, digest: item.digest };
+  await patch(own, instances, instance, { status: { ...(await describeDisk(job, planned)), recovery } });
+  await patch(user, instances, instance, { spec: { profiles: object.spec.profiles ?? null } });
+  await job.report(`placing instance ${object.metadata.name}`);
+  const hasDisk = ({ status }: Instance): boolean => status?.recovery === undefined;
+  const isAsking = ({ status }: Instance): boolean =>
+    findCondition(status, 'Prepared')?.reason === awaitsBackupReason;
+  // A member that has the content already begins at once.
+  const isUnderway = (seen: Instance): boolean => hasDisk(seen) || seen.status?.state === 'Preparing';
+  const placed = await waitUntil(
+    own,
+    instances,
+    instance,
+    (seen) => isAsking(seen) || isUnderway(seen),
+    placementMs,
+  );
+  const image = hasDisk(placed) ? undefined : await stageItem(job, source, item, placed.status?.member);
+  await job.report(`unpacking instance ${object.metadata.name}`);
+  await waitUntil(own, instances, instance, (seen) => !isAsking(seen), placementMs);
+  await waitUntil(own, instances, instance, hasDisk);
+  if (image !== undefined) await remove(own, images, image);
+  return instance;
+}
+
+async function describeDisk({ own }: Job, { object: { spec }, original, pool }: PlannedDisk<Instance>) {
+  // With an older digest, an instance that follows its Image would be rebuilt at once.
+  const followed = spec.rebuildOnImageUpdate === true ? await read(own, images, spec.image ?? '') : undefined;
+  const { driver = 'dir' } = (await own.clusterApi.get(storagePools, { name: pool }, own.signal))?.spec ?? {};
+  return {
+    imageDigest: followed?.status?.digest ?? original.status?.imageDigest ?? 'none',
+    sharedPool: isSharedDriver(driver) ? pool : undefined,
+  };
+}

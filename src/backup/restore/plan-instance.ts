@@ -1,0 +1,161 @@
+import { configMaps, secrets } from '../../api/builtin.ts';
+import { restoredFromAnnotation } from '../../api/cluster/backup.ts';
+import { instanceProfiles, instanceType } from '../../api/defaults.ts';
+import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
+import { instances, networks, placementGroups, profiles } from '../../api/generated/resources.ts';
+import { cloudInitIdAnnotation } from '../../api/instance/adoption.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { listReferences } from '../../api/instance/inputs.ts';
+import { findOwningSet } from '../../api/instance/instance-set.ts';
+import { withoutHistory } from '../../api/instance/without-history.ts';
+import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
+import { keyOf, type Resource } from '../../api/resource.ts';
+import {
+  changeDevices,
+  findRootPool,
+  isolateSpec,
+  listVolumeNames,
+  withFormerHwaddrs,
+  withoutClaims,
+  withoutTaken,
+  type Adapted,
+  type GetProfile,
+} from './adapt-spec.ts';
+import { carryMetadata } from './carry-metadata.ts';
+import { findObject, selectKind } from './kinds.ts';
+import type { VolumePlanner } from './plan-volumes.ts';
+import { findItem, type Facts, type PlannedDisk } from './restore-plan.ts';
+
+interface Setting {
+  readonly facts: Facts;
+  /** What the target namespace has, and what the restore creates before its instances. */
+  readonly available: readonly KubernetesObject[];
+  readonly volumes: VolumePlanner;
+}
+
+/** Plans one instance and its volumes. */
+export function planInstance(
+  { facts, available, volumes }: Setting,
+  original: Instance,
+): PlannedDisk<Instance> & Pick<Adapted, 'notes'> {
+  const { to = {} } = facts.request;
+  const name = to.name ?? original.metadata.name;
+  const existing = findObject(facts.present, instances, name);
+  const getProfile: GetProfile = (profile) => findObject(available, profiles, profile);
+  const adapted = adaptIdentity(facts, original, name, getProfile);
+  const placed =
+    existing === undefined ? place(facts, adapted.spec) : keepFixed(adapted.spec, existing, getProfile);
+  checkReferences(facts, name, placed.spec, available);
+  const wanted = existing?.status?.member ?? placed.spec.placement?.member;
+  const member = volumes.planAttached(name, listVolumeNames(placed.spec, getProfile), wanted);
+  const rootPool = existing === undefined ? to.pool : findRootPool(existing.spec, getProfile);
+  const spec = changeDevices(placed.spec, getProfile, (device) => {
+    const { disk } = device;
+    if (disk?.path === '/' && rootPool !== undefined) disk.pool = rootPool;
+    if (disk?.volume === undefined) return device;
+    disk.volume = volumes.names.get(disk.volume) ?? disk.volume;
+    const planned = volumes.planned.find(({ object }) => object.metadata.name === disk.volume);
+    if (disk.pool !== undefined && planned !== undefined) disk.pool = planned.pool;
+    return device;
+  });
+  const pool = findRootPool(spec, getProfile);
+  if (pool === undefined)
+    throw new Error(`instance ${name} would have no root disk: none of its profiles has one`);
+  const metadata = buildMetadata(facts, original, name, expandPresent({ spec }, getProfile).cloudInit);
+  const object = { apiVersion: original.apiVersion, kind: original.kind, metadata, spec };
+  const notes = [...adapted.notes, ...placed.notes].map((note) => `instance ${name}: ${note}`);
+  return { object, original, item: findItem(facts, original), existing, pool, member, notes };
+}
+
+function adaptIdentity(facts: Facts, original: Instance, name: string, getProfile: GetProfile): Adapted {
+  if (facts.request.isolated === true) {
+    const notes = original.spec.security?.privileged === true ? ['it is not privileged while isolated'] : [];
+    return { spec: isolateSpec(original, selectKind(facts.contents.objects, profiles)), notes };
+  }
+  const { uid = '' } = original.metadata;
+  const spec = withoutHistory(original.spec);
+  const key = `${facts.namespace}/${name}`;
+  const others = facts.instances.filter((one) => keyOf(one) !== key);
+  if (others.some((one) => keyOf(one) === keyOf(original))) return withoutClaims(spec, getProfile);
+  const isSuccessor =
+    key === keyOf(original) && !facts.instances.some(({ metadata }) => metadata.uid === uid);
+  return withoutTaken(isSuccessor ? withFormerHwaddrs(spec, getProfile, uid) : spec, others);
+}
+
+function place({ request: { to }, members }: Facts, spec: InstanceSpec): Adapted {
+  if (to?.member !== undefined) return { spec: { ...spec, placement: { member: to.member } }, notes: [] };
+  const { member, ...placement } = spec.placement ?? {};
+  if (member === undefined || members.some(({ metadata }) => metadata.name === member))
+    return { spec, notes: [] };
+  return {
+    spec: { ...spec, placement },
+    notes: [`it is no longer pinned to ${member}, which is not a member`],
+  };
+}
+
+/** An overwritten instance keeps what cannot change, or would move it or erase its disk. */
+function keepFixed(spec: InstanceSpec, existing: Instance, getProfile: GetProfile): Adapted {
+  const fail = (cause: string): never => {
+    throw new Error(
+      `instance ${existing.metadata.name} cannot be overwritten: ${cause}; delete it, or pass --as NEW`,
+    );
+  };
+  const [before, after] = [existing.spec, spec].map(
+    (one) => expandPresent({ spec: one }, getProfile).security,
+  );
+  if (existing.status?.imageDigest === undefined) fail('it has no disk yet');
+  if (instanceType(existing.spec) !== instanceType(spec)) fail(`it is a ${instanceType(existing.spec)}`);
+  if ((before?.privileged ?? false) !== (after?.privileged ?? false))
+    fail('only one of the two is privileged');
+  const set = findOwningSet(existing);
+  if (set !== undefined)
+    return { spec: existing.spec, notes: [`it keeps the spec that set ${set.name} gave it`] };
+  const { image, from, placement, rebuild, rebuildOnImageUpdate, renamedFrom, restore, moveToPool } =
+    existing.spec;
+  const fixed = { image, from, placement, rebuild, rebuildOnImageUpdate, renamedFrom, restore, moveToPool };
+  return { spec: { ...spec, ...fixed }, notes: [] };
+}
+
+function checkReferences(
+  { namespace }: Facts,
+  name: string,
+  spec: InstanceSpec,
+  available: readonly KubernetesObject[],
+): void {
+  const expanded = expandPresent({ spec }, (profile) => findObject(available, profiles, profile));
+  const needed: readonly (readonly [Resource<KubernetesObject>, string | undefined])[] = [
+    ...instanceProfiles(spec).map((one) => [profiles, one] as const),
+    ...[...expanded.devices.values()].map(({ nic }) => [networks, nic?.network] as const),
+    ...listReferences(expanded)
+      .filter(({ optional }) => optional !== true)
+      .map((one) => [one.kind === 'Secret' ? secrets : configMaps, one.name] as const),
+    [placementGroups, spec.placement?.placementGroup],
+  ];
+  const missing = needed
+    .filter(([resource, one]) => one !== undefined && findObject(available, resource, one) === undefined)
+    .map(([{ kind }, one = '']) => `${kind} ${one}`);
+  if (missing.length > 0)
+    throw new Error(
+      `instance ${name} needs what namespace ${namespace} lacks: ${[...new Set(missing)].join(', ')}; create that first, or restore the whole namespace`,
+    );
+}
+
+function buildMetadata(
+  { request, namespace }: Facts,
+  original: Instance,
+  name: string,
+  cloudInit: object,
+): ObjectMeta {
+  const { labels = {}, annotations } = carryMetadata(original.metadata, name, namespace);
+  // With a new instance ID, cloud-init would run again and replace the SSH host keys.
+  const keepsId =
+    Object.keys(cloudInit).length > 0 && (name === original.metadata.name || request.isolated === true);
+  return {
+    ...{ name, namespace, labels: request.isolated === true ? {} : labels },
+    annotations: {
+      ...(keepsId && { [cloudInitIdAnnotation]: original.metadata.uid ?? '' }),
+      ...annotations,
+      [restoredFromAnnotation]: original.metadata.name,
+    },
+  };
+}

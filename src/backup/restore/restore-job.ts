@@ -1,0 +1,118 @@
+import { isApiError } from '../../api/api-error.ts';
+import { restoredByAnnotation } from '../../api/cluster/backup.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import type { BackupRestore, BackupRestoreStatus } from '../../api/generated/backup-restore.ts';
+import type { Condition, KubernetesObject } from '../../api/meta.ts';
+import { readyCondition } from '../../api/report-condition.ts';
+import type { Resource } from '../../api/resource.ts';
+import { systemClock } from '../../base/clock.ts';
+import { read, waitFor, type Client } from '../../export/client.ts';
+import { outlastElection } from '../../runtime/outlast-election.ts';
+
+/** One attempt at a restore. Both clients are in the target namespace. */
+export interface Job {
+  readonly restore: BackupRestore;
+  /** The requester, who creates and changes the objects. */
+  readonly user: Client;
+  /** The controller, which reads the cluster, writes statuses and undoes a failure. */
+  readonly own: Client;
+  /** Stores fields of the status, and the message of `Ready`. */
+  readonly report: (message: string, status?: BackupRestoreStatus) => Promise<void>;
+}
+
+interface Reported extends KubernetesObject {
+  readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
+}
+
+/** A network or an Image that was just created, or an election, causes shorter trouble. */
+const troubleMs = 20_000;
+const troubleReasons = ['Failed', 'MemberOffline', 'NoSuitableMember'];
+
+export function isCreatedBy({ restore }: Pick<Job, 'restore'>, { metadata }: KubernetesObject): boolean {
+  return metadata.annotations?.[restoredByAnnotation] === restore.metadata.uid;
+}
+
+/** Creates the object exactly once, with the mark by which a failed restore finds it. */
+export async function createMarked<T extends KubernetesObject>(
+  job: Job,
+  resource: Resource<T>,
+  object: T,
+  { clusterApi, lasting }: Client = job.user,
+): Promise<T> {
+  job.user.signal.throwIfAborted();
+  const annotations = {
+    ...object.metadata.annotations,
+    [restoredByAnnotation]: job.restore.metadata.uid ?? '',
+  };
+  const marked = { ...object, metadata: { ...object.metadata, annotations } };
+  try {
+    // Not cancellable: an interrupted request could take effect after the cleanup.
+    return await outlastElection(() => clusterApi.create(resource, marked, lasting));
+  } catch (error) {
+    // A repeated request is refused if the first one was stored.
+    const found = await outlastElection(() => job.own.clusterApi.get(resource, object.metadata, lasting));
+    if (found !== undefined && isCreatedBy(job, found)) return found;
+    throw error;
+  }
+}
+
+export function patch<T extends KubernetesObject>(
+  { clusterApi, lasting }: Client,
+  resource: Resource<T>,
+  { metadata }: T,
+  change: { readonly metadata?: object; readonly spec?: unknown; readonly status?: object },
+  isDryRun = false,
+): Promise<T> {
+  const options = { isDryRun, ...(change.status && ({ subresource: 'status' } as const)) };
+  const conditional = { ...change, metadata: { ...change.metadata, uid: metadata.uid } };
+  return outlastElection(() => clusterApi.mergePatch(resource, metadata, conditional, options, lasting));
+}
+
+export async function remove<T extends KubernetesObject>(
+  client: Client,
+  resource: Resource<T>,
+  { metadata }: T,
+): Promise<void> {
+  const { clusterApi, lasting } = client;
+  await outlastElection(() =>
+    clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, lasting),
+  ).catch((error: unknown) => {
+    // Another object has the name by now.
+    if (!isApiError(error, 'Conflict')) throw error;
+  });
+}
+
+export async function reread<T extends KubernetesObject>(
+  client: Client,
+  resource: Resource<T>,
+  { kind, metadata }: T,
+): Promise<T> {
+  const seen = await read(client, resource, metadata.name);
+  if (seen === undefined || seen.metadata.uid !== metadata.uid)
+    throw new Error(`${kind} ${metadata.name} was deleted meanwhile`);
+  return seen;
+}
+
+/** Waits until `isDone`. Gives up with the object's own message if it keeps failing, or after `limitMs`. */
+export function waitUntil<T extends Reported>(
+  client: Client,
+  resource: Resource<T>,
+  object: T,
+  isDone: (seen: T) => boolean,
+  limitMs = Infinity,
+): Promise<T> {
+  const startMs = systemClock.monotonicMs();
+  let [lastMs, troubledMs] = [startMs, 0];
+  return waitFor(client, resource, object, (seen) => {
+    if (isDone(seen)) return true;
+    const { reason = '', message = '' } = findCondition(seen.status, readyCondition) ?? {};
+    const nowMs = systemClock.monotonicMs();
+    // Added up, because a member that retries reports its failure only between the attempts.
+    if (troubleReasons.includes(reason) || isTrue(seen.status, 'Stalled')) troubledMs += nowMs - lastMs;
+    lastMs = nowMs;
+    if (troubledMs < troubleMs && nowMs - startMs < limitMs) return false;
+    throw new Error(
+      `${resource.kind} ${object.metadata.name}: ${message || 'its member has reported nothing'}`,
+    );
+  });
+}

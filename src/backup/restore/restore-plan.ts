@@ -1,0 +1,80 @@
+import type { BackupRestoreOf, BackupRestoreSpec } from '../../api/generated/backup-restore.ts';
+import type { Image } from '../../api/generated/image.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Member } from '../../api/generated/member.ts';
+import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import type { Contents, Item } from './read-contents.ts';
+
+export interface RestoreRequest extends Pick<
+  BackupRestoreSpec,
+  'isolated' | 'keepVolumes' | 'overwrite' | 'to'
+> {
+  readonly of: BackupRestoreOf;
+}
+
+export interface Facts {
+  readonly request: RestoreRequest;
+  readonly contents: Contents;
+  /** The target namespace. */
+  readonly namespace: string;
+  /** The target namespace, the objects in it, and the networks. */
+  readonly present: readonly KubernetesObject[];
+  /** Of all namespaces. */
+  readonly instances: readonly Instance[];
+  readonly members: readonly Member[];
+  readonly pools: readonly StoragePool[];
+}
+
+export interface PlannedDisk<T extends Instance | StorageVolume = Instance | StorageVolume> {
+  /** The object as it is to be in the end. */
+  readonly object: T;
+  readonly original: T;
+  /** Absent for a volume that had no content yet. */
+  readonly item: Item | undefined;
+  /** What is overwritten. */
+  readonly existing: T | undefined;
+  readonly pool: string;
+  /** Absent if the scheduler chooses. */
+  readonly member: string | undefined;
+}
+
+export interface PlannedImage {
+  readonly object: Image;
+  readonly item: Item;
+  /** Merged into its spec once it has its content. */
+  readonly specAfterwards: object;
+}
+
+export interface RestorePlan {
+  /** Created before the disks, in this order. */
+  readonly first: readonly KubernetesObject[];
+  readonly images: readonly PlannedImage[];
+  readonly volumes: readonly PlannedDisk<StorageVolume>[];
+  readonly instances: readonly PlannedDisk<Instance>[];
+  readonly last: readonly KubernetesObject[];
+  /** What differs from the backup. */
+  readonly notes: readonly string[];
+}
+
+export function findItem({ contents }: Facts, { metadata }: KubernetesObject): Item | undefined {
+  return contents.items.find(({ uid }) => uid === metadata.uid);
+}
+
+export function isOnline({ members }: Pick<Facts, 'members'>, name: string | undefined): boolean {
+  return members.some(({ metadata, status }) => metadata.name === name && status?.state === 'Online');
+}
+
+/** The free space of the pool on each online member that has it. Infinity where it is not reported. */
+export function listFreeBytes(
+  facts: Pick<Facts, 'members' | 'pools'>,
+  pool: string,
+): ReadonlyMap<string, number> {
+  const parts = facts.pools.find(({ metadata }) => metadata.name === pool)?.status?.members ?? [];
+  return new Map(
+    parts
+      .filter(({ name, state }) => state === 'Created' && isOnline(facts, name))
+      .map(({ name, totalBytes = Infinity, usedBytes = 0 }) => [name, totalBytes - usedBytes]),
+  );
+}

@@ -1,0 +1,178 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ignoreReasons } from '../../api/api-error.ts';
+import { secrets } from '../../api/builtin.ts';
+import { isRestoreFinished } from '../../api/cluster/backup.ts';
+import { findCondition } from '../../api/conditions.ts';
+import { wantsRunning } from '../../api/defaults.ts';
+import type {
+  BackupRestore,
+  BackupRestoreOf,
+  BackupRestoreSpec,
+} from '../../api/generated/backup-restore.ts';
+import { backupRestores, instances } from '../../api/generated/resources.ts';
+import { evaluateRunning } from '../../api/instance/instance-progress.ts';
+import { readyCondition } from '../../api/report-condition.ts';
+import { listBackups, splitBackupDirectory } from '../../backup/catalog.ts';
+import { openBackupStore, readBucketAccess } from '../../backup/open-backup-store.ts';
+import { openBackup, type BackupChoice, type OpenedBackup } from '../../backup/open-backup.ts';
+import {
+  describeOf,
+  hasSubject,
+  nameContentsSecret,
+  packContents,
+  readContents,
+} from '../../backup/restore/read-contents.ts';
+import { outlastElection } from '../../runtime/outlast-election.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { instanceCommandMs, waitForInstance } from '../instances/wait-for-instance.ts';
+import { requireFeatureLevel } from '../members/require-feature-level.ts';
+import { UsageError } from '../usage-error.ts';
+import { requestRestore, uploadItem } from './follow-restore.ts';
+
+export interface RestoreIntoFlags extends BackupChoice {
+  readonly instance?: string;
+  readonly volume?: string;
+  readonly wholeNamespace?: boolean;
+  readonly namespace?: string;
+  readonly as?: string;
+  readonly targetProject?: string;
+  readonly target?: string;
+  readonly storage?: string;
+  readonly overwrite?: boolean;
+  readonly keepVolumes?: boolean;
+  readonly isolated?: boolean;
+}
+
+const lookEveryMs = 300;
+
+/** Returns what the flags select, or undefined for the restore of whatever has lost its data. */
+export function selectSubject(flags: RestoreIntoFlags, namespace: string): BackupRestoreOf | undefined {
+  const { instance, volume, wholeNamespace } = flags;
+  const selected: readonly BackupRestoreOf[] = [
+    ...(instance === undefined ? [] : [{ kind: 'Instance', namespace, name: instance } as const]),
+    ...(volume === undefined ? [] : [{ kind: 'StorageVolume', namespace, name: volume } as const]),
+    ...(wholeNamespace === true ? [{ kind: 'Namespace', namespace } as const] : []),
+  ];
+  const choice = 'one of --instance, --volume and --whole-namespace';
+  if (selected.length > 1) throw new UsageError(`pass only ${choice}`);
+  const options = [
+    'namespace',
+    'as',
+    'targetProject',
+    'target',
+    'storage',
+    'overwrite',
+    'keepVolumes',
+    'isolated',
+  ] as const;
+  const given = options.find((option) => flags[option] !== undefined);
+  if (selected.length === 0 && given !== undefined)
+    throw new UsageError(
+      `--${given.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)} needs ${choice}`,
+    );
+  return selected[0];
+}
+
+/** Asks the cluster to recreate `of`, and uploads the objects and the content that it requests. */
+export async function restoreInto(
+  connection: ClusterConnection,
+  place: string,
+  of: BackupRestoreOf,
+  flags: RestoreIntoFlags,
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  await requireFeatureLevel(connection, 4, 'backup restore');
+  const backup = await openNewestWith(place, of, flags, signal);
+  const { overwrite, keepVolumes, isolated } = flags;
+  const to = { name: flags.as, namespace: flags.targetProject, member: flags.target, pool: flags.storage };
+  // Without the undefined fields, as the API returns it.
+  const spec = JSON.parse(
+    JSON.stringify({ backup: backup.label.id, of, to, overwrite, keepVolumes, isolated }),
+  ) as BackupRestoreSpec;
+  const data = { contents: packContents(await readContents(backup, of, spec, signal)) };
+  const restore = await requestRestore(connection, spec);
+  const { name, uid = '' } = restore.metadata;
+  const ownerReferences = [{ apiVersion: backupRestores.apiVersion, kind: backupRestores.kind, name, uid }];
+  const metadata = { ...nameContentsSecret(restore), ownerReferences };
+  await outlastElection(() =>
+    clusterApi.create(secrets, { apiVersion: 'v1', kind: 'Secret', metadata, data }, signal),
+  ).catch(ignoreReasons('AlreadyExists'));
+  const namespace = to.namespace ?? of.namespace;
+  const { status } = await follow({ ...connection, namespace }, restore, backup);
+  if (status?.phase !== 'Succeeded')
+    throw new Error(`nothing was restored: ${findCondition(status, 'Failed')?.message ?? ''}`);
+  for (const note of status.notes ?? []) console.error(`Note: ${note}`);
+  for (const one of status.restored ?? [])
+    console.log(`${describeOf({ ...one, namespace })} restored from ${backup.label.id}`);
+  if ((status.restored ?? []).length === 0) console.log('no instance or volume was missing');
+  for (const one of status.restored ?? [])
+    if (one.kind === 'Instance') await waitForStart({ ...connection, namespace }, one.name);
+}
+
+async function openNewestWith(
+  place: string,
+  of: BackupRestoreOf,
+  flags: BackupChoice,
+  signal: AbortSignal,
+): Promise<OpenedBackup> {
+  const environment = process.env;
+  if ((flags.id ?? splitBackupDirectory(place)) !== undefined)
+    return openBackup(place, flags, { environment, report: console.error }, signal);
+  const all = await listBackups(await openBackupStore(place, () => readBucketAccess(environment)), signal);
+  const labels = all.filter(({ state }) => state !== 'Unfinished');
+  const advice = '"muster backup list PLACE" lists the backups';
+  if (new Set(labels.map(({ clusterId }) => clusterId)).size > 1)
+    throw new Error(`there are backups of several clusters, so choose one with --id; ${advice}`);
+  for (const { id } of labels) {
+    const lines: string[] = [];
+    const backup = await openBackup(
+      place,
+      { ...flags, id },
+      { environment, report: (line) => lines.push(line) },
+      signal,
+    );
+    if (!hasSubject(backup.index, of)) continue;
+    console.error([`the newest backup with ${describeOf(of)} is ${id}`, ...lines].join('\n'));
+    return backup;
+  }
+  throw new Error(`no backup in ${place} contains ${describeOf(of)}; ${advice}`);
+}
+
+/** Prints the progress and uploads what the status asks for. Returns the finished restore. */
+async function follow(
+  connection: ClusterConnection,
+  { metadata }: BackupRestore,
+  backup: OpenedBackup,
+): Promise<BackupRestore> {
+  const { clusterApi, namespace, signal } = connection;
+  using stack = new DisposableStack();
+  const uploads = stack.adopt(new AbortController(), (one) => one.abort());
+  const last = { image: '', message: '' };
+  for (;;) {
+    const seen = await outlastElection(() => clusterApi.get(backupRestores, metadata, signal));
+    if (seen === undefined) throw new Error(`the restore was cancelled: ${metadata.name} was deleted`);
+    if (isRestoreFinished(seen)) return seen;
+    const { message = '' } = findCondition(seen.status, readyCondition) ?? {};
+    if (message !== last.message && /^(?:overwriting|stopping|undoing|unpacking)/.test(message))
+      console.error(message);
+    const { uid, image = '' } = seen.status?.upload ?? {};
+    const item = backup.index.items.find((one) => one.uid === uid);
+    if (item !== undefined && image !== last.image)
+      void uploadItem({ ...connection, signal: uploads.signal }, { namespace, name: image }, backup, item);
+    Object.assign(last, { image, message });
+    await sleep(lookEveryMs, undefined, { signal });
+  }
+}
+
+async function waitForStart(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  name: string,
+): Promise<void> {
+  const instance = await outlastElection(() => clusterApi.get(instances, { namespace, name }, signal));
+  if (instance === undefined || !wantsRunning(instance.spec)) return;
+  const limited = { clusterApi, signal: AbortSignal.any([signal, AbortSignal.timeout(instanceCommandMs)]) };
+  await waitForInstance(limited, instance, {
+    evaluate: (seen) => evaluateRunning(seen, true),
+    done: 'is running',
+  });
+}
