@@ -84,6 +84,30 @@ describe('cluster: a backup captures an instance with its volumes', function () 
     });
   }
 
+  it('without a volume whose snapshot is refused', async () => {
+    const results = await captureInstance(cluster(), 'on-dir', (real) => ({
+      create: (resource, object, signal) =>
+        object.metadata.name.startsWith('volume-')
+          ? Promise.reject(new Error('exceeded quota'))
+          : real.create(resource, object, signal),
+    }));
+    assert.deepEqual(results['data-dir'], new Error('exceeded quota'));
+    assert.equal(assertTaken(results['on-dir']).spec.group?.length, 1);
+  });
+
+  it('one by one below feature level 4', async () => {
+    const results = await captureInstance(cluster(), 'on-dir', (real) => ({
+      async get(resource, name, signal) {
+        const found = await real.get(resource, name, signal);
+        return found?.kind === 'Cluster' ? { ...found, status: { featureLevel: 3 } } : found;
+      },
+    }));
+    assert.deepEqual(
+      Object.values(results).map((result) => assertTaken(result).spec.group),
+      [undefined, undefined],
+    );
+  });
+
   it('between the commands before and after', async () => {
     await setCommands({
       before: script('echo before >>/root/steps'),

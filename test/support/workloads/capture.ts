@@ -6,12 +6,14 @@ import { groupSubjects } from '../../../src/backup/capture/group-subjects.ts';
 import { listWanted } from '../../../src/backup/list-wanted.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { ApiEndpoint } from '../../../src/runtime/api-connection.ts';
+import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import type { TestCluster } from '../cluster.ts';
 
 /** Captures the group of an instance as a backup does, and returns the results by the names of its subjects. */
 export async function captureInstance(
   cluster: TestCluster,
   name: string,
+  override: (real: ClusterApi) => Partial<ClusterApi> = () => ({}),
 ): Promise<Record<string, Error | Snapshot | undefined>> {
   const objects = {
     instances: await cluster.list(instances),
@@ -22,7 +24,8 @@ export async function captureInstance(
     subjects.some((subject) => subject.name === name),
   );
   assert(group !== undefined, `${name} is in no group`);
-  await using clusterApi = cluster.openApi(1);
+  await using real = cluster.openApi(1);
+  const clusterApi = { ...real, ...override(real) };
   const findEndpoint = () => ({}) as ApiEndpoint; // a capture only asks whether there is one
   const { signal } = new AbortController();
   const results = await captureGroup({ clusterApi, clock: systemClock, findEndpoint }, group, 'test', signal);
