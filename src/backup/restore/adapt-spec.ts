@@ -102,6 +102,7 @@ export function isolateSpec(original: Instance, profiles: readonly Profile[]): I
   );
   const { cpuSet: _cpuSet, hugePages: _hugePages, ...shared } = resources;
   const { idmapSize, secureBoot } = security;
+  const { drillCommand } = whole.backup ?? {};
   return {
     ...{
       type,
@@ -114,8 +115,11 @@ export function isolateSpec(original: Instance, profiles: readonly Profile[]): I
       env,
       envFrom,
       files,
-      readiness,
     },
+    ...(drillCommand === undefined
+      ? { readiness }
+      : { readiness: { command: drillCommand }, backup: { drillCommand } }),
+    boot: { restartPolicy: whole.boot?.restartPolicy },
     ...{ profiles: [], running: true, healing: 'never', resources: shared },
     security: { idmapSize, secureBoot },
     devices: Object.fromEntries(devices),
