@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
+import { mkdtemp } from 'node:fs/promises';
+import path from 'node:path';
 import { text } from 'node:stream/consumers';
 
 import { instances, snapshots } from '../../src/api/generated/resources.ts';
 import { useBrowser } from '../support/browser/use-browser.ts';
 import type { Visit } from '../support/browser/visit.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import {
   applyImage,
+  applyInstances,
   buildImage,
   buildInstance,
   buildList,
@@ -324,6 +328,48 @@ describe('the web page: instances', function () {
       await visit.press('Save');
       await visit.find('button', 'Schedule: @weekly').waitFor();
       assert.equal((await cluster().list(snapshots)).length, 1);
+    },
+  );
+
+  flow(
+    'lists the backups of an instance, and restores it also after its deletion',
+    'instances',
+    async (visit) => {
+      await applyInstances(cluster(), ['shop']);
+      await sh('shop', 'echo saved >/root/state');
+      await cluster().kubectl(['label', 'instance/shop', 'backup=yes']);
+      const to = await mkdtemp(path.join(cluster().directory, 'backups-'));
+      await runMuster(cluster(), [
+        'backup',
+        'create',
+        'nightly',
+        to,
+        '--member',
+        'n1',
+        '--selector',
+        'backup=yes',
+      ]);
+      await runMuster(cluster(), ['backup', 'run', 'nightly']);
+      const untilRestored = async (): Promise<void> => {
+        await visit.see(visit.find('region', 'Conditions'), 'Complete');
+        await waitUntilReady(cluster(), ['shop']);
+        assert.equal(await sh('shop', 'cat /root/state'), 'saved');
+      };
+      await sh('shop', 'echo later >/root/state');
+      await visit.open('instances/default/shop/backups');
+      await visit.press('Overwrite');
+      await visit.fill(/^Type/, 'shop');
+      await visit.press('Overwrite');
+      await untilRestored();
+      await cluster().kubectl(['delete', 'instance/shop']);
+      await visit.open('instances');
+      await visit.click(visit.find('link', 'Restore points'));
+      await visit.click(visit.find('link', /^nightly-/));
+      await visit.see(visit.find('region', 'Contents'), 'shop (deleted)');
+      await visit.press('Restore');
+      await visit.press('Restore');
+      await untilRestored();
+      await cluster().kubectl(['delete', 'instance/shop']);
     },
   );
 

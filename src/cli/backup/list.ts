@@ -1,3 +1,4 @@
+import { isApiError } from '../../api/api-error.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
@@ -7,6 +8,7 @@ import { openBackupStore, readBucketAccess } from '../../backup/open-backup-stor
 import { withCluster } from '../cluster-connection.ts';
 import { formatObjects, type Column } from '../output.ts';
 import type { OutputFlags } from '../program/flags.ts';
+import { listPoints } from './restore-points.ts';
 
 const listingMs = 10 * 60_000;
 
@@ -16,10 +18,16 @@ export async function listSchedulesOrBackups(
   { kubeconfig, output }: OutputFlags,
 ): Promise<void> {
   if (place === undefined) {
-    const { items } = await withCluster(kubeconfig, ({ clusterApi, signal }) =>
-      clusterApi.list(backupSchedules, {}, signal),
-    );
-    process.stdout.write(formatObjects(items, scheduleColumns, output));
+    await withCluster(kubeconfig, async (connection) => {
+      try {
+        const { items } = await connection.clusterApi.list(backupSchedules, {}, connection.signal);
+        process.stdout.write(formatObjects(items, scheduleColumns, output));
+      } catch (error) {
+        if (!isApiError(error, 'Forbidden')) throw error;
+        // A tenant sees the backups of their namespace instead.
+        await listPoints(connection, { output }).catch(() => Promise.reject(error));
+      }
+    });
     return;
   }
   const one = splitBackupDirectory(place);
