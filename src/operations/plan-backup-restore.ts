@@ -1,4 +1,4 @@
-import { isRestoreFinished, restoreRejectedReason } from '../api/cluster/backup.ts';
+import { isRestoreFinished, restoreRefusedReason, restoreRejectedReason } from '../api/cluster/backup.ts';
 import { findCondition } from '../api/conditions.ts';
 import type { BackupRestore } from '../api/generated/backup-restore.ts';
 import type { Operation } from '../api/generated/operation.ts';
@@ -73,11 +73,11 @@ function describeProgress({ status }: BackupRestore): string {
   return `restoring${status.progress === undefined ? '' : `, ${status.progress} done`}`;
 }
 
-/** Only a rejection is about the requester's own objects. Any other message can name the destination or its Secrets. */
+/** Only a rejection or refusal is about the requester's own objects. Any other message can name the destination or its Secrets. */
 function describeEnd({ metadata, status }: BackupRestore): Step {
   if (status?.phase === 'Succeeded') return succeed(status.notes?.join('; '));
   const { reason, message = '' } = findCondition(status, readyCondition) ?? {};
-  if (reason === restoreRejectedReason) return fail(reason, message);
+  if (reason === restoreRejectedReason || reason === restoreRefusedReason) return fail(reason, message);
   return fail(
     'RestoreFailed',
     `the restore failed; an administrator can read the cause in BackupRestore ${metadata.name}`,

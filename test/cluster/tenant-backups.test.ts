@@ -12,7 +12,7 @@ import { applyImage, applyInstances } from '../support/workloads/instances.ts';
 
 describe('cluster: the backups of a tenant', function () {
   this.timeout(clusterTimeoutMs);
-  this.bail(true); // each continues where the previous one ended
+  this.bail(false); // each continues where the previous one ended
   const cluster = useTestCluster({ name: 'points', subnet: 229, members: 1, prepare: applyImage });
   const at = (name: string): string => path.join(cluster().directory, name);
   const ann = () => ({ kubectlEnv: { ...cluster().kubectlEnv, KUBECONFIG: at('ann.kubeconfig') } });
@@ -27,7 +27,12 @@ describe('cluster: the backups of a tenant', function () {
     tryCommand(kubectlPath, words, { env: ann().kubectlEnv, input, timeoutMs: 60_000 });
   const operate = async (spec: object): Promise<string> => {
     const head = { apiVersion: 'muster.dev/v1alpha1', kind: 'Operation', metadata: { generateName: 'op-' } };
-    const whole = { action: 'RestoreBackup', restorePoint: id, of: { kind: 'Instance', name: 'web' }, ...spec };
+    const whole = {
+      action: 'RestoreBackup',
+      restorePoint: id,
+      of: { kind: 'Instance', name: 'web' },
+      ...spec,
+    };
     return (await kubectl(['create', '-f', '-'], JSON.stringify({ ...head, spec: whole }))).stderr;
   };
   const listIds = async (namespace = 'blue') =>
@@ -52,19 +57,34 @@ describe('cluster: the backups of a tenant', function () {
     await kubectl(['config', 'set-context', '--current', '--namespace=blue']);
     await buildBusyboxImage(at('own.tar.xz'));
     await tenant('image', 'import', at('own.tar.xz'), '--alias', 'own');
-    await tenant('volume', 'create', 'default', 'data');
-    await tenant('launch', 'own', 'web');
-    await tenant('volume', 'attach', 'default', 'data', 'web', '/data');
+    await tenant('volume', 'create', 'local', 'data');
+    await tenant('create', 'own', 'web');
+    await tenant('volume', 'attach', 'local', 'data', 'web', '/data');
+    await tenant('start', 'web');
     await tenant('exec', 'web', '--', 'sh', '-c', 'echo root >/kept; echo volume >/data/kept');
     await mkdir(at('vault'));
-    await admin('backup', 'create', 'nightly', at('vault'), '--member', 'n1', '--keep', '1', '--key-file', at('key'));
+    await admin(
+      'backup',
+      'create',
+      'nightly',
+      at('vault'),
+      '--member',
+      'n1',
+      '--keep',
+      '1',
+      '--key-file',
+      at('key'),
+    );
     await backUp();
     await untilIds([id]);
   });
 
   it('lets an administrator pull single files', async () => {
     const key = ['--key-file', at('key')];
-    assert.match(await admin('backup', 'file', 'list', at('vault'), 'web', ...key), /file +0644 +0:0 +5 .* kept\n/);
+    assert.match(
+      await admin('backup', 'file', 'list', at('vault'), 'web', ...key),
+      /file +0644 +0:0 +5 .* kept\n/,
+    );
     assert.equal(await admin('backup', 'file', 'pull', at('vault'), 'web/kept', '-', ...key), 'root\n');
     await admin('backup', 'file', 'pull', at('vault'), 'data/', at('out'), '-rp', '--volume', ...key);
     assert.equal(await readFile(at('out/data/kept'), 'utf8'), 'volume\n');
@@ -72,23 +92,50 @@ describe('cluster: the backups of a tenant', function () {
 
   it('shows the tenant their own items, and nothing else', async () => {
     assert.match(await tenant('backup', 'list'), new RegExp(`\n${id} .* 1 instance, 1 volume\n$`));
-    assert.doesNotMatch(await tenant('backup', 'points', '-o', 'json'), /payroll|vault|backup-nightly|default/);
-    for (const words of [['restorepoints', '-n', 'default'], ['restorepoints', '-A'], ['backupschedules'], ['backuprestores']])
+    assert.doesNotMatch(
+      await tenant('backup', 'points', '-o', 'json'),
+      /payroll|vault|backup-nightly|default/,
+    );
+    for (const words of [
+      ['restorepoints', '-n', 'default'],
+      ['restorepoints', '-A'],
+      ['backupschedules'],
+      ['backuprestores'],
+    ])
       assert.match((await kubectl(['get', ...words])).stderr, /Forbidden/);
   });
 
   it('lets not even an administrator write a restore point', async () => {
     const point = ['restorepoint', id, '-n', 'blue'];
     const forged = await cluster().get(restorePoints, id, { namespace: 'blue' });
-    await assert.rejects(cluster().apply({ ...forged, metadata: { name: 'forged', namespace: 'blue' } }), /read-only/);
-    await assert.rejects(cluster().kubectl(['patch', ...point, '--type=merge', '-p', '{"spec":{"items":[]}}']), /read-only/);
+    await assert.rejects(
+      cluster().apply({ ...forged, metadata: { name: 'forged', namespace: 'blue' } }),
+      /read-only/,
+    );
+    await assert.rejects(
+      cluster().kubectl(['patch', ...point, '--type=merge', '-p', '{"spec":{"items":[]}}']),
+      /read-only/,
+    );
     await assert.rejects(cluster().kubectl(['delete', ...point]), /read-only/);
   });
 
   it("refuses another namespace's data, and an overwrite that is not explicit", async () => {
-    assert.match(await refused('backup', 'restore', '--instance', 'payroll'), /no backup of namespace blue has/);
-    assert.match(await refused('backup', 'restore', '--instance', 'payroll', '-n', 'default'), /cannot list|forbidden/i);
-    assert.match(await operate({ of: { kind: 'Instance', name: 'payroll' } }), /"payroll" is not in this backup/);
+    assert.match(
+      await refused('backup', 'restore', '--instance', 'payroll'),
+      /no backup of namespace blue has/,
+    );
+    assert.match(
+      await refused('backup', 'restore', '--instance', 'payroll', '-n', 'default'),
+      /cannot list|forbidden/i,
+    );
+    assert.match(
+      await operate({ of: { kind: 'Instance', name: 'payroll' } }),
+      /"payroll" is not in this backup/,
+    );
+    assert.match(
+      await refused('backup', 'restore', '--instance', 'web', '--target-project', 'default'),
+      /needs a place/,
+    );
     assert.match(await operate({ restorePoint: 'other' }), /restore point not found/);
     assert.match(await operate({}), /already exists/);
     assert.match(await operate({ overwrite: true }), /spec\.diskID: Required/);
@@ -97,7 +144,7 @@ describe('cluster: the backups of a tenant', function () {
 
   it('restores a deleted instance with its volume', async () => {
     await tenant('delete', '--force', 'web');
-    await tenant('volume', 'delete', 'default', 'data');
+    await tenant('volume', 'delete', 'local', 'data');
     await tenant('backup', 'restore', '--instance', 'web');
     assert.equal(await read('web', '/kept', '/data/kept'), 'root\nvolume\n');
   });
@@ -106,7 +153,9 @@ describe('cluster: the backups of a tenant', function () {
     await tenant('exec', 'web', '--', 'sh', '-c', 'echo later >/kept');
     await tenant('backup', 'restore', '--instance', 'web', '--overwrite');
     assert.equal(await read('web', '/kept'), 'root\n');
-    assert.ok((await cluster().list(snapshots, { namespace: 'blue' })).some(({ spec }) => spec.of.name === 'web'));
+    assert.ok(
+      (await cluster().list(snapshots, { namespace: 'blue' })).some(({ spec }) => spec.of.name === 'web'),
+    );
   });
 
   it("applies the tenant's quota", async () => {
@@ -114,6 +163,20 @@ describe('cluster: the backups of a tenant', function () {
     assert.match(await refused('backup', 'restore', '--instance', 'web', '--as', 'second'), /exceeded quota/);
     assert.equal((await cluster().list(instances, { namespace: 'blue' })).length, 1);
     await cluster().kubectl(['delete', 'quota', 'few', '-n', 'blue']);
+  });
+
+  it("applies the tenant's Restriction, and undoes what it has begun", async () => {
+    const metadata = { name: 'default', namespace: 'blue' };
+    await cluster().apply({ apiVersion: 'muster.dev/v1alpha1', kind: 'Restriction', metadata, spec: {} });
+    await tenant('exec', 'web', '--', 'sh', '-c', 'echo later >/kept');
+    assert.match(
+      await refused('backup', 'restore', '--instance', 'web', '--overwrite'),
+      /Restriction of namespace blue/,
+    );
+    assert.equal(await read('web', '/kept'), 'later\n');
+    await tenant('backup', 'restore', '--instance', 'web', '--as', 'twin');
+    assert.equal(await read('twin', '/kept', '/data/kept'), 'root\nvolume\n');
+    await cluster().kubectl(['delete', 'restriction', 'default', '-n', 'blue']);
   });
 
   it('does not name the destination when it cannot be read', async () => {
@@ -129,7 +192,12 @@ describe('cluster: the backups of a tenant', function () {
     await admin('project', 'create', 'blue');
     const uid = await cluster().kubectl(['get', 'namespace/blue', '-o', 'jsonpath={.metadata.uid}']);
     const inherit = (value: string) =>
-      cluster().kubectl(['annotate', '--overwrite', 'backupschedule/nightly', `muster.dev/inherit-backups=${value}`]);
+      cluster().kubectl([
+        'annotate',
+        '--overwrite',
+        'backupschedule/nightly',
+        `muster.dev/inherit-backups=${value}`,
+      ]);
     await inherit(uid);
     await untilIds([id]);
     await inherit('');

@@ -39,6 +39,9 @@ export function isOverdue({ status }: BackupSchedule, nowMs: number): boolean {
 /** The reason of a BackupRestore that failed because its spec does not fit the cluster. It has changed nothing. */
 export const restoreRejectedReason = 'Rejected';
 
+/** The reason of a BackupRestore that was undone because the API refused one of its requester's writes. */
+export const restoreRefusedReason = 'Refused';
+
 /** On the objects that a BackupRestore has created: its UID. A failed restore deletes them by it. */
 export const restoredByAnnotation = 'muster.dev/restored-by';
 

@@ -1,4 +1,5 @@
-import { isRestoreFinished, restoreRejectedReason } from '../../api/cluster/backup.ts';
+import { isApiError } from '../../api/api-error.ts';
+import { isRestoreFinished, restoreRefusedReason, restoreRejectedReason } from '../../api/cluster/backup.ts';
 import type { BackupRestoreOf } from '../../api/generated/backup-restore.ts';
 import {
   backupRestores,
@@ -48,6 +49,7 @@ export async function runRestore(deps: RunDeps, job: Job, of: BackupRestoreOf): 
     reason = 'ItemsFailed';
     return { phase: 'Succeeded', reason: 'Succeeded', message: await applyPlan(job, source, plan) };
   } catch (error) {
+    if (reason === 'ItemsFailed' && isApiError(error, 'Forbidden', 'Invalid')) reason = restoreRefusedReason;
     return { phase: 'Failed', reason, message: describeError(error) };
   }
 }

@@ -9,21 +9,27 @@ import { plainLine } from '../../base/plain-line.ts';
 import type { Target } from '../../operations/step.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { formatObjects, type Column } from '../output.ts';
-import type { OutputFlags, WaitFlags } from '../program/flags.ts';
+import type { OutputFlags } from '../program/flags.ts';
 import { followOperation } from '../run-operation.ts';
 import { UsageError } from '../usage-error.ts';
+import type { RestoreIntoFlags } from './restore-into.ts';
 
 interface ItemFlags {
   readonly instance?: string;
   readonly volume?: string;
 }
 
-export interface PointRestoreFlags extends ItemFlags, WaitFlags {
-  readonly id?: string;
-  readonly as?: string;
-  readonly overwrite?: boolean;
-  readonly keepVolumes?: boolean;
-}
+/** Flags of `muster backup restore` that a RestorePoint does not support. */
+const placeFlags = [
+  'isolated',
+  'keyFile',
+  'newPool',
+  'replace',
+  'storage',
+  'target',
+  'targetProject',
+  'wholeNamespace',
+];
 
 /** Lists the backups of a namespace, or those that have one instance or volume. */
 export async function listPoints(
@@ -61,12 +67,17 @@ export async function listPoints(
 /** Restores within one namespace, with no access to the backup's destination or key. */
 export async function restoreFromPoint(
   connection: ClusterConnection,
-  flags: PointRestoreFlags,
+  flags: RestoreIntoFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   const { id, as, overwrite, keepVolumes } = flags;
   const of = readItem(flags);
   if (of === undefined) throw new UsageError('specify a place, or pass --instance or --volume');
+  const [other] =
+    Object.entries(flags).find(([name, value]) => placeFlags.includes(name) && [value].flat().length > 0) ??
+    [];
+  if (other !== undefined)
+    throw new UsageError(`--${other.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)} needs a place`);
   const point = choosePoint(await fetchPoints(connection), of, id, namespace);
   const target = { ...of, name: as ?? of.name };
   const existing = await clusterApi.get<Target>(
@@ -87,9 +98,8 @@ export async function restoreFromPoint(
   const wanted = buildBackupOperation(namespace, request, existing) as Operation; // the server generates its name
   const created = await clusterApi.create(operations, wanted, signal);
   console.error(`restoring from backup ${restorePoint} of ${point.spec.takenAt}`);
-  const notes = await followOperation(connection, created, flags);
-  if (flags.wait === false) return;
-  if (notes !== '') console.error(plainLine(notes));
+  const notes = await followOperation(connection, created, {});
+  if (notes !== '') console.error(`Note: ${plainLine(notes)}`);
   console.log(`${nameSource(target)} restored`);
 }
 

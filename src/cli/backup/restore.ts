@@ -5,6 +5,7 @@ import { requireFeatureLevel } from '../members/require-feature-level.ts';
 import { UsageError } from '../usage-error.ts';
 import { followRestore, requestRestore } from './follow-restore.ts';
 import { restoreInto, selectSubject, type RestoreIntoFlags } from './restore-into.ts';
+import { restoreFromPoint } from './restore-points.ts';
 
 interface RestoreFlags extends RestoreIntoFlags {
   readonly replace: readonly string[];
@@ -16,9 +17,10 @@ const mostItems = 1_000;
 
 export async function restoreBackup(
   connection: ClusterConnection,
-  place: string,
+  place: string | undefined,
   flags: RestoreFlags,
 ): Promise<void> {
+  if (place === undefined) return restoreFromPoint(connection, flags);
   const of = selectSubject(flags, connection.namespace);
   if (of !== undefined && flags.replace.length + flags.newPool.length > 0)
     throw new UsageError(

@@ -16,6 +16,9 @@ const places = `
 A place is a directory, or an S3 bucket as https://HOST/BUCKET/PREFIX with AWS_ACCESS_KEY_ID,
 AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN and AWS_REGION in the environment.`;
 
+const fromPoint = `
+Without a place, --instance or --volume is restored from a backup that "muster backup points" lists.`;
+
 /** `muster backup …`. */
 export function addBackupCommands(program: Command): void {
   const backup = program
@@ -28,7 +31,7 @@ export function addBackupCommands(program: Command): void {
   addChoice(backup.command('verify <place>'))
     .description('verify every file of a backup; needs no cluster')
     .action(does(async () => (await import('../backup/verify.ts')).verifyBackup));
-  addChoice(backup.command('restore <place>'))
+  addChoice(backup.command('restore [place]'))
     .description(
       'restore an instance, a volume or a namespace; by default, the disks and images that have lost their data',
     )
@@ -53,6 +56,7 @@ export function addBackupCommands(program: Command): void {
       'replace instances and volumes that exist, and keep each former disk as a snapshot',
     )
     .option('--keep-volumes', 'attach the volumes that still exist, instead of restoring copies of them')
+    .addHelpText('after', fromPoint)
     .option('--isolated', 'start it without network access and host devices, to test the backup')
     .action(doesInCluster(async () => (await import('../backup/restore.ts')).restoreBackup, longestMs));
   addBackupFileCommands(backup, addChoice);
