@@ -46,8 +46,11 @@ export function openDirectoryStore(root: string): BackupStore {
       if (parent === undefined) return undefined;
       const flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
       const handle = await open(pathIn(parent, file), flags).catch(ignoreCodes('ENOENT', 'ELOOP', 'ENXIO'));
-      if ((await handle?.stat())?.isFile() === true)
-        return handle?.createReadStream({ start, end: end - 1, highWaterMark: bufferBytes, signal });
+      if (handle !== undefined && (await handle.stat()).isFile()) {
+        const stream = handle.createReadStream({ start, end: end - 1, highWaterMark: bufferBytes, signal });
+        // An abort before the caller starts to read would be an uncaught error. Reading still throws it.
+        return stream.on('error', () => undefined);
+      }
       await handle?.close();
       return undefined;
     },

@@ -6,6 +6,7 @@ import path from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { mock } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import type { BackupStore, Chunks } from '../../../src/backup/backup-store.ts';
 import { openDirectoryStore } from '../../../src/backup/directory-store.ts';
@@ -69,6 +70,12 @@ describe('backup: a restic repository', function () {
       save(open({ write }), Readable.from([randomBytes(9)])),
       /was not read back as it was written/,
     );
+  });
+
+  it('opens a file after an abort without an uncaught error', async () => {
+    const chunks = await store.open('one.restic', 'config', AbortSignal.abort());
+    await sleep(50);
+    await assert.rejects(buffer(chunks ?? assert.fail()), { name: 'AbortError' });
   });
 
   it('stops a writer once a later run has taken over', async () => {
