@@ -250,7 +250,9 @@ spec:
                       description: Why it failed.
                       type: string
                 requestedMember:
-                  description: Internal. The last spec.member that was applied. Only a different value moves the volume.
+                  description: >-
+                    Internal. The last spec.member that was applied. Only a different value moves the volume. Before the volume is
+                    placed, the member that a BackupRestore has chosen for it.
                   type: string
                 formerMembers:
                   description: >-

@@ -100,7 +100,7 @@ export interface StorageVolumeStatus {
   epoch?: number | undefined;
   move?: StorageVolumeStatusMove | undefined;
   /**
-   * Internal. The last spec.member that was applied. Only a different value moves the volume.
+   * Internal. The last spec.member that was applied. Only a different value moves the volume. Before the volume is placed, the member that a BackupRestore has chosen for it.
    */
   requestedMember?: string | undefined;
   /**

@@ -1,3 +1,4 @@
+import { ignoreReasons } from '../../api/api-error.ts';
 import { awaitsBackupReason } from '../../api/cluster/backup.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { instanceProfiles } from '../../api/defaults.ts';
@@ -7,7 +8,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { read } from '../../export/client.ts';
 import { withImage } from '../../export/plan-import.ts';
-import { createMarked, patch, remove, waitUntil, type Job } from './restore-job.ts';
+import { createMarked, patch, remove, reread, waitUntil, type Job } from './restore-job.ts';
 import type { PlannedDisk } from './restore-plan.ts';
 import { stageItem, type Source } from './supply-content.ts';
 
@@ -30,8 +31,30 @@ export async function createVolume(
     storageVolumes,
     withImage(object, image.metadata.name) as StorageVolume,
   ); // as it was given
+  if (object.spec.member === undefined) await requestMember(job, volume, member);
   await waitUntil(job.own, storageVolumes, volume, ({ status }) => isTrue(status, 'Ready'));
   await remove(job.own, images, image);
+}
+
+/** The controller would wait for the volume's first user. If it has one already, it places the volume there. */
+async function requestMember(
+  { own }: Job,
+  volume: StorageVolume,
+  requestedMember: string | undefined,
+): Promise<void> {
+  if (requestedMember === undefined)
+    throw new Error(`no member is available for volume ${volume.metadata.name}`);
+  for (
+    let seen = volume;
+    seen.status?.member === undefined;
+    seen = await reread(own, storageVolumes, volume)
+  ) {
+    const change = {
+      metadata: { resourceVersion: seen.metadata.resourceVersion },
+      status: { requestedMember },
+    };
+    if (await patch(own, storageVolumes, seen, change).catch(ignoreReasons('Conflict'))) return;
+  }
 }
 
 /**

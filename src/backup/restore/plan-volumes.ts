@@ -1,7 +1,10 @@
+import { isInGroups } from '../../api/access/restriction.ts';
 import { volumeSpecForImport } from '../../api/formats/export-index.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { instances, profiles, storageVolumes } from '../../api/generated/resources.ts';
+import { instances, profiles, restrictions, storageVolumes } from '../../api/generated/resources.ts';
+import type { RestrictionSpec } from '../../api/generated/restriction.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
+import { restrictionName } from '../../api/names.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import { listVolumeNames } from './adapt-spec.ts';
 import { carryMetadata } from './carry-metadata.ts';
@@ -117,8 +120,11 @@ export class VolumePlanner {
     const { to, isolated = false } = facts.request;
     const pool = to?.pool ?? original.spec.pool;
     const member = item && (wanted ?? this.#chooseMember(original, pool));
+    // Where a tenant may not name a member, the restore passes it in the status.
+    const mayTarget =
+      to?.member !== undefined || (this.#findRestriction() ?? { targets: true }).targets === true;
     const spec = {
-      ...{ ...volumeSpecForImport(original.spec), pool, member },
+      ...{ ...volumeSpecForImport(original.spec), pool, member: mayTarget ? member : undefined },
       ...(name === original.metadata.name && { volumeName: original.spec.volumeName }),
       ...(isolated && { snapshots: undefined }),
     };
@@ -128,8 +134,19 @@ export class VolumePlanner {
   }
 
   #chooseMember({ status }: StorageVolume, pool: string): string | undefined {
-    if (isOnline(this.#facts, status?.member)) return status?.member;
-    return [...listFreeBytes(this.#facts, pool)].toSorted(([, a], [, b]) => b - a)[0]?.[0];
+    const isAllowed = (name: string | undefined): boolean =>
+      isInGroups(
+        this.#facts.members.find(({ metadata }) => metadata.name === name),
+        this.#findRestriction()?.clusterGroups,
+      );
+    if (isOnline(this.#facts, status?.member) && isAllowed(status?.member)) return status?.member;
+    return [...listFreeBytes(this.#facts, pool)]
+      .filter(([name]) => isAllowed(name))
+      .toSorted(([, a], [, b]) => b - a)[0]?.[0];
+  }
+
+  #findRestriction(): RestrictionSpec | undefined {
+    return findObject(this.#facts.present, restrictions, restrictionName)?.spec;
   }
 
   #checkOverwrite(original: StorageVolume, existing: StorageVolume): void {

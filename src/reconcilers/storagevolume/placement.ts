@@ -59,7 +59,7 @@ export const placement: Step<Draft<StorageVolume>, MovingDeps & VolumeDeps> = {
 };
 
 function chooseMember(
-  { spec: { from } }: StorageVolume,
+  { spec: { from }, status }: StorageVolume,
   { listInstances, memberOfSnapshot, findAnyMember }: VolumeDeps,
 ): Outcome | string {
   if (from?.kind === 'Snapshot') {
@@ -71,9 +71,12 @@ function chooseMember(
   const user = listInstances().find((instance) => instance.status?.member !== undefined);
   // Its files have to be kept before anybody uses it.
   const keeper = from?.kind === 'Transfer' && listInstances().length === 0 ? findAnyMember() : undefined;
+  // Written by a restore in a namespace whose Restriction forbids spec.member.
+  const restored = status?.requestedMember === '' ? undefined : status?.requestedMember;
   return (
     user?.status?.member ??
     keeper ??
+    restored ??
     blocked('Unused', 'it will be created on the member of the first instance that uses it')
   );
 }

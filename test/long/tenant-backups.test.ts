@@ -10,9 +10,9 @@ import { clusterTimeoutMs, kubectlPath, useTestCluster } from '../support/cluste
 import { eventually } from '../support/eventually.ts';
 import { applyImage, applyInstances } from '../support/workloads/instances.ts';
 
-describe('cluster: the backups of a tenant', function () {
+describe('long: the backups of a tenant', function () {
   this.timeout(clusterTimeoutMs);
-  this.bail(false); // each continues where the previous one ended
+  this.bail(true); // each continues where the previous one ended
   const cluster = useTestCluster({ name: 'points', subnet: 229, members: 1, prepare: applyImage });
   const at = (name: string): string => path.join(cluster().directory, name);
   const ann = () => ({ kubectlEnv: { ...cluster().kubectlEnv, KUBECONFIG: at('ann.kubeconfig') } });
