@@ -13,7 +13,7 @@ export const leaderLoops = {
   acme: 'src/membership/acme/reconcile-acme.ts',
   /** Recreates CRDs and essential objects, and deletes expired join tokens. */
   essentials: 'src/membership/founding/reconcile-essentials.ts',
-  /** The BackupSchedules that name no member, and their drills (`src/backup/drill/`). */
+  /** The BackupSchedules that name no member, their drills (`src/backup/drill/`), and restores (`src/backup/restore/`). */
   backups: 'src/backup/reconcile-backups.ts',
 } as const;
 
@@ -26,7 +26,7 @@ export const memberLoops = {
   authority: 'src/membership/authority/follow-rotation.ts',
   /** The directories of this member's `--manifests`. */
   manifests: 'src/manifests/reconcile-manifests.ts',
-  /** The BackupSchedules that name this member, and their drills. */
+  /** The BackupSchedules that name this member, and their drills and restores. */
   backups: 'src/backup/reconcile-backups.ts',
   /** Runs `leaderLoops` while this member leads. */
   leader: 'src/daemon/run/lead-cluster.ts',

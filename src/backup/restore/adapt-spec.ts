@@ -97,7 +97,7 @@ export function isolateSpec(original: Instance, profiles: readonly Profile[]): I
   const { env, envFrom, files, readiness, resources = {}, security = {} } = whole;
   const devices = Object.entries(whole.devices ?? {}).filter(([, { type: deviceType, disk }]) =>
     deviceType === 'disk'
-      ? disk?.source?.startsWith('/') !== true
+      ? (disk?.source ?? 'tmpfs:') === 'tmpfs:'
       : deviceType === 'tpm' && type === 'virtual-machine',
   );
   const { cpuSet: _cpuSet, hugePages: _hugePages, ...shared } = resources;

@@ -104,6 +104,7 @@ function keepFixed(spec: InstanceSpec, existing: Instance, getProfile: GetProfil
     (one) => expandPresent({ spec: one }, getProfile).security,
   );
   if (existing.status?.imageDigest === undefined) fail('it has no disk yet');
+  if (existing.spec.ephemeral === true) fail('it is ephemeral, so stopping it would delete it');
   if (instanceType(existing.spec) !== instanceType(spec)) fail(`it is a ${instanceType(existing.spec)}`);
   if ((before?.privileged ?? false) !== (after?.privileged ?? false))
     fail('only one of the two is privileged');

@@ -72,7 +72,7 @@ function checkRequest(facts: Facts): void {
     ],
     [of.kind === 'StorageVolume' && keepVolumes === true, '--keep-volumes does not apply to a volume'],
     [
-      isolated === true && (overwrite ?? keepVolumes) === true,
+      isolated === true && [overwrite, keepVolumes].includes(true),
       'an isolated restore cannot overwrite or attach what exists',
     ],
     [

@@ -123,8 +123,9 @@ async function attempt(
       restore,
       user: { ...user, ...common },
       own: { clusterApi: deps.clusterApi, endpoint: deps.endpoint, ...common },
-      report: async (message, status) =>
-        void (await writeStatus(deps, restore, { ...status }, { reason: 'Running', message }, signal)),
+      async report(message, status) {
+        await writeStatus(deps, restore, { ...status }, { reason: 'Running', message }, signal);
+      },
     };
   };
   const undo = async (message: string): Promise<void> => {

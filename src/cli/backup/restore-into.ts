@@ -100,7 +100,7 @@ export async function restoreInto(
   const namespace = to.namespace ?? of.namespace;
   const { status } = await follow({ ...connection, namespace }, restore, backup);
   if (status?.phase !== 'Succeeded')
-    throw new Error(`nothing was restored: ${findCondition(status, 'Failed')?.message ?? ''}`);
+    throw new Error(`the restore failed: ${findCondition(status, 'Failed')?.message ?? ''}`);
   for (const note of status.notes ?? []) console.error(`Note: ${note}`);
   for (const one of status.restored ?? [])
     console.log(`${describeOf({ ...one, namespace })} restored from ${backup.label.id}`);
