@@ -100,6 +100,22 @@ describe('cluster: what earlier commits have stored', function () {
     await expectInstanceFiles();
   });
 
+  it('restores one instance of muster-cluster-backup/1 into another cluster', async () => {
+    await host.run(`
+      tar -xf 3e5d5bdf/cluster-backup.tar.xz
+      musterd init ${restoreFlags} --no-run
+      start_member`);
+    await expectOutput('kubectl get profile default -o name', 'profile.muster.dev/default');
+    await host.run('kubectl wait --for=condition=Ready storagepool/local --timeout=60s');
+    const restore = 'muster backup restore "$PWD/backups" --key-file 3e5d5bdf/backup.key --instance web';
+    await assert.rejects(
+      host.run(restore),
+      /instance web needs what namespace default lacks: Network shopnet/,
+    );
+    await host.run(`muster network create shopnet </dev/null; ${restore}`);
+    await expectInstanceFiles();
+  });
+
   it('restores muster-cluster-backup/1, with its disk and image', async () => {
     const backup = '"$PWD/backups" --key-file 3e5d5bdf/backup.key';
     await host.run(`
