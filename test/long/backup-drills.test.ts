@@ -9,9 +9,10 @@ import { backupSchedules } from '../../src/api/generated/resources.ts';
 import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
+import { bootMs, importMachineImage } from '../support/workloads/machines.ts';
 import { applyImage, buildInstance, readContainers, waitUntilReady } from '../support/workloads/instances.ts';
 
-describe('cluster: backup drills', function () {
+describe('long: backup drills', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
   const cluster = useTestCluster({ name: 'drills', subnet: 74, members: 1, prepare: applyImage });
@@ -120,5 +121,52 @@ describe('cluster: backup drills', function () {
       ],
     );
     await assertRemoved();
+  });
+
+  it('passes a VM', async function () {
+    this.timeout(3 * bootMs);
+    await muster('delete', '--force', 'db', 'web');
+    await importMachineImage(cluster());
+    await muster('launch', 'guest', 'vm', '--vm', '-c', 'limits.memory=256MiB');
+    await muster('exec', 'vm', '--', 'touch', '/root/cached');
+    await patch('instance', 'vm', { boot, backup: { drillCommand: ['test', '-e', '/root/cached'] } });
+    await patch('backupschedule', 'nightly', { drill: { timeoutSeconds: bootMs / 1_000 } });
+    await muster('backup', 'run', 'nightly');
+    await muster('delete', '--force', 'vm');
+    assert.match(
+      await muster('backup', 'drill', 'nightly'),
+      /^default\/vm passed in \d+ s: .* backup\.drillCommand$/m,
+    );
+  });
+});
+
+describe('long: backup drills in a cluster of three', function () {
+  this.timeout(2 * clusterTimeoutMs);
+  const cluster = useTestCluster({ name: 'drills3', subnet: 75, members: 3, prepare: applyImage });
+  const muster = (...args: readonly string[]) => runMuster(cluster(), args);
+  const listNamespaces = () => cluster().kubectl(['get', 'namespaces', '-o=name']);
+
+  it('starts on its schedule, and is cleaned up by the leader if its member stays offline', async () => {
+    const place = path.join(cluster().directory, 'backups');
+    await mkdir(place);
+    // The volume keeps the restored instance on n1.
+    await muster('volume', 'create', 'local', 'data', '--target', 'n1');
+    const devices = { data: { type: 'disk', disk: { path: '/data', volume: 'data' } } } as const;
+    await cluster().apply(buildInstance('db', { devices, backup: { drillCommand: ['false'] } }));
+    await waitUntilReady(cluster(), ['db']);
+    await muster('backup', 'create', 'nightly', place, '--member', 'n3');
+    await muster('backup', 'run', 'nightly');
+    await muster('backup', 'set', 'nightly', '--drill', '* * * * *');
+    await eventually('the restored instance runs', 120_000, async () => {
+      assert.match(
+        await cluster().kubectl(['get', 'instances', '-A']),
+        /^muster-drill-\w+ +db +container +Running/m,
+      );
+    });
+    await cluster().kill(cluster().lab.member(3));
+    await eventually('the namespace is gone', 150_000, async () =>
+      assert.doesNotMatch(await listNamespaces(), /muster-drill/),
+    );
+    assert.deepEqual(Object.keys(await readContainers(cluster().lab.member(1))), ['default_db']);
   });
 });

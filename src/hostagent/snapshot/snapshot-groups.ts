@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
@@ -85,8 +86,21 @@ export class SnapshotGroups {
     const disk = await nameDisk(deps, stored, pool, place.volume, signal);
     if (disk === undefined) return waiting;
     const instance = of.kind === 'Instance' ? deps.placed.get(keyBeside(stored, of.name)) : undefined;
+    if (await this.#awaitsThaw(stored, instance, disk, signal)) return taking(describeTaking(stored));
     const withCommands = instance !== undefined && deps.commands.hasAny(instance) ? instance : undefined;
     return { stored, place, pool, disk, withCommands };
+  }
+
+  /** After a crash of musterd, an instance is still frozen for the last attempt. It could not run its commands, and would resume during the copy. */
+  async #awaitsThaw(
+    stored: Snapshot,
+    instance: Instance | undefined,
+    name: string,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const wasStarted = findCondition(stored.status, readyCondition)?.message === describeTaking(stored);
+    if (!wasStarted || instance === undefined || instance.spec.frozen === true) return false;
+    return (await this.#deps.instances.observe(name, signal))?.isFrozen === true;
   }
 
   #start(own: Snapshot, parts: readonly GroupPart[]): ConditionText {
