@@ -127,6 +127,11 @@ export function notifiedKeys(source: ChangeSource, toKeys: () => Iterable<string
   );
 }
 
+/** Keys that are looked up once, at the start. The promise must not reject. */
+export function initialKeys(keys: Promise<readonly string[]>): KeyStream {
+  return new KeyStream(from(keys).pipe(mergeAll()));
+}
+
 export function mergeKeys(...streams: readonly KeyStream[]): KeyStream {
   return new KeyStream(merge(...streams.map(({ keys }) => keys)));
 }

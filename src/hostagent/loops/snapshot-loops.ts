@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { from, mergeAll } from 'rxjs';
 import { allowsPrivileged } from '../../api/instance/host-access.ts';
 import { clusterName } from '../../api/names.ts';
-import { KeyStream, ownKeys } from '../../runtime/key-stream.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { initialKeys, ownKeys } from '../../runtime/key-stream.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
@@ -41,8 +41,15 @@ export function createSnapshotLoops(
       allowsPrivileged: (namespace) => allowsPrivileged(informers.clusters.get(clusterName), namespace),
     }),
   );
+  const interrupted = pending.list().catch((error: unknown) => {
+    deps.logger.warn(
+      { error: describeError(error) },
+      'cannot list the backup commands that were interrupted',
+    );
+    return [];
+  });
   return {
     snapshots: { queue: snapshotQueue, keys: ownKeys(snapshots) },
-    backupCommands: { queue: commandQueue, keys: new KeyStream(from(pending.list()).pipe(mergeAll())) },
+    backupCommands: { queue: commandQueue, keys: initialKeys(interrupted) },
   };
 }
