@@ -259,7 +259,7 @@ describe('planRestore', () => {
     });
     assert.deepEqual(JSON.parse(JSON.stringify(isolated)), {
       ...{ image: 'busybox', profiles: [], running: true, healing: 'never', readiness: { port: 80 } },
-      ...{ resources: {}, security: {}, devices: { root, data } },
+      ...{ boot: {}, resources: {}, security: {}, devices: { root, data } },
     });
   });
 });
