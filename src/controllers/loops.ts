@@ -14,7 +14,7 @@ export const leaderLoops = {
   /** Recreates CRDs and essential objects, and deletes expired join tokens. */
   essentials: 'src/membership/founding/reconcile-essentials.ts',
   /** The BackupSchedules that name no member, their drills (`src/backup/drill/`), and restores (`src/backup/restore/`). */
-  backups: 'src/backup/reconcile-backups.ts',
+  backups: 'src/daemon/backup/run-backups.ts',
 } as const;
 
 /** Run on every member, and are restarted if they fail. The names appear in the log. */
@@ -27,7 +27,7 @@ export const memberLoops = {
   /** The directories of this member's `--manifests`. */
   manifests: 'src/manifests/reconcile-manifests.ts',
   /** The BackupSchedules that name this member, and their drills and restores. */
-  backups: 'src/backup/reconcile-backups.ts',
+  backups: 'src/daemon/backup/run-backups.ts',
   /** Runs `leaderLoops` while this member leads. */
   leader: 'src/daemon/run/lead-cluster.ts',
 } as const;
