@@ -10,6 +10,8 @@ import { join } from 'node:path';
 import { isThere } from '../../base/is-there.ts';
 import { findReleaseRoot } from '../../base/release-root.ts';
 
+export type ResticProcess = ChildProcessWithoutNullStreams;
+
 export interface Launch {
   readonly args: readonly string[];
   readonly password: string;
@@ -28,10 +30,7 @@ const jailPort = 8_000;
  * Starts restic, which reaches its repository only through `serve`, and so never has the destination's credentials. Under root it
  * runs in a jail without privileges, network or the host's files. `stack` removes what it needed.
  */
-export async function launchRestic(
-  launch: Launch,
-  stack: AsyncDisposableStack,
-): Promise<ChildProcessWithoutNullStreams> {
+export async function launchRestic(launch: Launch, stack: AsyncDisposableStack): Promise<ResticProcess> {
   const program = await findRestic();
   // The work of a large request is bounded by the caller's deadline.
   const server = createServer({ requestTimeout: 0, keepAliveTimeout: 0 });
@@ -54,7 +53,7 @@ async function launchJailed(
   { args, password, serve, workDirectory }: Launch,
   server: Server,
   stack: AsyncDisposableStack,
-): Promise<ChildProcessWithoutNullStreams> {
+): Promise<ResticProcess> {
   if (workDirectory !== undefined) await mkdir(workDirectory, { recursive: true, mode: 0o700 });
   const home = await mkdtemp(join(workDirectory ?? tmpdir(), 'muster-restic-'));
   stack.defer(() => rm(home, { recursive: true, force: true }));
@@ -98,7 +97,7 @@ async function launchAsUser(
   program: string,
   { args, password, serve }: Launch,
   server: Server,
-): Promise<ChildProcessWithoutNullStreams> {
+): Promise<ResticProcess> {
   const prefix = `/${randomBytes(16).toString('hex')}`;
   server.on('request', (request, response) => {
     if (request.url?.startsWith(`${prefix}/`) !== true) return void response.writeHead(404).end();

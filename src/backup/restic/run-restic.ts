@@ -1,11 +1,10 @@
-import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
 import { orAborted } from '../../base/or-aborted.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { Chunks } from '../backup-store.ts';
-import { launchRestic, type Launch } from './launch-restic.ts';
+import { launchRestic, type Launch, type ResticProcess } from './launch-restic.ts';
 import type { RepositoryFiles } from './repository-files.ts';
 import type { RestSession } from './rest-session.ts';
 
@@ -79,7 +78,7 @@ async function feed(stdin: Writable, input: Chunks | readonly never[], signal: A
   stdin.end();
 }
 
-async function describeEnd(child: ChildProcessWithoutNullStreams): Promise<Error | undefined> {
+async function describeEnd(child: ResticProcess): Promise<Error | undefined> {
   let text = '';
   child.stderr
     .setEncoding('utf8')
