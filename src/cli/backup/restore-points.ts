@@ -44,7 +44,7 @@ export async function listPoints(
     { title: 'TAKEN', cell: ({ spec }) => spec.takenAt.replace(/\.\d+Z$/, 'Z') },
     {
       title: 'SIZE',
-      cell: (one) => humanizeBytes(itemsOf(one).reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0)),
+      cell: (one) => humanizeBytes(itemsOf(one).reduce((sum, item) => sum + (item.sizeBytes ?? 0), 0)),
     },
     {
       title: 'CONTENTS',
