@@ -4,7 +4,7 @@ import path from 'node:path';
 
 import { buildBusyboxImage } from '../../scripts/build-image.ts';
 import { tryCommand } from '../../scripts/lab/run-command.ts';
-import { instances, restorePoints, snapshots } from '../../src/api/generated/resources.ts';
+import { instances, restorePoints, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
 import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, kubectlPath, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
@@ -51,6 +51,19 @@ describe('long: the backups of a tenant', function () {
 
   before(async () => {
     await applyInstances(cluster(), ['payroll']);
+    await admin('volume', 'create', 'local', 'disk', 'size=16MiB', '--type', 'block', '--target', 'n1');
+    await cluster().kubectl(['wait', '--for=condition=Ready', 'storagevolume/disk']);
+    const disk = `${(await cluster().get(storageVolumes, 'disk')).status?.path ?? ''}/root.img`;
+    await mkdir(at('files'));
+    await writeFile(at('files/inside'), 'ext4\n');
+    const formatted = await cluster().onHost(cluster().lab.member(1), [
+      'mkfs.ext4',
+      '-qF',
+      '-d',
+      at('files'),
+      disk,
+    ]);
+    assert.equal(formatted.code, 0, formatted.stderr);
     await admin('project', 'create', 'blue');
     await writeFile(at('ann.kubeconfig'), await admin('auth', 'add', 'ann'), { mode: 0o600 });
     await admin('auth', 'grant', 'ann', 'operator', '-n', 'blue');
@@ -88,6 +101,10 @@ describe('long: the backups of a tenant', function () {
     assert.equal(await admin('backup', 'file', 'pull', at('vault'), 'web/kept', '-', ...key), 'root\n');
     await admin('backup', 'file', 'pull', at('vault'), 'data/', at('out'), '-rp', '--volume', ...key);
     assert.equal(await readFile(at('out/data/kept'), 'utf8'), 'volume\n');
+    assert.equal(
+      await admin('backup', 'file', 'pull', at('vault'), 'disk/inside', '-', '--volume', ...key),
+      'ext4\n',
+    );
   });
 
   it('shows the tenant their own items, and nothing else', async () => {

@@ -17,6 +17,10 @@ export function sortNewestFirst(points: readonly RestorePoint[]): RestorePoint[]
   return points.toSorted((a, b) => Date.parse(b.spec.takenAt) - Date.parse(a.spec.takenAt));
 }
 
+export function sumPointBytes(items: readonly PointItem[]): number {
+  return items.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0);
+}
+
 /** Such as "2 instances, 1 volume, 1 missing". */
 export function countPointItems({ items, omittedItems = 0 }: RestorePointSpec): string {
   const saved = items.filter(({ missing }) => missing !== true);

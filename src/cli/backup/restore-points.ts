@@ -1,4 +1,9 @@
-import { findPointItem, countPointItems, sortNewestFirst } from '../../api/cluster/restore-point.ts';
+import {
+  countPointItems,
+  findPointItem,
+  sortNewestFirst,
+  sumPointBytes,
+} from '../../api/cluster/restore-point.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { Operation, OperationSpec } from '../../api/generated/operation.ts';
 import { operations, restorePoints } from '../../api/generated/resources.ts';
@@ -42,10 +47,7 @@ export async function listPoints(
   const columns: readonly Column<RestorePoint>[] = [
     { title: 'ID', cell: ({ metadata }) => metadata.name },
     { title: 'TAKEN', cell: ({ spec }) => spec.takenAt.replace(/\.\d+Z$/, 'Z') },
-    {
-      title: 'SIZE',
-      cell: (one) => humanizeBytes(itemsOf(one).reduce((sum, item) => sum + (item.sizeBytes ?? 0), 0)),
-    },
+    { title: 'SIZE', cell: (one) => humanizeBytes(sumPointBytes(itemsOf(one))) },
     {
       title: 'CONTENTS',
       cell: (one) =>
