@@ -64,7 +64,11 @@ async function* readExtents(fileSystem: FileSystem, node: Buffer, parentDepth?: 
 /** The direct and indirect blocks of ext2 and ext3. */
 async function* readBlockMap({ read, blockBytes }: FileSystem, map: Buffer): AsyncGenerator<Run> {
   const perBlock = blockBytes / 4;
-  async function* follow(block: number, logical: number, depth: number): AsyncGenerator<Run> {
+  async function* follow(
+    block: number,
+    logical: number,
+    depth: number,
+  ): AsyncGenerator<Run, undefined, undefined> {
     if (block === 0) return;
     if (depth === 0) return yield { logical, physical: block, count: 1 };
     const table = await read(block * blockBytes, blockBytes);

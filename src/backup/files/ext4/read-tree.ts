@@ -23,7 +23,7 @@ export function readTree(fileSystem: FileSystem, wanted: string): AsyncGenerator
   const directories = new Set<number>();
   const isWanted = (name: string): boolean =>
     name === wanted || (findBelow(name, wanted) ?? findBelow(wanted, name)) !== undefined;
-  async function* visit(name: string, number: number): AsyncGenerator<Entry> {
+  async function* visit(name: string, number: number): AsyncGenerator<Entry, undefined, undefined> {
     if (name.length > longestName) throw new Error(`the path /${showName(name)}… is too long`);
     const inode = await fileSystem.readInode(number);
     const entry = await describe(fileSystem, name, inode);
