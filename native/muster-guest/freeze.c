@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/signalfd.h>
@@ -15,9 +16,22 @@
 
 #define MOUNTS_MAX 512
 
-/* Opens the writable mounts of block devices, in the order in which they were mounted. Returns their number, or -1. */
+static bool is_among(const char *device, char *const *devices, int count)
+{
+	for (int at = 0; at < count; at++) {
+		if (devices[at] != NULL && strcmp(devices[at], device) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Opens the first writable mount of each block device, in the order in which they were mounted. Returns their number, or -1.
+ * Through a later bind mount, a file system would be frozen before a loop device on it, whose freeze would then never return.
+ */
 static int open_mounts(int *mounts)
 {
+	char *devices[MOUNTS_MAX];
 	int count = 0;
 	FILE *table = setmntent("/proc/self/mounts", "re");
 
@@ -26,10 +40,14 @@ static int open_mounts(int *mounts)
 	for (struct mntent *entry; count < MOUNTS_MAX && (entry = getmntent(table)) != NULL;) {
 		if (strncmp(entry->mnt_fsname, "/dev/", 5) != 0 || hasmntopt(entry, MNTOPT_RW) == NULL)
 			continue;
+		if (is_among(entry->mnt_fsname, devices, count))
+			continue;
 		mounts[count] = open(entry->mnt_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 		if (mounts[count] >= 0)
-			count++;
+			devices[count++] = strdup(entry->mnt_fsname);
 	}
+	for (int at = 0; at < count; at++)
+		free(devices[at]);
 	endmntent(table);
 	return count;
 }
