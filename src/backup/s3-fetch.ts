@@ -53,5 +53,12 @@ async function checkResult({ method, url }: SignedRequest, response: Response): 
   if (root === 'error') throw new EmbeddedS3Error(response.status, xml);
   if (method === 'POST' && url.searchParams.has('uploadId') && root !== 'completemultipartuploadresult')
     throw new Error(`S3 returned ${response.status} without confirming that the upload is complete`);
+  // s3mini parses any prefix of a listing, and a prune would delete the data of the snapshots that it lacks.
+  if (url.searchParams.has('list-type') && !isWhole(xml, root))
+    throw new Error(`S3 returned ${response.status} with an incomplete listing`);
   return new Response(xml, response);
+}
+
+function isWhole(xml: string, root: string | undefined): boolean {
+  return root !== undefined && new RegExp(`</${root}\\b|<${root}\\b[^>]*/>`, 'i').test(xml);
 }

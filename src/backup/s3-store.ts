@@ -62,7 +62,14 @@ async function readRange(
   key: string,
   { start, end }: ByteRange,
 ): Promise<Chunks | undefined> {
-  const response = await bucket.getObjectRaw(key, false, start, end).catch(ignoreCodes('NoSuchKey'));
+  const response = await bucket
+    .getObjectRaw(key, false, start, end)
+    .catch(ignoreCodes('NoSuchKey'))
+    .catch((error: unknown) => {
+      // The file is truncated. That is for restic to report as damage, and not a failure of the destination.
+      if (statusOf(error) === 416) return new Response();
+      throw error;
+    });
   if (response === undefined) return undefined;
   const bytes = Buffer.from(await response.arrayBuffer());
   // A server may ignore the range.
@@ -137,6 +144,10 @@ function isTransient(error: unknown): boolean {
   if (transientCodes.includes(systemCodeOf(error) ?? '')) return true;
   if (error instanceof EmbeddedS3Error) return false;
   // Without a status, no whole answer has arrived.
-  const status = error instanceof Error && 'status' in error ? Number(error.status) : 500;
+  const status = statusOf(error) ?? 500;
   return status >= 500 || status === 429;
+}
+
+function statusOf(error: unknown): number | undefined {
+  return error instanceof Error && 'status' in error ? Number(error.status) : undefined;
 }

@@ -165,6 +165,23 @@ describe('backup/s3-store', function () {
     assert.deepEqual([...addSessionToken({ ...signed, headers }, 'to/ken=', 'secret')], [...signed.headers]);
   });
 
+  it('lists again after a listing that was cut off, which a prune would take for all snapshots', async () => {
+    const entry = (name: string): string => `<Contents><Key>f/${name}</Key><Size>1</Size></Contents>`;
+    const start = `<ListBucketResult>${entry('a')}`;
+    for (const cut of [start, '']) {
+      replies = { list: [cut, `${start}${entry('b')}</ListBucketResult>`] };
+      assert.equal((await openS3Store(place, keys).listTree('f', signal)).length, 2);
+    }
+    replies = { list: ['<ListBucketResult xmlns="x"/>'] };
+    assert.deepEqual(await openS3Store(place, keys).listTree('f', signal), []);
+  });
+
+  it('reads no bytes beyond the end of a truncated file, as in a directory', async () => {
+    replies = { get: [(response) => response.writeHead(416).end(formatError('InvalidRange'))] };
+    const read = await openS3Store(place, keys).open('f', 'pack', signal, { start: 100, end: 200 });
+    assert.equal(await text(read ?? assert.fail()), '');
+  });
+
   it('refuses a malformed session token without quoting it', () => {
     assert.throws(
       () => openS3Store(place, { ...keys, sessionToken: 'a\nb' }),
