@@ -58,7 +58,13 @@ export class BackupDirectory {
   }
 
   async writeIndex(index: BackupIndex, signal: AbortSignal): Promise<void> {
-    await this.check(await this.write(indexFile, formatJson(index), signal), signal);
+    const bytes = formatJson(index);
+    // No restore could read it, and the backup would replace those that can be read.
+    if (bytes.length > mostIndexBytes)
+      throw new Error(
+        `the index of the backup exceeds ${mostIndexBytes / 1024 ** 2} MiB; split the schedule with spec.namespaces`,
+      );
+    await this.check(await this.write(indexFile, Readable.from([bytes]), signal), signal);
   }
 
   async readIndex(signal: AbortSignal): Promise<BackupIndex> {
@@ -74,7 +80,7 @@ export class BackupDirectory {
   }
 
   writeLabel(label: BackupLabel, signal: AbortSignal): Promise<void> {
-    return this.#backupStore.write(this.#id, labelFile, formatJson(label), signal);
+    return this.#backupStore.write(this.#id, labelFile, Readable.from([formatJson(label)]), signal);
   }
 
   /** Undefined for a directory that is no backup, or a copy of one under another name. */
@@ -138,8 +144,8 @@ async function* failingAs(message: string, chunks: Chunks): Chunks {
   }
 }
 
-function formatJson(content: object): Chunks {
-  return Readable.from([Buffer.from(`${JSON.stringify(content, undefined, 2)}\n`)]);
+function formatJson(content: object): Buffer {
+  return Buffer.from(`${JSON.stringify(content, undefined, 2)}\n`);
 }
 
 /** Undefined for what is none, or too long. What cannot be read at all is an error. */

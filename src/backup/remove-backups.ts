@@ -1,7 +1,7 @@
 import { BackupDirectory } from './backup-directory.ts';
 import type { BackupLabel } from './backup-index.ts';
 import { listBackups, listSiblings } from './catalog.ts';
-import { Repository, type RepositoryPlace, type Work } from './restic/repository.ts';
+import { isRepositoryName, Repository, type RepositoryPlace, type Work } from './restic/repository.ts';
 
 /**
  * Removes the backups that `choose` picks from those of `current`'s schedule, and the repositories that only they use. Each label
@@ -21,7 +21,7 @@ export async function removeBackups(
   const directoryOf = ({ id }: BackupLabel): BackupDirectory => new BackupDirectory(backupStore, id);
   for (const one of chosen) await directoryOf(one).invalidate(one, signal);
   for (const [name, users] of Map.groupBy(chosen, ({ repository }) => repository)) {
-    if (name === undefined) continue;
+    if (!isRepositoryName(name)) continue;
     const repository = new Repository(place, name);
     if (!remaining.some((one) => one.repository === name))
       await repository.files.removeAll(signal, onProgress);

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { BackupLabel } from '../backup-index.ts';
 import { listBackups, listSiblings } from '../catalog.ts';
-import { Repository, type RepositoryPlace, type Work } from './repository.ts';
+import { isRepositoryName, Repository, type RepositoryPlace, type Work } from './repository.ts';
 
 export interface ChosenRepository {
   readonly name: string;
@@ -27,7 +27,9 @@ export async function chooseRepository(
   const prefix = `${label.schedule}-${sha256Hex(`${label.clusterId} ${place.key?.identity ?? ''}`).slice(0, 8)}-`;
   const fresh = { name: `${prefix}${randomBytes(3).toString('hex')}.restic`, isNew: true };
   const siblings = listSiblings(await listBackups(place.backupStore, work.signal), label);
-  const name = siblings.find(({ repository }) => repository?.startsWith(prefix))?.repository;
+  const name = siblings
+    .map(({ repository }) => repository)
+    .find((one) => isRepositoryName(one) && one.startsWith(prefix));
   if (name === undefined) return fresh;
   const repository = new Repository(place, name);
   await repository.files.takeOver(work.signal);

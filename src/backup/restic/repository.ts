@@ -25,6 +25,11 @@ const namePattern = /^[a-z][a-z\d-]*\.restic$/;
 const forgetAtOnce = 5_000;
 const mostReads = 3;
 
+/** The name in a damaged label may not be one. */
+export function isRepositoryName(name: string | undefined): name is string {
+  return namePattern.test(name ?? '');
+}
+
 /** A restic repository in a directory of the destination. Each file in it is a snapshot, tagged with the ID of its backup. */
 export class Repository {
   readonly files: RepositoryFiles;
