@@ -55,8 +55,9 @@ function select(
   { profiles, ...all }: Objects,
   { namespaces, selector = {} }: Selection,
 ): Omit<Objects, 'profiles'> {
+  const { matchLabels = {}, matchExpressions = [] } = selector;
   const matches = ({ metadata: { namespace = defaultNamespace, labels = {} } }: KubernetesObject): boolean =>
-    (namespaces?.includes(namespace) ?? true) && selects(selector, labels);
+    (namespaces?.includes(namespace) ?? true) && selects({ matchLabels, matchExpressions }, labels);
   const instances = all.instances.filter(matches);
   const profilesByKey = new Map(profiles.map((one) => [keyOf(one), one]));
   const attached = new Set(

@@ -17,6 +17,7 @@ const tarPrograms: Readonly<Record<Packing, readonly string[]>> = {
     '--pid',
     '--kill-child',
     'tar',
+    '--blocking-factor=128',
     '--format=posix',
     '--pax-option=delete=atime,delete=ctime',
   ],
