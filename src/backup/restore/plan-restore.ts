@@ -71,6 +71,7 @@ function checkRequest(facts: Facts): void {
       'a namespace gets another name with --target-project, not --as',
     ],
     [of.kind === 'StorageVolume' && keepVolumes === true, '--keep-volumes does not apply to a volume'],
+    [of.kind === 'StorageVolume' && isolated === true, '--isolated does not apply to a volume'],
     [
       isolated === true && [overwrite, keepVolumes].includes(true),
       'an isolated restore cannot overwrite or attach what exists',

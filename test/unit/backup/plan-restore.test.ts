@@ -198,6 +198,10 @@ describe('planRestore', () => {
       /only one of the two is privileged/,
     ],
     [{ isolated: true, overwrite: false, keepVolumes: true }, /an isolated restore cannot/],
+    [
+      { of: { kind: 'StorageVolume', namespace: whole.namespace, name: 'data' }, isolated: true },
+      /--isolated does not apply/,
+    ],
     [{ of: whole, to: { name: 'new' } }, /--target-project, not --as/],
     [{ of: whole, to: { namespace: 'muster-system' } }, /only with the whole cluster/],
   ];
