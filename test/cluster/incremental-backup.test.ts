@@ -101,7 +101,7 @@ describe('cluster: incremental backups', function () {
       matchLabels: { role: 'none' },
     });
     assert.match((await tryMuster(cluster(), ['backup', 'run', 'db'])).stderr, /match no instance/);
-    await muster('backup', 'set', 'db', '-l', '');
+    await muster('backup', 'set', 'db', '-l', '', '--drill-sample', '');
     await muster('backup', 'run', 'db');
     const [{ id, format } = assert.fail()] = await list(own);
     assert.deepEqual([format, readdirSync(own)], ['muster-cluster-backup/1', [id]]);

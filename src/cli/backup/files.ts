@@ -9,6 +9,7 @@ import type { Disk } from '../../backup/files/open-disk.ts';
 import { nameEntry, readSubtree } from '../../backup/files/read-subtree.ts';
 import { readDense, writeFile } from '../../backup/files/write-file.ts';
 import { makeDirectory } from '../../base/make-directory.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import { showName, type Entry } from '../../base/tar/entry.ts';
 import { parseRemotePath } from '../instances/remote-path.ts';
 import { savePulled } from '../instances/save-pulled.ts';
@@ -83,6 +84,7 @@ export async function pullFile(
   target: string,
   flags: PullFlags,
 ): Promise<void> {
+  if (target === '') throw new UsageError('the target is empty; pass a path, or - for standard output');
   const remote = parseRemotePath(source);
   const name = nameEntry(remote.path);
   const from = { place, name: remote.instance, flags };
@@ -120,7 +122,10 @@ async function pullThroughDraft(
     throw new UsageError(`directory ${parent} does not exist; pass --create-dirs to create it`);
   using interrupt = deferSignals(endingSignals);
   // Private, so that no other user can put a link into it, and a failure leaves nothing behind.
-  const scratch = await mkdtemp(path.join(parent, 'muster-part-'));
+  const scratch = await mkdtemp(path.join(parent, 'muster-part-')).catch((error: unknown) => {
+    if (!['EACCES', 'EPERM', 'EROFS'].includes(systemCodeOf(error) ?? '')) throw error;
+    throw new Error(`directory ${path.resolve(parent)} is not writable; pull into another directory`);
+  });
   const draft = path.join(scratch, 'new');
   const skipped = { all: 0, lost: 0 };
   const skip = (one: string, reason: string, isLoss: boolean): void => {

@@ -6,7 +6,7 @@ export interface SettingFlags extends Partial<
 > {
   readonly schedule?: string;
   readonly drill?: string;
-  readonly drillSample?: number;
+  readonly drillSample?: number | '';
   readonly namespaces?: string;
   readonly selector?: string;
   readonly backupFormat?: 'full' | 'incremental';

@@ -38,6 +38,7 @@ export async function createSchedule(
     );
   if ((await clusterApi.get(backupSchedules, { name }, signal)) !== undefined)
     throw new UsageError(`schedule "${name}" already exists; change it with "muster backup set ${name}"`);
+  if (keyFile === '') throw new UsageError('--key-file is empty; pass the path of a key file');
   await checkSelection(connection, flags);
   const member = await chooseMember(connection, to, flags.member);
   const { region, ...access } = isBucket(to) ? readBucketAccess(process.env) : { region: undefined };
@@ -188,6 +189,7 @@ export async function deleteSchedule(connection: ClusterConnection, name: string
   const { spec } = await getSchedule(connection, name);
   await connection.clusterApi.delete(backupSchedules, { name }, {}, connection.signal);
   console.error(`Schedule ${name} deleted; its backups remain in ${spec.to}`);
+  if (spec.keySecretName !== undefined) console.error('They are encrypted: keep your copy of the key.');
 }
 
 async function change(connection: ClusterConnection, name: string, spec: object): Promise<void> {

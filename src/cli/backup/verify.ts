@@ -5,7 +5,7 @@ import type { Repository } from '../../backup/restic/repository.ts';
 import { whileMoving } from '../../backup/while-moving.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { openProgressLine } from '../progress-line.ts';
+import { openQuietProgress } from '../progress-line.ts';
 
 /** Whether a backup is still what it was when the cluster checked it. Goes on behind what is damaged. */
 export async function verifyBackup(place: string, choice: BackupChoice): Promise<void> {
@@ -21,7 +21,7 @@ export async function verifyBackup(place: string, choice: BackupChoice): Promise
     ...index.items.map((item) => ({ ...item, what: nameSubject(item) })),
   ];
   const failures: string[] = [];
-  using line = openProgressLine();
+  using line = openQuietProgress();
   line.show('reading the repository');
   const damage =
     label.repository &&
@@ -35,7 +35,7 @@ export async function verifyBackup(place: string, choice: BackupChoice): Promise
       (error: unknown) => failures.push(`${file.what}: ${describeError(error)}`),
     );
   }
-  line.clear();
+  line[Symbol.dispose]();
   if (failures.length > 0)
     throw new Error(
       [`${failures.length} of the ${files.length} files of ${label.id} cannot be restored`, ...failures].join(

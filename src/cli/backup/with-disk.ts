@@ -92,13 +92,18 @@ function findItem(
   { namespace, volume }: DiskFlags,
 ): BackupItem {
   const [kind, word] = volume === true ? ['StorageVolume', 'volume'] : ['Instance', 'instance'];
-  const [found, ...others] = index.items.filter(
-    (one) => one.kind === kind && one.name === name && one.namespace === (namespace ?? one.namespace),
+  const named = index.items.filter(
+    (one) => one.name === name && one.namespace === (namespace ?? one.namespace),
   );
-  if (found === undefined)
+  const [found, ...others] = named.filter((one) => one.kind === kind);
+  if (found === undefined) {
+    const advice = named.some((one) => one.kind === 'StorageVolume')
+      ? 'pass --volume for the volume of that name'
+      : '"muster backup items PLACE" lists what it has';
     throw new Error(
-      `${label.id} has no ${word} ${namespace === undefined ? '' : `${namespace}/`}${name}; "muster backup items PLACE" lists what it has`,
+      `${label.id} has no ${word} ${namespace === undefined ? '' : `${namespace}/`}${name}; ${advice}`,
     );
+  }
   if (others.some((one) => one.namespace !== found.namespace)) {
     const all = [found, ...others].map((one) => plainLine(one.namespace)).join(', ');
     throw new UsageError(`${word} ${name} is in several namespaces (${all}); pass --namespace`);

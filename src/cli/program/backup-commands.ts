@@ -1,4 +1,4 @@
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { addBackupFileCommands } from './backup-file-commands.ts';
 import {
   addList,
@@ -115,6 +115,7 @@ function addScheduleCommands(backup: Command): void {
 }
 
 function addSettings(command: Command): Command {
+  const readPeriods = readCount(10_000);
   return command
     .option(
       '--schedule <cron>',
@@ -123,18 +124,18 @@ function addSettings(command: Command): Command {
     .option(
       '--keep <count>',
       'number of complete backups to keep; default 7, or 1 with the next three flags',
-      readCount,
+      readCount(999_999),
     )
-    .option('--keep-daily <count>', 'also keep the newest backup of this many days', readCount)
-    .option('--keep-weekly <count>', 'also keep the newest backup of this many weeks', readCount)
-    .option('--keep-monthly <count>', 'also keep the newest backup of this many months', readCount)
+    .option('--keep-daily <count>', 'also keep the newest backup of this many days', readPeriods)
+    .option('--keep-weekly <count>', 'also keep the newest backup of this many weeks', readPeriods)
+    .option('--keep-monthly <count>', 'also keep the newest backup of this many months', readPeriods)
     .option('--namespaces <names>', 'back up only these namespaces, separated by commas')
     .option('-l, --selector <labels>', 'back up only what has these labels, as KEY=VALUE,...')
     .option(
       '--drill <cron>',
       'when to test the newest backup by restoring instances; default: only on request',
     )
-    .option('--drill-sample <count>', 'number of instances in each drill; default 1', readNumber(1, 20))
+    .option('--drill-sample <count>', 'number of instances in each drill; default 1', readCount(20))
     .addOption(
       new Option(
         '--backup-format <format>',
@@ -150,8 +151,7 @@ function addChoice(command: Command): Command {
     .addHelpText('after', places);
 }
 
-function readCount(text: string): number | '' {
-  if (text === '') return '';
-  if (!/^[1-9]\d{0,5}$/.test(text)) throw new InvalidArgumentError('write a number of 1 or more');
-  return Number(text);
+/** An empty value restores the default. */
+function readCount(most: number): (text: string) => number | '' {
+  return (text) => (text === '' ? '' : readNumber(1, most)(text));
 }

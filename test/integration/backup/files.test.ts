@@ -140,12 +140,17 @@ describe('backup: single files', function () {
     ['web/loop', [], /more than 16 links/],
     ['web/etc', [], /is a directory; pass --recursive/],
     ['data/a/first', ['--volume'], /several namespaces \(blue, red\); pass --namespace/],
-    ['data/a/first', [], /has no instance data/],
+    ['data/a/first', [], /has no instance data; pass --volume/],
+    ['dta/a/first', [], /has no instance dta; "muster backup items/],
   ] as const)
     it(`refuses ${[source, ...flags].join(' ')}`, async () => {
       assert.match((await pull(source, at('refused'), ...flags)).stderr, want);
       await assert.rejects(stat(at('refused')));
     });
+
+  it('refuses an empty target', async () => {
+    assert.match((await pull('web/etc/hosts', '')).stderr, /^muster: the target is empty/);
+  });
 
   it('keeps the existing file if the checksum at the end does not match', async () => {
     const file = at('place', id, nameDiskFile(uidOf(1)));
