@@ -70,8 +70,10 @@ function checkRequest(facts: Facts): void {
       of.kind === 'Namespace' && to.name !== undefined,
       'a namespace gets another name with --target-project, not --as',
     ],
-    [of.kind === 'StorageVolume' && keepVolumes === true, '--keep-volumes does not apply to a volume'],
-    [of.kind === 'StorageVolume' && isolated === true, '--isolated does not apply to a volume'],
+    [
+      of.kind === 'StorageVolume' && [keepVolumes, isolated].includes(true),
+      '--keep-volumes and --isolated do not apply to a volume',
+    ],
     [
       isolated === true && [overwrite, keepVolumes].includes(true),
       'an isolated restore cannot overwrite or attach what exists',

@@ -200,7 +200,7 @@ describe('planRestore', () => {
     [{ isolated: true, overwrite: false, keepVolumes: true }, /an isolated restore cannot/],
     [
       { of: { kind: 'StorageVolume', namespace: whole.namespace, name: 'data' }, isolated: true },
-      /--isolated does not apply/,
+      /--isolated do not apply/,
     ],
     [{ of: whole, to: { name: 'new' } }, /--target-project, not --as/],
     [{ of: whole, to: { namespace: 'muster-system' } }, /only with the whole cluster/],
