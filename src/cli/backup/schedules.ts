@@ -38,7 +38,6 @@ export async function createSchedule(
     );
   if ((await clusterApi.get(backupSchedules, { name }, signal)) !== undefined)
     throw new UsageError(`schedule "${name}" already exists; change it with "muster backup set ${name}"`);
-  if (keyFile === '') throw new UsageError('--key-file is empty; pass the path of a key file');
   await checkSelection(connection, flags);
   const member = await chooseMember(connection, to, flags.member);
   const { region, ...access } = isBucket(to) ? readBucketAccess(process.env) : { region: undefined };
@@ -127,6 +126,7 @@ async function chooseMember(
 }
 
 async function provideKey(file: string): Promise<string> {
+  if (file === '') throw new UsageError('--key-file is empty; pass the path of a key file');
   if (!existsSync(file)) {
     await writeFile(file, await createKeyText(), { flag: 'wx', mode: 0o600, flush: true });
     console.error(
