@@ -23,6 +23,8 @@ export interface BackupLabel {
   /** Of an Incremental backup: the directory of its repository, and how much it has added there. */
   readonly repository?: string | undefined;
   readonly addedBytes?: number | undefined;
+  /** Which fiftieth of the repository's data it has read again. */
+  readonly checkedPart?: number | undefined;
   /** Its schedule selects namespaces or labels, so it does not have every disk. */
   readonly isSelective?: true | undefined;
 }

@@ -38,7 +38,7 @@ export async function runBackup(deps: TakingDeps, run: Run, signal: AbortSignal)
       'RepositoryDamaged',
       `starting a new repository; run "muster backup verify" on earlier backups, because ${chosen.damage}`,
     );
-  const label = { ...run.label, repository: chosen?.name };
+  const label = { ...run.label, repository: chosen?.name, checkedPart: chosen?.checkedPart };
   const repository = chosen && new Repository(place, chosen.name);
   const directory = new BackupDirectory(place.backupStore, label.id, place.key);
   const removeUnfinished = (work: Work): Promise<void> =>

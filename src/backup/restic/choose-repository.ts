@@ -9,15 +9,16 @@ export interface ChosenRepository {
   /** It has yet to be created. */
   readonly isNew: boolean;
   /** Why the former one cannot be used. */
-  readonly damage?: string;
+  readonly damage: string | undefined;
+  readonly checkedPart?: number;
 }
 
-/** The share of the repository's data that each backup reads again. */
-const samplePercent = 2;
+/** Each backup reads one part of the repository's data again, in turn. */
+const parts = 50;
 
 /**
- * Continues the schedule's newest repository with this key. A new backup would share any damage in it, so after a failed check the
- * schedule starts another one.
+ * Continues the repository of the schedule's last backup, or else of an interrupted one. A new backup would share any damage in
+ * it, so after a failed check the schedule starts another one.
  */
 export async function chooseRepository(
   place: RepositoryPlace,
@@ -25,17 +26,20 @@ export async function chooseRepository(
   work: Work,
 ): Promise<ChosenRepository> {
   const prefix = `${label.schedule}-${sha256Hex(`${label.clusterId} ${place.key?.identity ?? ''}`).slice(0, 8)}-`;
-  const fresh = { name: `${prefix}${randomBytes(3).toString('hex')}.restic`, isNew: true };
   const siblings = listSiblings(await listBackups(place.backupStore, work.signal), label);
-  const name = siblings
-    .map(({ repository }) => repository)
-    .find((one) => isRepositoryName(one) && one.startsWith(prefix));
-  if (name === undefined) return fresh;
-  const repository = new Repository(place, name);
-  await repository.files.takeOver(work.signal);
-  const damage = await repository.findDamage(samplePercent, work);
-  if (damage === undefined) return { name, isNew: false };
-  // An interrupted run may have stopped before it had created the repository.
-  const isUsed = siblings.some((one) => one.repository === name && one.state !== 'Unfinished');
-  return isUsed ? { ...fresh, damage: `${name} is damaged: ${damage}` } : fresh;
+  const last = siblings.find(({ state }) => state !== 'Unfinished');
+  const checkedPart =
+    ((Number.isInteger(last?.checkedPart) ? Math.abs(last?.checkedPart ?? 0) : 0) % parts) + 1;
+  const candidates = new Set([last?.repository, siblings[0]?.repository]);
+  let damage: string | undefined;
+  for (const name of candidates) {
+    if (!isRepositoryName(name) || !name.startsWith(prefix)) continue;
+    const repository = new Repository(place, name);
+    await repository.files.takeOver(work.signal);
+    const found = await repository.findDamage([checkedPart, parts], work);
+    if (found === undefined) return { name, isNew: false, checkedPart, damage };
+    // An interrupted run may not have created its repository.
+    if (name === last?.repository) damage = `${name} is damaged: ${found}`;
+  }
+  return { name: `${prefix}${randomBytes(3).toString('hex')}.restic`, isNew: true, damage };
 }

@@ -86,16 +86,12 @@ export class Repository {
     }
   }
 
-  /** Checks the structure, and reads that share of the data. Rejects if it cannot tell. */
-  async findDamage(percent: number, work: Work): Promise<string | undefined> {
+  /** Checks the structure, and reads that part of the data. Rejects if it cannot tell. */
+  async findDamage([part, parts]: readonly [number, number], work: Work): Promise<string | undefined> {
     if (!(await this.files.has({ type: 'config', name: 'config' }, work.signal)))
       return `${this.files.name}/config is missing`;
     try {
-      await this.#run(
-        'read',
-        ['check', '--quiet', percent === 100 ? '--read-data' : `--read-data-subset=${percent}%`],
-        work,
-      );
+      await this.#run('read', ['check', '--quiet', `--read-data-subset=${part}/${parts}`], work);
       return undefined;
     } catch (error) {
       if (isDamage(error)) return error.message;

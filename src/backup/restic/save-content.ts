@@ -19,6 +19,9 @@ export interface Transfer {
   readonly onProgress: (sizeBytes?: number) => void;
 }
 
+/** An image's templates can make the metadata large, and the index has a size limit. */
+const mostHeadBytes = 32 * 1024;
+
 export async function saveContent(
   repository: Repository,
   { label, file, chunks, headBytes = 0 }: Saving,
@@ -27,7 +30,7 @@ export async function saveContent(
   const measured = measure(chunks, transfer.onProgress);
   const head: Uint8Array[] = [];
   async function* skipHead(): Chunks {
-    let leftBytes = headBytes;
+    let leftBytes = headBytes > mostHeadBytes ? 0 : headBytes;
     for await (const chunk of measured.chunks) {
       if (leftBytes > 0) head.push(Buffer.from(chunk.subarray(0, leftBytes)));
       if (chunk.length > leftBytes) yield chunk.subarray(leftBytes);

@@ -66,7 +66,7 @@ function findDamage(
       const lost = await repository
         .requireSnapshots(snapshots, { signal })
         .then(() => undefined, describeError);
-      return lost ?? repository.findDamage(100, { signal, onProgress });
+      return lost ?? repository.findDamage([1, 1], { signal, onProgress });
     },
     new AbortController().signal,
   );

@@ -55,6 +55,15 @@ describe('backup: a run', function () {
     );
   });
 
+  it('reads the next part of the repository in each run', async () => {
+    const labels = [await backUp(1), await backUp(2), await backUp(3)].map(({ label }) => label);
+    assert.deepEqual(
+      labels.map(({ checkedPart }) => checkedPart),
+      [undefined, 1, 2],
+    );
+    assert.equal(new Set(labels.map(({ repository }) => repository)).size, 1);
+  });
+
   it('fails rather than write an index that is too large to be read', async () => {
     const store = { file: 'x'.repeat(256 * 1024 ** 2), digest: '', sizeBytes: 0 };
     await assert.rejects(
