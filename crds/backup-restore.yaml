@@ -136,6 +136,10 @@ spec:
                     Replaces the disk and the spec of an instance that exists, and the content of its volumes. Each former disk is
                     kept as a Snapshot. Default false.
                   type: boolean
+                diskID:
+                  description: With overwrite, refuses the restore unless the instance or volume still has this status.diskID.
+                  type: string
+                  maxLength: 64
                 keepVolumes:
                   description: >-
                     Attaches the volumes that still exist as they are. By default, the instance gets the backed-up content in a
@@ -310,6 +314,9 @@ spec:
                           running:
                             description: Whether the instance was to run.
                             type: boolean
+                committed:
+                  description: With spec.of, true once every disk is in place. The restore is no longer undone after that.
+                  type: boolean
                 notes:
                   description: With spec.of, what differs from the backup, such as a volume's new name. At most 100.
                   type: array

@@ -1,4 +1,9 @@
-import { isRestoreFinished, restoreRefusedReason, restoreRejectedReason } from '../api/cluster/backup.ts';
+import {
+  isRestoreFinished,
+  restoreNotStartedReason,
+  restoreRefusedReason,
+  restoreRejectedReason,
+} from '../api/cluster/backup.ts';
 import { findCondition } from '../api/conditions.ts';
 import type { BackupRestore } from '../api/generated/backup-restore.ts';
 import type { Operation } from '../api/generated/operation.ts';
@@ -47,6 +52,7 @@ function planCreation(operation: Operation, point: RestorePoint | undefined): St
     spec: {
       ...{ backup: point.metadata.name, schedule: point.spec.schedule },
       of: { ...spec.of, namespace: metadata.namespace ?? '' },
+      diskID: spec.diskID,
       to: spec.to && { name: spec.to.name },
       ...{ overwrite: spec.overwrite, keepVolumes: spec.keepVolumes, ttlSecondsAfterFinished: keptSeconds },
       // Without a user, it would write as its creator, the controller.
@@ -78,6 +84,8 @@ function describeEnd({ metadata, status }: BackupRestore): Step {
   if (status?.phase === 'Succeeded') return succeed(status.notes?.join('; '));
   const { reason, message = '' } = findCondition(status, readyCondition) ?? {};
   if (reason === restoreRejectedReason || reason === restoreRefusedReason) return fail(reason, message);
+  if (reason === restoreNotStartedReason)
+    return fail(reason, 'the disks are restored, but the instance may still be stopped');
   return fail(
     'RestoreFailed',
     `the restore failed; an administrator can read the cause in BackupRestore ${metadata.name}`,

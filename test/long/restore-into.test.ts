@@ -235,6 +235,23 @@ describe('long: restoring into the running cluster', function () {
     await waitUntilReady(cluster(), ['web4']);
     assert.deepEqual(await describeDisks('web4'), held.disks);
     assert.equal((await cluster().get(instances, 'web4')).spec.devices?.['data']?.disk?.volume, 'web4-data');
+    // The state of a member that was killed after it had started the instance.
+    await cluster().kubectl([
+      'patch',
+      'backuprestore',
+      name,
+      '--subresource=status',
+      '--type=merge',
+      '-p',
+      '{"status":{"phase":"Running"}}',
+    ]);
+    assert.match(await finish(name), /^NotStarted/);
+    assert.deepEqual(await describeDisks('web4'), held.disks);
+  });
+
+  it('refuses to overwrite a disk that was replaced after the request', async () => {
+    const spec = { schedule: 'nightly', of: web, to: { name: 'web4' }, overwrite: true, diskID: 'earlier' };
+    assert.match(await finish(await request(spec)), /^Rejected: the disk of web4 was replaced/);
   });
 });
 

@@ -48,6 +48,9 @@ export const restoredByAnnotation = 'muster.dev/restored-by';
 /** On an instance whose disk came from a backup, and on the Snapshot that delivers such a disk: the instance's name there. */
 export const restoredFromAnnotation = 'muster.dev/restored-from';
 
+/** The reason of a BackupRestore that failed after `status.committed`. Nothing was undone. */
+export const restoreNotStartedReason = 'NotStarted';
+
 export function isRestoreFinished({ status }: BackupRestore): boolean {
   return ['Succeeded', 'Failed', 'Cancelled'].includes(status?.phase ?? '');
 }

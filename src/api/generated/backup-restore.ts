@@ -30,6 +30,10 @@ export interface BackupRestoreSpec {
    */
   overwrite?: boolean | undefined;
   /**
+   * With overwrite, refuses the restore unless the instance or volume still has this status.diskID.
+   */
+  diskID?: string | undefined;
+  /**
    * Attaches the volumes that still exist as they are. By default, the instance gets the backed-up content in a new volume under another name. Default false.
    */
   keepVolumes?: boolean | undefined;
@@ -175,6 +179,10 @@ export interface BackupRestoreStatus {
    * With spec.of, the instances and volumes in the target namespace that the restore creates or overwrites.
    */
   restored?: BackupRestoreStatusRestored[] | undefined;
+  /**
+   * With spec.of, true once every disk is in place. The restore is no longer undone after that.
+   */
+  committed?: boolean | undefined;
   /**
    * With spec.of, what differs from the backup, such as a volume's new name. At most 100.
    */

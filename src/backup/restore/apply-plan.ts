@@ -40,7 +40,6 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
     .map(describeDisk)
     .map((of) => `the former disk of ${of.name} is kept as Snapshot ${nameFormerSnapshot(job, of)}`);
   await job.report('creating objects', {
-    restored: disks.map(describeDisk),
     notes: [...kept, ...plan.notes].slice(0, mostNotes),
   });
   for (const object of plan.first) await createDependency(job, object);
@@ -63,10 +62,13 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
   await overwriteDisks(job, source, disks);
   for (const planned of plan.instances) await replaceSpec(job, planned, false);
   for (const object of plan.last) await createDependency(job, object);
-  await job.report('starting', { progress: `${disks.length}/${disks.length}` });
   for (const { object, specAfterwards } of plan.images)
     await patch(job.user, images, object, { spec: specAfterwards });
-  for (const { object, original } of plan.instances) await release(job, object, original);
+  // An undo would now destroy what the instances write, so neither a failure nor a cancellation causes one.
+  await job.report('starting', { progress: `${disks.length}/${disks.length}`, committed: true });
+  const { lasting: signal } = job.own;
+  const committed = { ...job, user: { ...job.user, signal }, own: { ...job.own, signal } };
+  for (const { object, original } of plan.instances) await release(committed, object, original);
   const count = (length: number, { kind }: { readonly kind: string }): string =>
     `${length} ${kind}${length === 1 ? '' : 's'}`;
   return `restored ${count(plan.instances.length, instances)} and ${count(plan.volumes.length, storageVolumes)}`;

@@ -96,19 +96,20 @@ export async function revertDisk(job: Job, { kind, name, former }: Entry): Promi
   const subject = await read(own, findResource({ kind } as Subject), name); // only its kind is read
   if (former === undefined || subject === undefined) return;
   const snapshot = await read(own, snapshots, former.snapshot);
-  // Nothing but the stop precedes the snapshot.
-  if (
-    snapshot?.metadata.annotations?.[restoredByAnnotation] === undefined ||
-    !isTrue(snapshot.status, 'Ready')
-  )
-    return;
+  if (snapshot?.metadata.annotations?.[restoredByAnnotation] === undefined) return;
+  // Nothing but the stop precedes the snapshot, and it is deleted only after the revert.
+  if (snapshot.status?.takenAt === undefined || snapshot.metadata.deletionTimestamp !== undefined) return;
   const settled = await waitUntil(
     own,
     findResource(subject),
     subject,
     ({ status }) => status?.operation?.diskID === undefined,
   );
-  if (readDiskID(settled) !== former.diskID) await restoreSnapshot(job, own, settled, former.snapshot);
+  if (readDiskID(settled) !== former.diskID) {
+    // A pool with a fault reports it as not ready. It is then the only copy of the former disk, so the undo must fail.
+    await waitUntil(own, snapshots, snapshot, ({ status }) => isTrue(status, 'Ready'));
+    await restoreSnapshot(job, own, settled, former.snapshot);
+  }
   const spec = parseJson(snapshot.metadata.annotations[formerSpecAnnotation] ?? '');
   if (isInstance(settled) && isJsonObject(spec))
     await patch(job.user, instances, settled, { spec: mergeDiff(settled.spec, { ...spec, running: false }) });

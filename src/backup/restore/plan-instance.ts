@@ -93,7 +93,7 @@ function place({ request: { to }, members }: Facts, spec: InstanceSpec): Adapted
   };
 }
 
-/** An overwritten instance keeps what cannot change, or would move it or erase its disk. */
+/** An overwritten instance keeps what cannot change, or would move it or put its disk at risk. */
 function keepFixed(spec: InstanceSpec, existing: Instance, getProfile: GetProfile): Adapted {
   const fail = (cause: string): never => {
     throw new Error(
@@ -114,7 +114,14 @@ function keepFixed(spec: InstanceSpec, existing: Instance, getProfile: GetProfil
   const { image, from, placement, rebuild, rebuildOnImageUpdate, renamedFrom, restore, moveToPool } =
     existing.spec;
   const fixed = { image, from, placement, rebuild, rebuildOnImageUpdate, renamedFrom, restore, moveToPool };
-  return { spec: { ...spec, ...fixed }, notes: [] };
+  const security = existing.spec.security?.protectedFromDeletion === true && {
+    ...spec.security,
+    protectedFromDeletion: true,
+  };
+  return {
+    spec: { ...spec, ...fixed, ephemeral: existing.spec.ephemeral, ...(security && { security }) },
+    notes: [],
+  };
 }
 
 function checkReferences(

@@ -1,6 +1,6 @@
 import { isApiError } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
-import { isRestoreFinished } from '../../api/cluster/backup.ts';
+import { isRestoreFinished, restoreNotStartedReason } from '../../api/cluster/backup.ts';
 import { setCondition } from '../../api/conditions.ts';
 import type {
   BackupRestore,
@@ -128,7 +128,8 @@ async function attempt(
       },
     };
   };
-  const undo = async (message: string): Promise<void> => {
+  /** Returns false if it is too late. */
+  const undo = async (message: string): Promise<boolean> => {
     const { status } = await writeStatus(
       deps,
       restore,
@@ -136,7 +137,8 @@ async function attempt(
       { reason: 'Undoing', message },
       lasting,
     );
-    if (status?.restored === undefined) return;
+    if (status?.committed === true) return false;
+    if (status?.restored === undefined) return true;
     await undoRestore(buildJob(lasting), status.restored);
     await writeStatus(
       deps,
@@ -145,14 +147,19 @@ async function attempt(
       undefined,
       lasting,
     );
+    return true;
   };
   let outcome = refusal;
   try {
-    if (restore.status?.restored !== undefined) await undo('undoing an interrupted attempt');
+    if (restore.status?.restored !== undefined && !(await undo('undoing an interrupted attempt')))
+      outcome = describeNotStarted('the restore was interrupted');
     outcome ??= await runRestore(deps, buildJob(AbortSignal.any([lasting, deleted.signal])), of);
     lasting.throwIfAborted();
-    if (outcome.phase !== 'Succeeded') await undo(`undoing its changes: ${outcome.message}`);
-    if (outcome.phase !== 'Succeeded' && deleted.signal.aborted) outcome = cancelled;
+    if (outcome.phase !== 'Succeeded' && outcome.reason !== restoreNotStartedReason) {
+      if (!(await undo(`undoing its changes: ${outcome.message}`)))
+        outcome = describeNotStarted(outcome.message);
+      else if (deleted.signal.aborted) outcome = cancelled;
+    }
   } catch (error) {
     lasting.throwIfAborted();
     const message = `${outcome?.message ?? 'it was interrupted'}; it could not be undone, and status.restored lists what to check: ${describeError(error)}`;
@@ -161,6 +168,11 @@ async function attempt(
   await writeStatus(deps, restore, { phase: outcome.phase }, outcome, lasting);
   // Its owner reference deletes it later if this fails.
   await deps.clusterApi.delete(secrets, nameContentsSecret(restore), {}, until);
+}
+
+function describeNotStarted(cause: string): Outcome {
+  const message = `all disks are restored, but some instances may still be stopped, or outside their set: ${cause}`;
+  return { phase: 'Failed', reason: restoreNotStartedReason, message };
 }
 
 function isSameAttempt(claimed: BackupRestore, seen: BackupRestore | undefined): seen is BackupRestore {

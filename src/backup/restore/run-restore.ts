@@ -10,12 +10,14 @@ import {
 } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
+import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
 import { openPlace, openPlacedBackup, type PlaceDeps } from '../open-place.ts';
 import { applyPlan, tryPlan } from './apply-plan.ts';
 import { checkSpace } from './check-space.ts';
 import { restoredKinds } from './kinds.ts';
+import { describeDisk } from './overwrite-disks.ts';
 import { planRestore } from './plan-restore.ts';
 import type { Job } from './restore-job.ts';
 import { isOnline, type Facts, type RestorePlan } from './restore-plan.ts';
@@ -44,8 +46,13 @@ export async function runRestore(deps: RunDeps, job: Job, of: BackupRestoreOf): 
     const facts = await readFacts(job, of, source);
     const plan = planRestore(facts);
     checkSpace(facts, plan, await readStaging(deps, job, facts));
-    await checkRivals(job, plan);
+    checkDiskID(job, of, plan);
     await tryPlan(job, plan);
+    // Claims before it looks, so that of two restores that start together, at least one sees the other.
+    await job.report('checking other restores', {
+      restored: [...plan.volumes, ...plan.instances].map(describeDisk),
+    });
+    await checkRivals(job, plan);
     reason = 'ItemsFailed';
     return { phase: 'Succeeded', reason: 'Succeeded', message: await applyPlan(job, source, plan) };
   } catch (error) {
@@ -95,6 +102,14 @@ async function readStaging(
   const read = async (name: string) =>
     [name, await readStagingBytes(name, own.signal).catch(() => Infinity)] as const;
   return new Map(await Promise.all(online.map(read)));
+}
+
+function checkDiskID({ restore }: Job, of: BackupRestoreOf, plan: RestorePlan): void {
+  const { existing } = (of.kind === 'Instance' ? plan.instances : plan.volumes)[0] ?? {};
+  // The undo of an earlier attempt has replaced the disk itself.
+  const { diskID = existing && readDiskID(existing) } = restore.status?.attempts === 1 ? restore.spec : {};
+  if (existing !== undefined && readDiskID(existing) !== diskID)
+    throw new Error(`the disk of ${existing.metadata.name} was replaced after the restore was requested`);
 }
 
 /** If two restores overwrote one disk, the one that fails would revert the other. */

@@ -210,6 +210,16 @@ describe('planRestore', () => {
 
   const claiming = instance('web', { devices: { data, eth0: reserved, port }, dnsAliases: ['shop'] });
 
+  it('does not make an overwritten instance ephemeral, or lift its protection', () => {
+    const security = { protectedFromDeletion: true };
+    const spec = specOf({
+      web: instance('web', { ephemeral: true }),
+      present: [instance('web', { security })],
+      overwrite: true,
+    });
+    assert.deepEqual([spec.ephemeral, spec.security], [undefined, security]);
+  });
+
   it('gives a deleted instance its addresses and its port back', () => {
     const nic = { ...reserved.nic, hwaddr: nicHwaddr('uid-web', 'eth0') };
     assert.deepEqual(specOf({ web: claiming }), {
