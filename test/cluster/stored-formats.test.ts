@@ -116,16 +116,21 @@ describe('cluster: what earlier commits have stored', function () {
     await expectInstanceFiles();
   });
 
-  it('restores muster-cluster-backup/1, with its disk and image', async () => {
-    const backup = '"$PWD/backups" --key-file 3e5d5bdf/backup.key';
-    await host.run(`
-      tar -xf 3e5d5bdf/cluster-backup.tar.xz
-      muster backup verify ${backup}
-      musterd cluster restore ${backup} ${restoreFlags}
-      start_member
-      muster backup restore ${backup}
-      muster launch --no-start tiny second`);
-    await expectObjects('3e5d5bdf');
-    await expectInstanceFiles();
-  });
+  for (const [version, commit] of [
+    [1, '3e5d5bdf'],
+    [2, '8df33392'],
+  ] as const) {
+    it(`restores muster-cluster-backup/${version}, with its disk and image`, async () => {
+      const backup = `"$PWD/backups" --key-file ${commit}/backup.key`;
+      await host.run(`
+        tar -xf ${commit}/cluster-backup.tar.xz
+        muster backup verify ${backup}
+        musterd cluster restore ${backup} ${restoreFlags}
+        start_member
+        muster backup restore ${backup}
+        muster launch --no-start tiny second`);
+      await expectObjects(commit);
+      await expectInstanceFiles();
+    });
+  }
 });
