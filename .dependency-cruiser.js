@@ -19,7 +19,7 @@ const table = {
     ...['api', 'apiserver', 'base', 'consensus', 'controllers', 'documents', 'hostagent', 'manifests'],
     ...['reconcilers', 'runtime'],
   ],
-  backup: ['api', 'base', 'export', 'runtime'],
+  backup: ['api', 'base', 'documents', 'export', 'runtime'],
   export: ['api', 'base', 'runtime'],
   membership: ['api', 'apiserver', 'base', 'consensus', 'documents', 'reconcilers', 'runtime'],
   // What the command line takes along.

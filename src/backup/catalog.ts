@@ -23,10 +23,11 @@ export function splitBackupDirectory(
   return idPattern.test(id) ? { place: dirname(whole), id } : undefined;
 }
 
-/** Newest first. */
+/** Newest first. `warn` gets a line for each backup that is left out because its label cannot be used. */
 export async function listBackups(
   backupStore: BackupStore,
   signal: AbortSignal,
+  warn?: (line: string) => void,
 ): Promise<readonly BackupLabel[]> {
   const labels: BackupLabel[] = [];
   for (const id of await backupStore.listDirectories(signal)) {
@@ -34,6 +35,8 @@ export async function listBackups(
       ? await new BackupDirectory(backupStore, id).readLabel(signal)
       : undefined;
     if (label !== undefined) labels.push(label);
+    else if (idPattern.test(id))
+      warn?.(`warning: skipping ${id}: its backup.json is missing, damaged, or of a later release`);
   }
   return labels.toSorted((a, b) => compareText(b.startedAt, a.startedAt));
 }
@@ -46,7 +49,7 @@ export function chooseBackup(labels: readonly BackupLabel[], id: string | undefi
   const chosen = preferred.find(({ state }) => state === 'Complete') ?? preferred[0];
   const advice = '"muster backup list PLACE" lists the backups';
   if (chosen === undefined)
-    throw new Error(`no completed backup found${id === undefined ? '' : ` ${id}`}; ${advice}`);
+    throw new Error(`no completed backup found${id === undefined ? '' : ` with the ID ${id}`}; ${advice}`);
   if (usable.some(({ clusterId }) => clusterId !== chosen.clusterId))
     throw new Error(`there are backups of several clusters, so choose one with --id; ${advice}`);
   return chosen;

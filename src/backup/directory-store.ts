@@ -28,14 +28,13 @@ export function openDirectoryStore(root: string): BackupStore {
       const draft = pathIn(parent, `${file}.part`);
       await rm(draft, { force: true });
       try {
-        const handle = await open(draft, 'wx', 0o600);
+        const handle = await open(draft, 'wx', 0o600).catch(withPath(join(root, directory, file)));
         await pipeline(chunks, handle.createWriteStream({ flush: true, highWaterMark: bufferBytes }), {
           signal,
         });
         await rename(draft, pathIn(parent, file));
       } catch (error) {
         await rm(draft, { force: true });
-        // Node's message would name the descriptor instead of the file.
         throw ['ENOSPC', 'EDQUOT'].includes(systemCodeOf(error) ?? '') ? new Error(`${root} is full`) : error;
       }
       // Older backups are removed once this one is written.
@@ -45,7 +44,9 @@ export function openDirectoryStore(root: string): BackupStore {
       await using parent = await openBelow(root, directory).catch(ignoreCodes('ENOENT'));
       if (parent === undefined) return undefined;
       const flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
-      const handle = await open(pathIn(parent, file), flags).catch(ignoreCodes('ENOENT', 'ELOOP', 'ENXIO'));
+      const handle = await open(pathIn(parent, file), flags)
+        .catch(ignoreCodes('ENOENT', 'ELOOP', 'ENXIO'))
+        .catch(withPath(join(root, directory, file)));
       if (handle !== undefined && (await handle.stat()).isFile()) {
         const stream = handle.createReadStream({ start, end: end - 1, highWaterMark: bufferBytes, signal });
         // An abort before the caller starts to read would be an uncaught error. Reading still throws it.
@@ -78,18 +79,31 @@ function pathIn({ fd }: FileHandle, name: string): string {
   return `/proc/self/fd/${fd}/${name}`;
 }
 
+/** For `catch`: makes an error name this path, instead of the descriptor that was used. */
+function withPath(path: string): (error: unknown) => never {
+  return (error) => {
+    if (error instanceof Error)
+      error.message = error.message.replace(/\/proc\/self\/fd\/\d+\/[^':]*/, () => path);
+    throw Object.assign(error as Error, { path }); // Node throws only errors
+  };
+}
+
 function sync(directory: FileHandle): Promise<void> {
   return directory.sync().catch(ignoreCodes('EINVAL'));
 }
 
 /** Opens one component at a time, because O_NOFOLLOW applies only to the last one of a path. */
 async function openBelow(root: string, directory: string, isCreating = false): Promise<FileHandle> {
+  const explain = withPath(join(root, directory));
   let handle = await open(root, O_RDONLY | O_DIRECTORY);
   for (const name of directory.split('/')) {
     await using parent = handle;
     const path = pathIn(parent, name);
-    if (isCreating) await mkdir(path, { mode: 0o700 }).then(() => sync(parent), ignoreCodes('EEXIST'));
-    handle = await open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+    if (isCreating)
+      await mkdir(path, { mode: 0o700 })
+        .then(() => sync(parent), ignoreCodes('EEXIST'))
+        .catch(explain);
+    handle = await open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW).catch(explain);
   }
   return handle;
 }

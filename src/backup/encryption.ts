@@ -15,7 +15,12 @@ export async function createKeyText(): Promise<string> {
   return `${await (await load()).generateX25519Identity()}\n`;
 }
 
-/** `what` completes "… holds no key". */
+/** Returns each key of a file, and throws if it has none. */
+export function parseKeys(text: string, what: string): Promise<readonly BackupKey[]> {
+  return Promise.all((text.match(/^AGE-SECRET-KEY-\S+/gm) ?? ['']).map((line) => parseKey(line, what)));
+}
+
+/** Returns the first key. `what` completes "… holds no key". */
 export async function parseKey(text: string, what: string): Promise<BackupKey> {
   const { Decrypter, Encrypter, identityToRecipient } = await load();
   const identity = /^AGE-SECRET-KEY-\S+/m.exec(text)?.[0] ?? '';

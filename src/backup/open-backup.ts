@@ -1,8 +1,8 @@
-import { readFile } from 'node:fs/promises';
+import { readTextFile } from '../documents/read-text.ts';
 import { BackupDirectory } from './backup-directory.ts';
 import { listMissing, type BackupIndex, type BackupLabel } from './backup-index.ts';
 import { chooseBackup, listBackups, splitBackupDirectory } from './catalog.ts';
-import { parseKey } from './encryption.ts';
+import { parseKeys } from './encryption.ts';
 import { openBackupStore, readBucketAccess } from './open-backup-store.ts';
 
 /** Flags of the commands that read a backup. */
@@ -30,7 +30,7 @@ export async function openBackup(
   const { place, id } = splitBackupDirectory(given) ?? { place: given, id: chosen };
   if ((chosen ?? id) !== id) throw new Error(`${given} and --id name different backups; pass only one`);
   const backupStore = await openBackupStore(place, () => readBucketAccess(environment));
-  const labels = await listBackups(backupStore, signal);
+  const labels = await listBackups(backupStore, signal, report);
   const label = chooseBackup(labels, id);
   const newest = labels.find((one) => one.state !== 'Unfinished' && one.isSelective === label.isSelective);
   // One disk that always fails makes all partial, and the last complete one may be from long ago.
@@ -43,17 +43,29 @@ export async function openBackup(
   // Whoever can write to the place could put one of their own there.
   if (!label.isEncrypted && keyFile !== undefined)
     throw new Error(`${label.id} is not encrypted; to use it anyway, omit --key-file`);
-  const key = keyFile === undefined ? undefined : await parseKey(await readKeyFile(keyFile), keyFile);
-  const directory = new BackupDirectory(backupStore, label.id, key);
-  const index = await directory.readIndex(signal);
+  const keys = keyFile === undefined ? [undefined] : await parseKeys(await readTextFile(keyFile), keyFile);
+  const { directory, index } = await readWithAny(
+    keys.map((key) => new BackupDirectory(backupStore, label.id, key)),
+    signal,
+  );
   report(`backup ${label.id} of ${label.startedAt} is ${label.state.toLowerCase()}`);
   if (label.isSelective) report(`it has only the disks that schedule ${label.schedule} selects`);
   for (const line of listMissing(index)) report(`it lacks ${line}`);
   return { label, index, directory };
 }
 
-function readKeyFile(file: string): Promise<string> {
-  return readFile(file, 'utf8').catch((cause: unknown) => {
-    throw new Error(`cannot read the key file ${file}`, { cause });
-  });
+/** After a change of the key, a key file may have several. */
+async function readWithAny(
+  directories: readonly BackupDirectory[],
+  signal: AbortSignal,
+): Promise<Omit<OpenedBackup, 'label'>> {
+  let failure: unknown;
+  for (const directory of directories) {
+    try {
+      return { directory, index: await directory.readIndex(signal) };
+    } catch (error) {
+      failure = error;
+    }
+  }
+  throw failure;
 }

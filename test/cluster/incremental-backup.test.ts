@@ -3,6 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'n
 import path from 'node:path';
 
 import { runCommand } from '../../scripts/lab/run-command.ts';
+import { secrets } from '../../src/api/builtin.ts';
 import { backupSchedules, snapshots } from '../../src/api/generated/resources.ts';
 import type { BackupLabel } from '../../src/backup/backup-index.ts';
 import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
@@ -105,5 +106,18 @@ describe('cluster: incremental backups', function () {
     await muster('backup', 'run', 'db');
     const [{ id, format } = assert.fail()] = await list(own);
     assert.deepEqual([format, readdirSync(own)], ['muster-cluster-backup/1', [id]]);
+  });
+
+  it("keeps a deleted schedule's Secret if another schedule uses it", async () => {
+    await cluster().kubectl([
+      'patch',
+      'backup/db',
+      '--type=merge',
+      '-p',
+      '{"spec":{"keySecretName":"backup-nightly"}}',
+    ]);
+    await muster('backup', 'delete', 'nightly');
+    const { metadata } = await cluster().get(secrets, 'backup-nightly', { namespace: 'muster-system' });
+    assert.equal(metadata.ownerReferences, undefined);
   });
 });

@@ -59,7 +59,7 @@ export class RestSession {
     signal: AbortSignal,
   ): Promise<void> {
     const chunks = await this.#files.open(file, signal, range);
-    if (chunks === undefined && (file.type === 'data' || file.type === 'index'))
+    if (chunks === undefined && this.#access !== 'create' && ['config', 'data', 'index'].includes(file.type))
       throw new MissingFileError(`${this.#files.describe(file)} is missing`);
     if (chunks === undefined) return void response.writeHead(404).end();
     const held: Uint8Array[] = [];

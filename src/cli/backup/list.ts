@@ -34,6 +34,7 @@ export async function listSchedulesOrBackups(
   const labels = await listBackups(
     await openBackupStore(one?.place ?? place, () => readBucketAccess(process.env)),
     AbortSignal.timeout(listingMs),
+    console.error,
   );
   const rows = labels
     .filter(({ id }) => id === (one?.id ?? id))

@@ -118,7 +118,11 @@ async function openNewestWith(
   const environment = process.env;
   if ((flags.id ?? splitBackupDirectory(place)) !== undefined)
     return openBackup(place, flags, { environment, report: console.error }, signal);
-  const all = await listBackups(await openBackupStore(place, () => readBucketAccess(environment)), signal);
+  const all = await listBackups(
+    await openBackupStore(place, () => readBucketAccess(environment)),
+    signal,
+    console.error,
+  );
   const labels = all.filter(({ state }) => state !== 'Unfinished');
   const advice = '"muster backup list PLACE" lists the backups';
   if (new Set(labels.map(({ clusterId }) => clusterId)).size > 1)

@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ignoreReasons } from '../../api/api-error.ts';
 import { namespaces, secrets } from '../../api/builtin.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules, members } from '../../api/generated/resources.ts';
@@ -11,6 +12,7 @@ import { createKeyText, parseKey } from '../../backup/encryption.ts';
 import { readBucketAccess } from '../../backup/open-backup-store.ts';
 import { isBucket } from '../../backup/backup-store.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
+import { readTextFile } from '../../documents/read-text.ts';
 import { parseSelector } from '../../lxd/acl-rule.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { getMember } from '../members/member-access.ts';
@@ -133,7 +135,7 @@ async function provideKey(file: string): Promise<string> {
       `A new key was written to ${file}. Keep a copy outside the cluster: backups cannot be restored without it.`,
     );
   }
-  const text = await readFile(file, 'utf8');
+  const text = await readTextFile(file);
   await parseKey(text, file);
   return text;
 }
@@ -187,7 +189,19 @@ export function resumeSchedule(connection: ClusterConnection, name: string): Pro
 
 export async function deleteSchedule(connection: ClusterConnection, name: string): Promise<void> {
   const { spec } = await getSchedule(connection, name);
-  await connection.clusterApi.delete(backupSchedules, { name }, {}, connection.signal);
+  const { clusterApi, signal } = connection;
+  // The Secret that `create` has made would be deleted with its owner.
+  const secret = { namespace: systemNamespace, name: `backup-${name}` };
+  const isShared = (await clusterApi.list(backupSchedules, {}, signal)).items.some(
+    (other) =>
+      other.metadata.name !== name &&
+      [other.spec.keySecretName, other.spec.credentialsSecretName].includes(secret.name),
+  );
+  if (isShared)
+    await clusterApi
+      .mergePatch(secrets, secret, { metadata: { ownerReferences: null } }, {}, signal)
+      .catch(ignoreReasons('NotFound'));
+  await clusterApi.delete(backupSchedules, { name }, {}, signal);
   console.error(`Schedule ${name} deleted; its backups remain in ${spec.to}`);
   if (spec.keySecretName !== undefined) console.error('They are encrypted: keep your copy of the key.');
 }

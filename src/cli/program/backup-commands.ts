@@ -86,7 +86,7 @@ function addScheduleCommands(backup: Command): void {
     .action(doesInCluster(async () => (await load()).createSchedule));
   addSettings(backup.command('set <name>'))
     .description(
-      'change the times, retention, selection, drills or format of a schedule; an empty value restores the default',
+      'change the format of a schedule, or its times, retention, selection or drills, for which an empty value restores the default',
     )
     .action(doesInCluster(async () => (await load()).changeSchedule));
   backup

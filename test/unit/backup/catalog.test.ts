@@ -90,7 +90,7 @@ describe('backup: which one is read', () => {
     ['PC', '0', '0'],
     ['Cc', '1', '1'],
     ['Cc', undefined, /several clusters/],
-    ['UC', '0', /no completed backup found 0/],
+    ['UC', '0', /no completed backup found with the ID 0/],
     ['', undefined, /no completed backup found;/],
   ] as const)
     it(`of [${letters}], asked for ${id ?? 'any'}: ${String(want)}`, () => {
