@@ -114,7 +114,23 @@ async function measureTimes(name: string, disk: Disk): Promise<readonly string[]
     () => restic('init').then(() => restic('backup', disk.path)),
   ];
   const times = await takeTurns(sides, Array.from({ length: samples }), async (side) => {
+    // The member lists the last backup for its restore points.
+    await sleep(2_000);
     await emptyPlace();
+    // A snapshot is never in the page cache, so the files must not be either.
+    await run(
+      'find',
+      disk.path,
+      '-type',
+      'f',
+      '-exec',
+      'dd',
+      'if={}',
+      'iflag=nocache',
+      'count=0',
+      'status=none',
+      ';',
+    );
     const startMs = performance.now();
     await side();
     return (performance.now() - startMs) / 1_000;
@@ -200,7 +216,7 @@ Written by \`npm run bench:backup\`; ${availableParallelism()} cores, load avera
 One member with a btrfs pool writes to a local directory. Each disk has ${megabytes} MB of data that compresses to three quarters: a container in files of 1 MB, a VM in its raw disk.
 
 The first backup is timed as the whole \`muster backup run\`, which also saves and tests the store, saves the image, and reads back all that it writes.
-"restic alone" is \`restic init\` and \`restic backup\` of the same files. Times are the median of ${samples} runs in turns.
+"restic alone" is \`restic init\` and \`restic backup\` of the same files. Neither has them in the page cache. Times are the median of ${samples} runs in turns.
 Then 1 % of the data is replaced, in 10 and in 100 evenly spaced places. The last columns show what the next backup adds, as a share of the first one.
 
 ${formatMarkdownTable(['disk', 'first, s', 'restic alone, s', 'ratio', 'first, MB', '1 % in 10 places', '1 % in 100 places'], rows)}

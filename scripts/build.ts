@@ -20,7 +20,13 @@ const programs = {
     // what is in use before it looks, and keep the pages: 1.2 GB after 200,000 writes, of which 0.2 GB were in use.
     // While it marks everything V8 would not collect what is new: that grew to 53 MB, which the end of the marking then had
     // to sort out in one pause.
-    nodeFlags: ['--max-semi-space-size=8', '--no-separate-gc-phases', '--heap-growing-percent=40'],
+    // For --expose-gc, see src/base/collect-chunks.ts.
+    nodeFlags: [
+      '--max-semi-space-size=8',
+      '--no-separate-gc-phases',
+      '--heap-growing-percent=40',
+      '--expose-gc',
+    ],
     // By itself malloc learns to take ever bigger blocks from between the small ones, and gives back only what is at
     // the end: a busy member kept 60 MB of holes. Blocks from 256 KiB on stand alone, and go back when they are freed.
     environment: ['MALLOC_ARENA_MAX=1', 'MALLOC_MMAP_THRESHOLD_=262144', 'MALLOC_TRIM_THRESHOLD_=8388608'],

@@ -14,6 +14,8 @@ import { saveContent, type SavedContent, type Transfer } from './restic/save-con
 
 /** Writes and verifies the content of one backup, in one of the formats. */
 export interface BackupWriter {
+  /** Whether it may save a disk at the same time as the store or an image. */
+  readonly isConcurrent: boolean;
   saveStore(archive: Buffer, transfer: Transfer): Promise<StoredFile>;
   /** An image has no snapshot. */
   saveItem(subject: Subject, snapshot: Snapshot | undefined, transfer: Transfer): Promise<SavedContent>;
@@ -33,6 +35,8 @@ export function createFullWriter(deps: ContentDeps, directory: BackupDirectory):
     return stored;
   }
   return {
+    // Each file may hold a large part for S3 in memory.
+    isConcurrent: false,
     saveStore: (archive, transfer) => save(storeFile, Readable.from([archive]), transfer),
     async saveItem(subject, snapshot, transfer) {
       const { signal } = transfer;
@@ -48,12 +52,17 @@ export function createIncrementalWriter(
   deps: ContentDeps,
   repository: Repository,
   label: BackupLabel,
+  created: Promise<void>,
 ): BackupWriter {
   const relayed = new Set<string | undefined>();
   return {
-    saveStore: (archive, transfer) =>
-      saveContent(repository, { label, file: storeFile, chunks: Readable.from([archive]) }, transfer),
+    isConcurrent: true,
+    async saveStore(archive, transfer) {
+      await created;
+      return saveContent(repository, { label, file: storeFile, chunks: Readable.from([archive]) }, transfer);
+    },
     async saveItem(subject, snapshot, transfer) {
+      await created;
       const { signal } = transfer;
       if (snapshot !== undefined && !relayed.has(snapshot.status?.member)) {
         const saved = await askMemberToSend(deps, snapshot, transfer);

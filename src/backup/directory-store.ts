@@ -6,6 +6,8 @@ import { ignoreCodes, systemCodeOf } from '../base/system-code-of.ts';
 import type { BackupStore, TreeFile } from './backup-store.ts';
 
 const bufferBytes = 1024 * 1024;
+// Below the size from which musterd's malloc maps new pages for each block.
+const readBytes = 192 * 1024;
 const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
 
 /**
@@ -48,7 +50,7 @@ export function openDirectoryStore(root: string): BackupStore {
         .catch(ignoreCodes('ENOENT', 'ELOOP', 'ENXIO'))
         .catch(withPath(join(root, directory, file)));
       if (handle !== undefined && (await handle.stat()).isFile()) {
-        const stream = handle.createReadStream({ start, end: end - 1, highWaterMark: bufferBytes, signal });
+        const stream = handle.createReadStream({ start, end: end - 1, highWaterMark: readBytes, signal });
         // An abort before the caller starts to read would be an uncaught error. Reading still throws it.
         return stream.on('error', () => undefined);
       }

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { collectChunks } from '../base/collect-chunks.ts';
 import type { Chunks } from './backup-store.ts';
 
 export interface Measured {
@@ -14,6 +15,7 @@ export function measure(source: Chunks, onProgress?: (sizeBytes: number) => void
   async function* read(): Chunks {
     for await (const chunk of source) {
       hash.update(chunk);
+      collectChunks(chunk);
       sizeBytes += chunk.length;
       onProgress?.(sizeBytes);
       yield chunk;

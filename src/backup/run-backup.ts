@@ -50,9 +50,11 @@ export async function runBackup(deps: TakingDeps, run: Run, signal: AbortSignal)
       .catch(() => removeUnfinished(work).then(() => directory.writeLabel(label, work.signal))),
   );
   await tidy(removeUnfinished);
-  if (chosen?.isNew === true) await inTime(async (work) => repository?.create(work));
+  // restic takes seconds to create a repository, in which the store is tested and the first disk captured.
+  const created = inTime(async (work) => (chosen?.isNew === true ? repository?.create(work) : undefined));
+  const settled = created.catch(() => undefined);
   const writer = repository
-    ? createIncrementalWriter(deps, repository, label)
+    ? createIncrementalWriter(deps, repository, label, created)
     : createFullWriter(deps, directory);
   try {
     const index = await takeBackup(
@@ -72,6 +74,7 @@ export async function runBackup(deps: TakingDeps, run: Run, signal: AbortSignal)
     );
     return { label: finished, index };
   } finally {
+    await settled;
     // Also after a failure: the data of failed runs may be what fills the destination.
     if (chosen?.isNew === false && !signal.aborted)
       await tidy(async (work) => report('pruning').then(() => repository?.prune(work)));

@@ -44,18 +44,12 @@ export async function takeBackup(
   order: BackupOrder,
   signal: AbortSignal,
 ): Promise<BackupIndex> {
-  const { writer, schedule, selection, report } = order;
+  const { writer, schedule, selection } = order;
   const atStart = listWanted(await listObjects(deps, signal), selection);
   // Between two lists, which then have every disk that the store knows of; and it has none of our snapshots.
-  const [store] = await whileMoving(
+  const archive = await whileMoving(
     deps.clock,
-    async (moved, until) => {
-      const archive = await buffer(await deps.packStore(until));
-      return Promise.all([
-        writer.saveStore(archive, { signal: until, onProgress: moved }),
-        deps.tryStore(archive),
-      ]);
-    },
+    async (_, until) => buffer(await deps.packStore(until)),
     signal,
   );
   const objects = await listObjects(deps, signal);
@@ -64,40 +58,70 @@ export async function takeBackup(
   // Empty backups would otherwise replace the useful ones.
   if (wanted.length === 0 && (selection.namespaces ?? selection.selector) !== undefined)
     throw new Error("the schedule's namespaces and selector match no instance, volume or image");
-  const items: BackupItem[] = [];
-  const missing: BackupIndex['missing'][number][] = [];
-  const groups = [
-    ...groupSubjects(wanted, objects),
-    ...wanted.filter(({ kind }) => kind === 'Image').map((one) => [one]),
-  ];
-  let count = 0;
-  const describe = (one: Wanted): string => `${count + 1} of ${wanted.length}: ${nameSubject(one)}`;
-  try {
-    for (const group of groups) {
-      let captured: ReadonlyMap<string, Captured | Error> | undefined;
-      for (const one of group) {
-        await report(describe(one));
-        captured ??= await capture(deps, group, schedule, signal);
-        try {
-          items.push(
-            await save(deps, order, { one, doing: describe(one), captured: captured.get(one.uid) }, signal),
-          );
-        } catch (error) {
-          signal.throwIfAborted();
-          const failure = briefLine(describeError(error), 500);
-          const reason = await explainLack(deps, { one, failure, atStart }, signal).catch(() => failure);
-          if (reason !== undefined) missing.push({ ...one, reason });
-        }
-        count += 1;
+  const failed = new AbortController();
+  const until = AbortSignal.any([signal, failed.signal]);
+  const progress: Progress = { atStart, total: wanted.length, items: [], missing: [] };
+  const images = wanted.filter(({ kind }) => kind === 'Image').map((one) => [one]);
+  const savingStore = whileMoving(
+    deps.clock,
+    (moved, still) =>
+      Promise.all([writer.saveStore(archive, { signal: still, onProgress: moved }), deps.tryStore(archive)]),
+    until,
+  );
+  const savingDisks = (writer.isConcurrent ? Promise.resolve() : savingStore).then(() =>
+    saveGroups(deps, order, { groups: groupSubjects(wanted, objects), progress }, until),
+  );
+  // The disks' members send those, so this member is free for the images meanwhile. Only one of the two reports.
+  let report: BackupOrder['report'] = () => Promise.resolve();
+  const disksDone = savingDisks.then(() => (report = order.report));
+  const savingImages = (writer.isConcurrent ? savingStore : disksDone).then(() =>
+    saveGroups(deps, { ...order, report: (message) => report(message) }, { groups: images, progress }, until),
+  );
+  const parts = [savingStore, disksDone, savingImages];
+  await Promise.all(parts.map((part) => part.catch((error: unknown) => failed.abort(error))));
+  if (until.aborted) await removeSnapshots(deps, schedule, signal).catch(() => undefined);
+  until.throwIfAborted();
+  const [store] = await savingStore;
+  const ranks = new Map(wanted.map(({ uid }, rank) => [uid, rank]));
+  const byRank = (a: Wanted, b: Wanted): number => (ranks.get(a.uid) ?? 0) - (ranks.get(b.uid) ?? 0);
+  return { store, items: progress.items.toSorted(byRank), missing: progress.missing.toSorted(byRank) };
+}
+
+interface Progress {
+  readonly atStart: readonly Wanted[];
+  readonly total: number;
+  readonly items: BackupItem[];
+  readonly missing: BackupIndex['missing'][number][];
+}
+
+async function saveGroups(
+  deps: TakingDeps,
+  order: BackupOrder,
+  {
+    groups,
+    progress: { atStart, total, items, missing },
+  }: { readonly groups: readonly Group[]; readonly progress: Progress },
+  signal: AbortSignal,
+): Promise<void> {
+  for (const group of groups) {
+    let captured: ReadonlyMap<string, Captured | Error> | undefined;
+    for (const one of group) {
+      const doing = `${items.length + missing.length + 1} of ${total}: ${nameSubject(one)}`;
+      await order.report(doing);
+      captured ??= await capture(deps, group, order.schedule, signal);
+      try {
+        items.push(await save(deps, order, { one, doing, captured: captured.get(one.uid) }, signal));
+      } catch (error) {
+        signal.throwIfAborted();
+        const failure = briefLine(describeError(error), 500);
+        const reason = await explainLack(deps, { one, failure, atStart }, signal).catch(() => failure);
+        if (reason !== undefined) missing.push({ ...one, reason });
       }
-      // What cannot be deleted now goes with the next group, or expires.
-      await removeSnapshots(deps, schedule, signal).catch(() => undefined);
     }
-  } catch (error) {
-    await removeSnapshots(deps, schedule, signal).catch(() => undefined);
-    throw error;
+    // What cannot be deleted now goes with the next group, or expires.
+    if (group[0]?.kind !== 'Image')
+      await removeSnapshots(deps, order.schedule, signal).catch(() => undefined);
   }
-  return { store, items, missing };
 }
 
 async function listObjects({ clusterApi }: TakingDeps, signal: AbortSignal) {

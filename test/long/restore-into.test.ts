@@ -243,7 +243,7 @@ describe('long: restoring into the running cluster', function () {
       '--subresource=status',
       '--type=merge',
       '-p',
-      '{"status":{"phase":"Running"}}',
+      '{"status":{"phase":"Running","conditions":null}}',
     ]);
     assert.match(await finish(name), /^NotStarted/);
     assert.deepEqual(await describeDisks('web4'), held.disks);

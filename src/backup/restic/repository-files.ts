@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
+import { collectChunks } from '../../base/collect-chunks.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import type { BackupStore, ByteRange, Chunks } from '../backup-store.ts';
 
@@ -50,7 +51,7 @@ export class RepositoryFiles {
     const { type, name } = file;
     if (type === 'locks')
       await this.#backupStore.write(join(this.name, ownLocks), name, Readable.from([]), signal);
-    await this.#backupStore.write(this.#directoryOf(file), name, chunks, signal);
+    await this.#backupStore.write(this.#directoryOf(file), name, collecting(chunks), signal);
     const written = await this.open(file, signal);
     if (written !== undefined && ((await hashAll(written)) === name || type === 'config')) return;
     await this.remove(file, signal);
@@ -102,6 +103,13 @@ export class RepositoryFiles {
 
 async function hashAll(chunks: Chunks): Promise<string> {
   const hash = createHash('sha256');
-  for await (const chunk of chunks) hash.update(chunk);
+  for await (const chunk of collecting(chunks)) hash.update(chunk);
   return hash.digest('hex');
+}
+
+async function* collecting(chunks: Chunks): Chunks {
+  for await (const chunk of chunks) {
+    collectChunks(chunk);
+    yield chunk;
+  }
 }

@@ -13,6 +13,7 @@ export class MissingFileError extends Error {
 const pathPattern = /^\/(?:(config)|(data|index|keys|locks|snapshots)\/([\da-f]{64})?)$/;
 // restic's packs have 16 MiB; the index of a very large prune is the largest file.
 const mostFileBytes = 256 * 1024 ** 2;
+const mostLockBytes = 64 * 1024;
 
 /** Serves restic's REST protocol, version 2, to one restic process. */
 export class RestSession {
@@ -21,6 +22,7 @@ export class RestSession {
   /** The ID of the snapshot that it has written. */
   snapshot: string | undefined;
   addedBytes = 0;
+  readonly #listedLocks = new Map<string, readonly Uint8Array[]>();
   readonly #files: RepositoryFiles;
   readonly #access: Access;
   readonly #onProgress: () => void;
@@ -40,7 +42,7 @@ export class RestSession {
     if (type === undefined) throw new Error('restic sent a request that Muster does not know');
     const name = config ?? hash;
     if (name === undefined) {
-      const listing = JSON.stringify(await this.#files.list(type, signal));
+      const listing = JSON.stringify(await this.#list(type, signal));
       response.writeHead(200, { 'content-type': 'application/vnd.x.restic.rest.v2' }).end(listing);
     } else if (method === 'GET' || method === 'HEAD') {
       await this.#read({ type, name }, parseRange(request.headers.range), response, signal);
@@ -52,13 +54,27 @@ export class RestSession {
     if (type !== 'locks') this.#onProgress();
   }
 
+  /** Reads the locks at once: restic would retry for a minute to read one that another process has removed since. */
+  async #list(type: FileType, signal: AbortSignal): Promise<readonly object[]> {
+    const files = await this.#files.list(type, signal);
+    if (type !== 'locks') return files;
+    this.#listedLocks.clear();
+    for (const { name } of files.filter(({ size }) => size <= mostLockBytes)) {
+      const chunks = await this.#files.open({ type, name }, signal);
+      if (chunks !== undefined) this.#listedLocks.set(name, await Array.fromAsync(chunks));
+    }
+    return files.filter(({ name }) => this.#listedLocks.has(name));
+  }
+
   async #read(
     file: RepositoryFile,
     range: ByteRange | undefined,
     response: ServerResponse,
     signal: AbortSignal,
   ): Promise<void> {
-    const chunks = await this.#files.open(file, signal, range);
+    const listed =
+      file.type === 'locks' && range === undefined ? this.#listedLocks.get(file.name) : undefined;
+    const chunks = listed ?? (await this.#files.open(file, signal, range));
     if (chunks === undefined && this.#access !== 'create' && ['config', 'data', 'index'].includes(file.type))
       throw new MissingFileError(`${this.#files.describe(file)} is missing`);
     if (chunks === undefined) return void response.writeHead(404).end();

@@ -25,7 +25,7 @@ interface CreateFlags extends Pick<BackupSchedule['spec'], 'member'>, SettingFla
   readonly keyFile?: string;
 }
 
-const lookEveryMs = 300;
+const lookEveryMs = 150;
 
 export async function createSchedule(
   connection: ClusterConnection,
