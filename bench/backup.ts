@@ -36,16 +36,26 @@ const measurePlace = async (): Promise<number> =>
   Number.parseInt(await run('du', '--bytes', '--summarize', place));
 const format = (bytes: number): string => (bytes / megabyte).toFixed(0);
 
-/** Half of it is random, and half is hexadecimal text, so it compresses to three quarters. */
-function createData(bytes: number): Buffer {
-  return Buffer.concat([randomBytes(bytes / 2), Buffer.from(randomBytes(bytes / 4).toString('hex'))]);
+/** Real programs, libraries and text: the start of a tarball of this host's /usr. */
+const sample = path.join(cluster.directory, 'usr.tar');
+await run(
+  'sh',
+  '-c',
+  `tar -c --sort=name -C /usr . 2>/dev/null | head -c ${megabytes * megabyte} >"$0"`,
+  sample,
+);
+assert.equal((await stat(sample)).size, megabytes * megabyte, '/usr is too small; pass a lower --megabytes');
+
+async function readSample(index: number): Promise<Buffer> {
+  await using file = await open(sample);
+  return (await file.read(Buffer.alloc(megabyte), 0, megabyte, index * megabyte)).buffer;
 }
 
 interface Disk {
   /** What restic alone backs up. */
   readonly path: string;
-  /** Replaces that many bytes in this megabyte. */
-  write(index: number, bytes: number): Promise<void>;
+  /** Replaces the start of this megabyte. */
+  write(index: number, data: Buffer): Promise<void>;
 }
 
 async function createDisk(
@@ -75,17 +85,18 @@ async function createDisk(
   const { uid, gid } = await stat(rootfs);
   const disk: Disk = {
     path: rootfs,
-    async write(index, bytes) {
+    async write(index, data) {
       await using file = await open(
         path.join(rootfs, isContainer ? `file-${index}` : 'root.img'),
         O_CREAT | O_WRONLY,
       );
       await file.chown(uid, gid);
       // The VM's own partitions end before that.
-      await file.write(createData(bytes), 0, bytes, isContainer ? 0 : (900 + index) * megabyte);
+      await file.write(data, 0, data.length, isContainer ? 0 : (900 + index) * megabyte);
     },
   };
-  for (let index = 0; index < size; index += 1) await disk.write(index, megabyte);
+  for (let index = 0; index < size; index += 1)
+    await disk.write(index, name.includes('random') ? randomBytes(megabyte) : await readSample(index));
   await run('sync');
   await cluster.kubectl(['label', 'instance', name, `disk=${name}`]);
   return disk;
@@ -147,7 +158,10 @@ async function measureIncrements(name: string, disk: Disk): Promise<readonly str
   const cells = [format(first)];
   for (const places of [10, 100]) {
     for (let at = 0; at < places; at += 1)
-      await disk.write(Math.floor((at * megabytes) / places), (megabytes * megabyte) / 100 / places);
+      await disk.write(
+        Math.floor((at * megabytes) / places),
+        randomBytes((megabytes * megabyte) / 100 / places),
+      );
     cells.push(`${((100 * (await backUp(name))) / first).toFixed(1)} %`);
   }
   return cells;
@@ -167,7 +181,7 @@ async function measureMemory(name: string): Promise<number> {
 
 await applyImage(cluster);
 await importMachineImage(cluster);
-const pool = { driver: 'btrfs', size: `${14 * megabytes + 2_000}MB` };
+const pool = { driver: 'btrfs', size: `${15 * megabytes + 2_000}MB` };
 await cluster.apply({
   apiVersion: 'muster.dev/v1alpha1',
   kind: 'StoragePool',
@@ -180,11 +194,12 @@ const rows: (readonly string[])[] = [];
 for (const [name, type] of [
   ['container', 'container'],
   ['vm', 'virtual-machine'],
+  ['random', 'virtual-machine'],
 ] as const) {
   console.error(`measuring a ${type}`);
   const disk = await createDisk(name, type);
   rows.push([
-    name === 'vm' ? 'VM' : name,
+    { container: 'container', vm: 'VM', random: 'VM, random data' }[name],
     ...(await measureTimes(name, disk)),
     ...(await measureIncrements(name, disk)),
   ]);
@@ -206,25 +221,26 @@ for (const count of [1, 10]) {
 }
 
 console.error('measuring memory');
-await createDisk('large', 'virtual-machine', 10 * megabytes);
-const [small, large] = [await measureMemory('vm'), await measureMemory('large')];
+await createDisk('large-random', 'virtual-machine', 10 * megabytes);
+const [small, large] = [await measureMemory('random'), await measureMemory('large-random')];
 const [one = 0, ten = 0] = shared;
 
 const page = `# Backups
 
 Written by \`npm run bench:backup\`; ${availableParallelism()} cores, load average ${load} at the start, ${(await run('restic', 'version')).split(' ', 2).join(' ')}.
-One member with a btrfs pool writes to a local directory. Each disk has ${megabytes} MB of data that compresses to three quarters: a container in files of 1 MB, a VM in its raw disk.
+One member with a btrfs pool writes to a local directory. Each disk has ${megabytes} MB of data from the host's \`/usr\`: a container in files of 1 MB, a VM in its raw disk.
+Random data is the worst case, because all of it passes through musterd twice.
 
 The first backup is timed as the whole \`muster backup run\`, which also saves and tests the store, saves the image, and reads back all that it writes.
 "restic alone" is \`restic init\` and \`restic backup\` of the same files. Neither has them in the page cache. Times are the median of ${samples} runs in turns.
-Then 1 % of the data is replaced, in 10 and in 100 evenly spaced places. The last columns show what the next backup adds, as a share of the first one.
+Then 1 % of the data is replaced with random bytes, in 10 and in 100 evenly spaced places. The last columns show what the next backup adds, as a share of the first one.
 
 ${formatMarkdownTable(['disk', 'first, s', 'restic alone, s', 'ratio', 'first, MB', '1 % in 10 places', '1 % in 100 places'], rows)}
 
 restic cuts a disk into chunks of about 1.5 MB, so each changed place costs at least one chunk.
 
 - **One image.** With an image of ${megabytes / 5} MB, a backup of one running instance takes ${format(one)} MB, and of ten ${format(ten)} MB: ${(ten / one).toFixed(2)} times as much. Both include the compressed image itself.
-- **Memory.** The peak PSS of musterd with its helpers and restic is ${format(small)} MB for the VM, and ${format(large)} MB for one with ten times the data.
+- **Memory.** The peak PSS of musterd with its helpers and restic is ${format(small)} MB for the VM with random data, and ${format(large)} MB for one with ten times the data.
 `;
 await writeFile(flags.out, page);
 console.log(page);

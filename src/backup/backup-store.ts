@@ -24,6 +24,8 @@ export interface BackupStore {
   open(directory: string, file: string, signal: AbortSignal, range?: ByteRange): Promise<Chunks | undefined>;
   /** Removes the directories too, with their last file. */
   remove(directory: string, file: string, signal: AbortSignal): Promise<void>;
+  /** For storage whose `open` may read from a cache: returns the stored file's SHA-256, if it can bypass that. */
+  readonly hash?: (directory: string, file: string, signal: AbortSignal) => Promise<string | undefined>;
   /** Absent if the storage does not report its free space. */
   readonly measureFreeBytes?: () => Promise<number>;
 }

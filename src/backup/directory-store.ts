@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { ignoreCodes, systemCodeOf } from '../base/system-code-of.ts';
 import type { BackupStore, TreeFile } from './backup-store.ts';
+import { hashUncached } from './hash-uncached.ts';
 
 const bufferBytes = 1024 * 1024;
 // Below the size from which musterd's malloc maps new pages for each block.
@@ -31,9 +32,8 @@ export function openDirectoryStore(root: string): BackupStore {
       await rm(draft, { force: true });
       try {
         const handle = await open(draft, 'wx', 0o600).catch(withPath(join(root, directory, file)));
-        await pipeline(chunks, handle.createWriteStream({ flush: true, highWaterMark: bufferBytes }), {
-          signal,
-        });
+        const stream = handle.createWriteStream({ flush: true, highWaterMark: bufferBytes });
+        await pipeline(chunks, stream, { signal });
         await rename(draft, pathIn(parent, file));
       } catch (error) {
         await rm(draft, { force: true });
@@ -69,6 +69,10 @@ export function openDirectoryStore(root: string): BackupStore {
         else await rmdir(pathIn(parent, name)).catch(ignoreCodes('ENOTEMPTY', 'ENOENT'));
         if (path === '.') return;
       }
+    },
+    async hash(directory, file, signal) {
+      await using parent = await openBelow(root, directory);
+      return await hashUncached(pathIn(parent, file), signal);
     },
     measureFreeBytes: () =>
       // Some FUSE file systems report no size at all.

@@ -52,8 +52,10 @@ export class RepositoryFiles {
     if (type === 'locks')
       await this.#backupStore.write(join(this.name, ownLocks), name, Readable.from([]), signal);
     await this.#backupStore.write(this.#directoryOf(file), name, collecting(chunks), signal);
-    const written = await this.open(file, signal);
-    if (written !== undefined && ((await hashAll(written)) === name || type === 'config')) return;
+    const hash =
+      (await this.#backupStore.hash?.(this.#directoryOf(file), name, signal)) ??
+      (await hashAll((await this.open(file, signal)) ?? Readable.from([])));
+    if (hash === name || type === 'config') return;
     await this.remove(file, signal);
     throw new Error(`${this.describe(file)} was not read back as it was written`);
   }
