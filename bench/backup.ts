@@ -1,4 +1,4 @@
-// `npm run bench:backup`: incremental backups beside restic alone [--megabytes 1000] [--samples 3] [--out FILE].
+// `npm run bench:backup`: incremental backups beside restic alone [--megabytes 1000] [--samples 5] [--out FILE].
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { constants, mkdir, open, rm, stat, writeFile } from 'node:fs/promises';
@@ -18,7 +18,7 @@ import { takeTurns } from './kit/take-turns.ts';
 
 const flags = readFlags({
   megabytes: { type: 'string', default: '1000' },
-  samples: { type: 'string', default: '3' },
+  samples: { type: 'string', default: '5' },
   out: { type: 'string', default: 'docs/benchmarks/backup.md' },
 });
 const { O_CREAT, O_WRONLY } = constants;
@@ -173,8 +173,10 @@ async function measureMemory(name: string): Promise<number> {
   const { pid } = await cluster.pidOf(member);
   const peak = { bytes: 0, isDone: false };
   const done = backUp(name).finally(() => (peak.isDone = true));
-  for (; !peak.isDone; await sleep(250))
+  while (!peak.isDone) {
+    await sleep(250);
     peak.bytes = Math.max(peak.bytes, (await sampleProcesses(await findFamily(pid))).pssBytes);
+  }
   await done;
   return peak.bytes;
 }
