@@ -46,7 +46,8 @@ await run(
 );
 assert.equal((await stat(sample)).size, megabytes * megabyte, '/usr is too small; pass a lower --megabytes');
 
-async function readSample(index: number): Promise<Buffer> {
+async function createData(disk: string, index: number): Promise<Buffer> {
+  if (disk.includes('random')) return randomBytes(megabyte);
   await using file = await open(sample);
   return (await file.read(Buffer.alloc(megabyte), 0, megabyte, index * megabyte)).buffer;
 }
@@ -95,8 +96,7 @@ async function createDisk(
       await file.write(data, 0, data.length, isContainer ? 0 : (900 + index) * megabyte);
     },
   };
-  for (let index = 0; index < size; index += 1)
-    await disk.write(index, name.includes('random') ? randomBytes(megabyte) : await readSample(index));
+  for (let index = 0; index < size; index += 1) await disk.write(index, await createData(name, index));
   await run('sync');
   await cluster.kubectl(['label', 'instance', name, `disk=${name}`]);
   return disk;
@@ -157,11 +157,12 @@ async function measureIncrements(name: string, disk: Disk): Promise<readonly str
   const first = await backUp(name);
   const cells = [format(first)];
   for (const places of [10, 100]) {
-    for (let at = 0; at < places; at += 1)
-      await disk.write(
-        Math.floor((at * megabytes) / places),
-        randomBytes((megabytes * megabyte) / 100 / places),
-      );
+    for (let at = 0; at < places; at += 1) {
+      const index = Math.floor((at * megabytes) / places);
+      // Reversed data is new, and compresses about as well as the rest of the disk.
+      const data = (await createData(name, (index + places) % megabytes)).reverse();
+      await disk.write(index, data.subarray(0, (megabytes * megabyte) / 100 / places));
+    }
     cells.push(`${((100 * (await backUp(name))) / first).toFixed(1)} %`);
   }
   return cells;
@@ -235,7 +236,7 @@ Random data is the worst case, because all of it passes through musterd twice.
 
 The first backup is timed as the whole \`muster backup run\`, which also saves and tests the store, saves the image, and reads back all that it writes.
 "restic alone" is \`restic init\` and \`restic backup\` of the same files. Neither has them in the page cache. Times are the median of ${samples} runs in turns.
-Then 1 % of the data is replaced with random bytes, in 10 and in 100 evenly spaced places. The last columns show what the next backup adds, as a share of the first one.
+Then 1 % of the data is replaced with new data of the same kind, in 10 and in 100 evenly spaced places. The last columns show what the next backup adds, as a share of the first one.
 
 ${formatMarkdownTable(['disk', 'first, s', 'restic alone, s', 'ratio', 'first, MB', '1 % in 10 places', '1 % in 100 places'], rows)}
 
