@@ -64,7 +64,7 @@ describe("long: backups in Ceph's gateway for S3, of a shared pool that gets los
   });
 
   it('says that the bucket is missing', async () => {
-    await muster('backup', 'create', 'offsite', place, '--keep', '1', ...key());
+    await muster('backup', 'create', 'offsite', place, '--keep', '1', '--backup-format', 'full', ...key());
     assert.match((await tryMuster(cluster(), ['backup', 'run', 'offsite'])).stderr, /has no bucket backups/);
     assert.ok(await bucket.createBucket());
   });

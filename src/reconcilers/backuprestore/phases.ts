@@ -107,8 +107,7 @@ async function run(
   const listActive = (): number[] =>
     entries.flatMap((entry, index) => (isItemFinished(entry) ? [] : [index]));
   const isAbandoned = (): boolean => entries.some(({ message }) => message === noUploadMessage);
-  const findNext = () =>
-    cancellation === undefined && !isAbandoned() ? items[entries.length] : undefined;
+  const findNext = () => (cancellation === undefined && !isAbandoned() ? items[entries.length] : undefined);
   if (listActive().length === 0 && findNext() === undefined)
     return conclude(draft, cancellation, deps, signal);
   for (const index of listActive())
@@ -127,10 +126,7 @@ async function run(
   status.progress = `${entries.filter(isItemFinished).length}/${items.length}`;
   const [first = -1] = listActive();
   const doing = entries[first]?.message;
-  return waiting(
-    'Running',
-    doing === undefined ? 'in progress' : `${items[first]?.name ?? ''}: ${doing}`,
-  );
+  return waiting('Running', doing === undefined ? 'in progress' : `${items[first]?.name ?? ''}: ${doing}`);
 }
 
 /** Runs only once all results are stored: to an unfinished item, a withdrawn offer would look like a restored disk. */

@@ -42,7 +42,9 @@ export async function startFaultyBucket(directory: string, address: string): Pro
     directory,
   ];
   const minio = spawn('setpriv', words, { env, stdio: 'ignore' });
-  stack.defer(async () => void (minio.kill('SIGKILL') && (await once(minio, 'exit'))));
+  stack.defer(async () => {
+    if (minio.kill('SIGKILL')) await once(minio, 'exit');
+  });
   await eventually('MinIO', 60_000, async () => {
     if (!(await fetch(`http://127.0.0.1:${port}/minio/health/cluster`)).ok) throw new Error('not ready');
   });

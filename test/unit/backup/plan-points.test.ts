@@ -21,16 +21,28 @@ function build(items: readonly BackupItem[], currentUid: string, schedule = buil
 
 describe('backup: restore points', () => {
   it('lists the instances and volumes of one namespace, without the reason why one is missing', () => {
-    const items = [buildItem('StorageVolume', 'blue', 'data'), buildItem('Image', 'blue', 'own'), buildItem('Instance', 'red', 'web')];
+    const items = [
+      buildItem('StorageVolume', 'blue', 'data'),
+      buildItem('Image', 'blue', 'own'),
+      buildItem('Instance', 'red', 'web'),
+    ];
     assert.deepEqual(
       build(items, 'first').map(({ spec }) => spec.items),
-      [[{ kind: 'Instance', name: 'db', missing: true }, { kind: 'StorageVolume', name: 'data', sizeBytes: 7 }]],
+      [
+        [
+          { kind: 'Instance', name: 'db', missing: true },
+          { kind: 'StorageVolume', name: 'data', sizeBytes: 7 },
+        ],
+      ],
     );
   });
 
   it('counts the items that do not fit', () => {
     const items = Array.from({ length: 4_001 }, (_, index) => buildItem('Instance', 'blue', `web-${index}`));
-    assert.deepEqual(build(items, 'first').map(({ spec }) => countPointItems(spec)), ['3999 instances, 1 missing, 2 not listed']);
+    assert.deepEqual(
+      build(items, 'first').map(({ spec }) => countPointItems(spec)),
+      ['3999 instances, 1 missing, 2 not listed'],
+    );
   });
 
   it('gives a recreated namespace a point only while the schedule names its UID', () => {
@@ -38,7 +50,15 @@ describe('backup: restore points', () => {
     assert.deepEqual(build([], 'third', buildSchedule('second')), []);
     const [point] = build([], 'second', buildSchedule('other, second'));
     assert.ok(point !== undefined);
-    const schedules = [buildSchedule('second'), buildSchedule(), buildSchedule('second', 'recreated'), undefined];
-    assert.deepEqual(schedules.map((one) => isGranted(one, point)), [true, false, false, false]);
+    const schedules = [
+      buildSchedule('second'),
+      buildSchedule(),
+      buildSchedule('second', 'recreated'),
+      undefined,
+    ];
+    assert.deepEqual(
+      schedules.map((one) => isGranted(one, point)),
+      [true, false, false, false],
+    );
   });
 });
