@@ -92,7 +92,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
   });
 
   it('removes the older backup, and nothing of others', async () => {
-    const [older = ''] = await readdir(place());
+    const older = (await cluster().get(backupSchedules, 'nightly')).status?.lastComplete?.id ?? '';
     await writeFile(path.join(place(), older, 'notes'), 'mine');
     await muster('backup', 'run', 'nightly');
     assert.deepEqual(
