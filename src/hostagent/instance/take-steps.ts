@@ -2,12 +2,12 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { uidOf } from '../agent-tools.ts';
 import type { DeviceSpec, DeviceTrouble } from '../device/driver.ts';
 import type { InstanceStep } from './driver.ts';
-import type { Uses } from './instance-tools.ts';
+import type { Uses, Watches } from './instance-tools.ts';
 import type { Pass } from './pass.ts';
 import type { PlannedStep } from './plan.ts';
 import { prepareStep, type PrepareStepDeps } from './prepare-step.ts';
 
-export type TakeStepsDeps = PrepareStepDeps & Uses<'disks'>;
+export type TakeStepsDeps = PrepareStepDeps & Uses<'disks' | 'memberName'> & Watches<'members'>;
 
 /** Of what runs. Each of them is of use without the others. */
 const changes: ReadonlySet<PlannedStep['action']> = new Set(['freeze', 'plug', 'thaw', 'unplug', 'update']);
@@ -57,7 +57,7 @@ function listDisks({ hostName, resolution }: Pass, planned: PlannedStep): readon
 }
 
 async function take(
-  { bootOrder, driver, events }: TakeStepsDeps,
+  { bootOrder, driver, events, informers, memberName }: TakeStepsDeps,
   { observed, stored }: Pass,
   step: InstanceStep,
   signal: AbortSignal,
@@ -67,6 +67,14 @@ async function take(
   if (step.action === 'kill' && observed?.hasCrashed === true)
     events.record(stored, 'Warning', reasons.kill, 'was killed: QEMU could not continue');
   else record(events, stored, step);
+  const isMachineStart = step.action === 'start' && stored.spec.type === 'virtual-machine';
+  if (isMachineStart && informers.members.get(memberName)?.status?.virtualMachines === 'tcg')
+    events.record(
+      stored,
+      'Warning',
+      'Emulated',
+      `member ${memberName} has no usable KVM, so the VM runs many times slower`,
+    );
 }
 
 const reasons = {

@@ -69,6 +69,11 @@ const fewestInstances: Score = {
   against: 'has more instances',
 };
 
+const acceleration: Score = {
+  cost: ({ member }) => Number(member.status?.virtualMachines !== 'kvm'),
+  against: 'has no KVM',
+};
+
 export function place(instance: Instance, desired: PlacementRequest, situation: Situation): Place {
   const named = desired.member ?? (desired.reason === 'new' ? instance.spec.placement?.member : undefined);
   const barrier =
@@ -143,13 +148,16 @@ function choose(instance: Instance, desired: PlacementRequest, situation: Situat
     buildLabelRules(instance, { ledger, fit: fit.hosts, abandoned }),
   ];
   const rules = [...own, situation.program(instance, demand, desired.reason)];
+  const speed = need.isMachine === true ? [acceleration] : [];
   const filters = [
     ...listRequestFilters(instance, desired),
     ...listCapacityFilters(instance, desired, situation),
     ...rules.flatMap((rule) => rule.filters),
-    ...(desired.reason === 'rebalance' ? keepPreferences(instance, own, ledger) : []),
+    ...(desired.reason === 'rebalance'
+      ? keepPreferences(instance, [...own, { filters: [], scores: speed }], ledger)
+      : []),
   ];
-  const scores = [...rules.flatMap((rule) => rule.scores), fewestInstances, drawLots(instance)];
+  const scores = [...rules.flatMap((rule) => rule.scores), ...speed, fewestInstances, drawLots(instance)];
   const { hosts, verdicts: passedOver } = scores.reduce(applyScore, filters.reduce(applyFilter, fit));
   const member = hosts[0]?.name;
   const message = describePlacement({ member, passedOver });

@@ -38,7 +38,7 @@ function decide({
   const world = createPlacementWorld(
     [
       buildHost('a', { ...a, spec: { failureDomain: 'x', ...a?.spec } }),
-      buildHost('b', { spec: { failureDomain: 'x' } }),
+      buildHost('b', { spec: { failureDomain: 'x' }, status: { virtualMachines: 'tcg' } }),
       buildHost('c', { spec: { failureDomain: 'y' } }),
     ],
     settings,
@@ -74,6 +74,8 @@ const arm = { status: { architecture: 'aarch64' } };
 const equipped = {
   status: { hardware: (['gpu', 'usb'] as const).map((type) => ({ type, vendorId: '10de' })) },
 };
+const withKvm = { status: { virtualMachines: 'kvm' } } as const;
+const machine = { type: 'virtual-machine' } as const;
 const ssd = { labels: { disk: 'ssd' } };
 const hasSsd = { matchLabels: ssd.labels };
 const byMember = { labelSelector: { matchLabels: { app: 'web' } }, topologyKey: hostnameLabel };
@@ -91,6 +93,8 @@ const cases: Record<string, readonly (readonly [name: string, given: Case, best:
   'members': [
     ['equals draw lots', {}, 'abc', 'have the same score'],
     ['fewest instances', { on: 'aabcc' }, 'b', 'on member b; a, c have more instances'],
+    ['KVM before fewest instances', { a: withKvm, spec: machine, on: 'aa' }, 'a', 'b has no KVM'],
+    ['KVM only for VMs', { a: withKvm, on: 'aac' }, 'b'],
     ['offline', { a: offline }, 'bc', 'a is offline'],
     ['evacuated', { a: { spec: { evacuated: true } } }, 'bc', 'a is evacuated'],
     ['leaving', { a: { deletionTimestamp: '2026-01-01T00:00:00Z' } }, 'bc', 'a is being removed'],
@@ -172,6 +176,7 @@ const cases: Record<string, readonly (readonly [name: string, given: Case, best:
     ['for balance, not at the cost of a permissive spread', { group: { policy: 'spread', rigor: 'permissive' }, on: 'b', desired: { reason: 'rebalance', among: ['b'] } }, '', 'b has more instances of placement group'],
     ['nor of a permissive compact group', { group: { policy: 'compact', rigor: 'permissive' }, on: 'a', desired: { reason: 'rebalance' } }, ''],
     ['but where it is spread as well', { group: { policy: 'spread', rigor: 'permissive' }, on: 'ab', desired: { reason: 'rebalance', among: ['b'] } }, 'b'],
+    ['for balance, not out of KVM', { a: withKvm, spec: machine, desired: { reason: 'rebalance' } }, '', 'b has no KVM'],
     ['among some', { desired: { reason: 'rebalance', among: ['a', 'c'] } }, 'c'],
     ['not in its own way', { to: { antiAffinity: [byZone] }, on: 'c', desired: evacuation }, 'b'],
     ['a compact group leaves together', { group: compact, on: 'aaa', desired: { ...evacuation, planned: new Map([['default/i0', 'c']]) } }, 'c'],
