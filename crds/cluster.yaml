@@ -469,6 +469,21 @@ spec:
                         x-kubernetes-validations:
                           - rule: "!(self in ['host', 'max', 'help'])"
                             message: name a model that is the same on every member, such as EPYC-Rome
+                      flags:
+                        description: >-
+                          Features to add to the model or remove from it, such as +md-clear or -xsaves. Nested virtualization is
+                          set with security.nesting of each instance instead.
+                        type: array
+                        maxItems: 64
+                        x-kubernetes-list-type: set
+                        items:
+                          description: A plus or minus sign, and a flag from "qemu-system-x86_64 -cpu help".
+                          type: string
+                          maxLength: 41
+                          pattern: ^[+-][a-z0-9][a-z0-9._-]*$
+                          x-kubernetes-validations:
+                            - rule: "!(self in ['+vmx', '+svm'])"
+                              message: set security.nesting of the instance instead
                       clusterGroup:
                         description: >-
                           Applies only to the members of this group. Default: all members.

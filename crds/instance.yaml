@@ -1567,7 +1567,8 @@ spec:
                   properties:
                     nesting:
                       description: >-
-                        Allows nested containers, including Docker. Requires a grant in hostAccess of the Cluster. Default false.
+                        Allows nested containers, including Docker. In a VM's own spec, it allows nested virtualization.
+                        Requires a grant in hostAccess of the Cluster. Default false.
                         LXD: security.nesting.
                       type: boolean
                     privileged:

@@ -121,7 +121,8 @@ void lend(int descriptor, const char *set, const char *command)
 
 /*
  * Flags: b a block device, c a character device, and else a plain file, in whose place a tenant's backup may have anything;
- * r read-only; s others may write too. The lock goes with the descriptor, so it lasts exactly as long as QEMU has the disk.
+ * d direct I/O; r read-only; s others may write too.
+ * The lock goes with the descriptor, so it lasts exactly as long as QEMU has the disk.
  */
 int open_device(const struct options *options)
 {
@@ -134,7 +135,7 @@ int open_device(const struct options *options)
 
 	must(fstat(file, &found), "looking at", options->file);
 	errno = EMEDIUMTYPE;
-	must((found.st_mode & S_IFMT) == type ? fcntl(file, F_SETFL, 0) : -1, "opening", options->file);
+	must((found.st_mode & S_IFMT) == type ? fcntl(file, F_SETFL, has_flag(options, 'd') ? O_DIRECT : 0) : -1, "opening", options->file);
 	int locked = fcntl(file, F_OFD_SETLK, &(struct flock){ .l_type = is_alone ? F_WRLCK : F_RDLCK });
 	if (locked < 0 && errno == EAGAIN)
 		exit(EBUSY);

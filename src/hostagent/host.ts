@@ -37,11 +37,14 @@ import { createZfsDriver } from './storage/zfs/zfs-driver.ts';
 import { fillFromDirectory, type Filling } from './transfer/fill-from-directory.ts';
 import type { VirtualAddressDriver } from './virtual-address/driver.ts';
 import { createKeepalivedDriver } from './virtual-address/keepalived-driver.ts';
-import { readOnce } from '../base/read-once.ts';
 import { joinDrivers } from './instance/join-drivers.ts';
 import { cgroupBaseOf, listCgroupRoots } from './cgroup/cgroup-places.ts';
 import { MemberCgroup } from './cgroup/member-cgroup.ts';
-import { findAccelerator, findMachineLack } from './instance/qemu/find-accelerator.ts';
+import {
+  createAcceleratorFinder,
+  findMachineLack,
+  probeAccelerator,
+} from './instance/qemu/find-accelerator.ts';
 import type { Accelerator } from './instance/qemu/qemu-args.ts';
 import { createQemuDriver } from './instance/qemu/qemu-driver.ts';
 import { ZoneServer } from './zone/zone-server.ts';
@@ -106,7 +109,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
   const trees = { commands, clock, sessions, files: createPoolFiles(commands), idMap: lxcHost.idMap, ids };
   const cgroup = new MemberCgroup(cgroupBaseOf(places.instances), listCgroupRoots);
   const ofBoth = { commands, sessions, clock, cgroup, host: lxcHost, portsDirectory: places.ports };
-  const accelerator = readOnce(() => findAccelerator(commands, places.machines));
+  const accelerator = createAcceleratorFinder(clock, () => probeAccelerator(commands, places.machines));
   const ovn = new OvnHost({ commands, clock, directory: places.ovn });
   return {
     commands,

@@ -299,6 +299,12 @@ export interface ClusterCpuBaseline {
    */
   model: string;
   /**
+   * Features to add to the model or remove from it, such as +md-clear or -xsaves. Nested virtualization is set with security.nesting of each instance instead.
+   *
+   * @maxItems 64
+   */
+  flags?: string[] | undefined;
+  /**
    * Applies only to the members of this group. Default: all members.
    */
   clusterGroup?: string | undefined;

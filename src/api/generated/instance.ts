@@ -877,7 +877,7 @@ export interface InstanceBoot {
  */
 export interface InstanceSecurity {
   /**
-   * Allows nested containers, including Docker. Requires a grant in hostAccess of the Cluster. Default false. LXD: security.nesting.
+   * Allows nested containers, including Docker. In a VM's own spec, it allows nested virtualization. Requires a grant in hostAccess of the Cluster. Default false. LXD: security.nesting.
    */
   nesting?: boolean | undefined;
   /**

@@ -23,7 +23,8 @@ export function findUnservedForMachine(asked: Asked): readonly string[] {
   const countOf = (type: InstanceDevice['type']): number =>
     [...devices.values()].filter((device) => device.type === type).length;
   return [
-    ...listContainerSettings(asked),
+    // In its own spec, nesting asks for nested virtualization. A profile's is still meant for containers.
+    ...listContainerSettings(asked).filter((path) => path !== 'security.nesting'),
     // A VM has no exit code.
     ...(asked.boot?.restartPolicy === 'OnFailure' ? ['boot.restartPolicy OnFailure'] : []),
     // The target of a live move would compute another size.

@@ -21,13 +21,15 @@ export function readLiveLimits({
   };
 }
 
-/** The CPU of machines that boot on this member; undefined for its own. */
+/** The CPU of VMs that boot on this member, in QEMU's syntax; undefined for the host's. */
 export function findCpuBaseline(
   cluster: Pick<Cluster, 'spec'> | undefined,
   member: Pick<Member, 'spec'> | undefined,
 ): string | undefined {
   const groups = member === undefined ? [] : memberSettings(member.spec).groups;
-  return cluster?.spec?.cpuBaselines?.find(
+  const found = cluster?.spec?.cpuBaselines?.find(
     ({ clusterGroup }) => clusterGroup === undefined || groups.includes(clusterGroup),
-  )?.model;
+  );
+  const flags = (found?.flags ?? []).map((flag) => `${flag.slice(1)}=${flag.startsWith('+') ? 'on' : 'off'}`);
+  return found && [found.model, ...flags].join(',');
 }

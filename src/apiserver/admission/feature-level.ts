@@ -113,6 +113,7 @@ const novelties: readonly Novelty[] = [
   [3, storagePools, 'spec', 'cephfs', 'managed'],
   [3, storagePools, 'spec', 'waitsForEntries'],
   [4, clusters, 'spec', 'oidc', 'clientSecretName'],
+  [4, clusters, 'spec', 'cpuBaselines', '*', 'flags'],
   [4, clusters, 'spec', 'proxy'],
   [4, clusters, 'spec', 'lxdAPI'],
   [4, identities, 'spec', 'certificates'],

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { chmod, rm, writeFile } from 'node:fs/promises';
 import { machine } from 'node:os';
 import { join } from 'node:path';
+import type { Clock } from '../../../base/clock.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { vmProgram } from '../../exec/jail.ts';
@@ -16,6 +17,7 @@ const needed = [
 ] as const;
 const nobody = 65_534;
 const probeMs = 15_000;
+const retryMs = 5 * 60_000;
 
 /** Why this host runs no VMs; undefined where it does. */
 export function findMachineLack(): string | undefined {
@@ -24,8 +26,30 @@ export function findMachineLack(): string | undefined {
   return missing.length === 0 ? undefined : `this member lacks the packages ${missing.join(', ')}`;
 }
 
+/**
+ * Returns a function that answers with the result of the last probe. A probe can fail on a busy host, and the module can be loaded
+ * later, so a failure is tried again after a while, in the background.
+ */
+export function createAcceleratorFinder(
+  clock: Clock,
+  probe: () => Promise<Accelerator>,
+): () => Promise<Accelerator> {
+  const held: { answer?: Promise<Accelerator>; retryAtMs: number } = { retryAtMs: Infinity };
+  const run = async (): Promise<Accelerator> => {
+    held.retryAtMs = Infinity;
+    const found = await probe().catch(() => 'tcg' as const);
+    if (found === 'tcg') held.retryAtMs = clock.monotonicMs() + retryMs;
+    held.answer = Promise.resolve(found);
+    return found;
+  };
+  return () => {
+    if (clock.monotonicMs() >= held.retryAtMs) void run();
+    return (held.answer ??= run());
+  };
+}
+
 /** /dev/kvm proves nothing: inside other hypervisors it is often there, and hangs. */
-export async function findAccelerator(commands: CommandRunner, directory: string): Promise<Accelerator> {
+export async function probeAccelerator(commands: CommandRunner, directory: string): Promise<Accelerator> {
   const mayWork = existsSync('/dev/kvm') && /\b(vmx|svm)\b/.test(await readText('/proc/cpuinfo'));
   return mayWork && (await runsGuest(commands, directory, 'kvm')) ? 'kvm' : 'tcg';
 }

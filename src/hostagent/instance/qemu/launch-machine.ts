@@ -11,7 +11,9 @@ import { refuseEndedLease } from '../../lease/lease-directory.ts';
 import { enterSettings } from '../../cgroup/cgroup-files.ts';
 import { limitTogether } from '../../cgroup/host-share.ts';
 import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
+import { canUseDirectIo } from './can-use-direct-io.ts';
 import { growMachine, throttleDisk } from './change-machine.ts';
+import { choosePlatform } from './choose-platform.ts';
 import { findMachineLack } from './find-accelerator.ts';
 import { readLeaseLines } from './guest/machine-addresses.ts';
 import { machineSettings, makeCgroup } from './machine-cgroup.ts';
@@ -62,7 +64,11 @@ export async function launchMachine(
     signal,
   );
   const drive = await writeConfigDrive(commands, home, spec, signal);
-  const { options, words } = describeLaunch(spec, slots, await tools.findAccelerator(), resumed?.addedMib);
+  const { platform, cpuOption } = await choosePlatform(tools, spec, resumed, signal);
+  const { options, words } = describeLaunch(spec, slots, platform.accelerator, {
+    ...{ cpuOption, hotplugMib: platform.hotplugMib, addedMib: resumed?.addedMib },
+    isBuffered: !(await canUseDirectIo(commands, join(spec.rootfs, machineDiskFile), signal)),
+  });
   const oldLeases = resumed === undefined ? await readLeaseLines(tools.networksDirectory, nicsOf(spec)) : [];
 
   const cgroups = await cgroup.whileStarting(() => makeCgroup(`${cgroup.of(spec.name)}/${payloadCgroup}`));
@@ -81,6 +87,7 @@ export async function launchMachine(
     // The size of the disk may have been changed meanwhile: the next look finds it missing, and sees to it.
     const { diskBytes: _bytes, ...limits } = spec.limits;
     return {
+      platform,
       atMs: clock.now(),
       spec: resumed === undefined ? spec : { ...spec, limits },
       process,

@@ -5,7 +5,9 @@ import { readBootId, type ProcessIdentity } from '../../exec/process-identity.ts
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { InstanceSpec } from '../driver.ts';
+import type { ExpandedCpu } from './cpu/cpu-model.ts';
 import type { Slots } from './machine-shape.ts';
+import type { Accelerator } from './qemu-args.ts';
 
 export interface MachineState {
   readonly spec: InstanceSpec;
@@ -14,7 +16,18 @@ export interface MachineState {
   readonly start?: MachineStart;
 }
 
+/** What a VM got from the member on which it booted. It keeps this until it stops, on any member. */
+export interface Platform {
+  readonly accelerator: Accelerator;
+  /** Absent under emulation and with a baseline, whose models are the same everywhere. */
+  readonly cpu?: ExpandedCpu | undefined;
+  /** How much memory can be added. Absent if an earlier release has booted the VM. */
+  readonly hotplugMib?: number | undefined;
+}
+
 export interface MachineStart {
+  /** Absent if an earlier release has started this QEMU. */
+  readonly platform?: Platform;
   readonly atMs: number;
   /** The effective definition: that of the start, plus later live changes. */
   readonly spec: InstanceSpec;

@@ -4,6 +4,7 @@ import type { NicSpec } from '../../device/driver.ts';
 import { machineDiskFile } from '../../storage/content/unpack-disk.ts';
 import type { InstanceSpec } from '../driver.ts';
 import { hotplugLimits } from '../backend/machine-changes.ts';
+import { describeCpu } from './cpu/cpu-model.ts';
 import { nicsOf, sizeOf, type Slots } from './machine-shape.ts';
 import { bayCounts, bootIndexOf } from './devices/bays.ts';
 
@@ -11,7 +12,6 @@ export type Accelerator = 'kvm' | 'tcg';
 
 export const qemuProgram = '/usr/bin/qemu-system-x86_64';
 export const configDriveFile = 'config.iso';
-const cpuModels = { kvm: 'host', tcg: 'Westmere' } as const;
 
 /** `variables` is the machine's own copy of `template`, in its volume. */
 export const firmware = {
@@ -38,20 +38,33 @@ export interface Launch {
   readonly words: readonly string[];
 }
 
+/** What depends on the member, or on an earlier run. */
+export interface LaunchSettings {
+  /** The value of `-cpu`. The default is that of a first boot. */
+  readonly cpuOption?: string;
+  readonly hotplugMib?: number | undefined;
+  /** The root disk's file system cannot use direct I/O. */
+  readonly isBuffered?: boolean;
+  /** See `Layout`. With it, the machine waits for the memory of one that ran before. */
+  readonly addedMib?: readonly number[] | undefined;
+}
+
 export function firmwareOf({ machine }: InstanceSpec): (typeof firmware)[keyof typeof firmware] {
   return machine?.hasSecureBoot === true ? firmware.secure : firmware.plain;
 }
 
-/**
- * A machine that waits, paused, for its first instruction; with `addedMib` (see `Layout`), for the memory of one that ran before.
- * Paths are those of its jail. No free text of a tenant gets in here.
- */
+/** A machine that waits, paused, for its first instruction. Paths are those of its jail. No free text of a tenant gets in here. */
 export function describeLaunch(
   spec: InstanceSpec,
   slots: Slots,
   accelerator: Accelerator,
-  addedMib?: readonly number[],
+  settings: LaunchSettings = {},
 ): Launch {
+  const {
+    cpuOption = describeCpu({ accelerator, baseline: spec.cpuModel }),
+    addedMib,
+    isBuffered = false,
+  } = settings;
   const nics = nicsOf(spec);
   const hasTpm = spec.devices.some(({ type }) => type === 'tpm');
   const options = [
@@ -66,11 +79,11 @@ export function describeLaunch(
     // Each pause and its end go into qemu.log.
     ...['-msg', 'timestamp=on', '-trace', 'vm_state_notify'],
     ...['-sandbox', 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny'],
-    ...describeBoard(spec, accelerator),
-    ...describeMemory(spec, addedMib ?? [], accelerator),
+    ...describeBoard(spec, accelerator, cpuOption),
+    ...describeMemory(spec, settings, accelerator),
     ...(addedMib === undefined ? [] : ['-incoming', 'defer']),
     ...Array.from({ length: fixedPorts + slots.length }, (_, port) => describePort(port)).flat(),
-    ...ownDevices,
+    ...describeOwnDevices(isBuffered),
     ...[
       '-device',
       `virtio-blk-pci,bus=port0,drive=root,serial=root,bootindex=${bootIndexOf(spec, 'root')},num-queues=1`,
@@ -92,7 +105,7 @@ export function describeNic({ id, hwaddr, mtu }: NicSpec, slots: Slots): object 
   return { driver: 'virtio-net-pci', id, netdev: id, mac: hwaddr, bus, romfile: '', host_mtu: mtu };
 }
 
-function describeBoard(spec: InstanceSpec, accelerator: Accelerator): readonly string[] {
+function describeBoard(spec: InstanceSpec, accelerator: Accelerator, cpuOption: string): readonly string[] {
   const { cpuCount } = sizeOf(spec.limits);
   const mostCpus = Math.max(cpuCount, hotplugLimits.cpuCount);
   const { code, variables } = firmwareOf(spec);
@@ -101,8 +114,7 @@ function describeBoard(spec: InstanceSpec, accelerator: Accelerator): readonly s
     // Of the oldest QEMU that is served: an upgrade changes nothing that the guest sees.
     ...['-machine', `pc-q35-7.2,sata=off,vmport=off,smm=${isSecure ? 'on' : 'off'}`],
     ...['-accel', accelerator === 'kvm' ? 'kvm' : 'tcg,tb-size=256'],
-    // Without `enforce`, QEMU leaves out what the host lacks, also under a guest that is using it.
-    ...['-cpu', spec.cpuModel === undefined ? cpuModels[accelerator] : `${spec.cpuModel},enforce`],
+    ...['-cpu', cpuOption],
     ...['-smp', `${cpuCount},maxcpus=${mostCpus},sockets=1,cores=${mostCpus},threads=1`],
     ...['-global', 'ICH9-LPC.disable_s3=1', '-global', 'ICH9-LPC.disable_s4=1', '-boot', 'strict=on'],
     ...['-drive', `if=pflash,format=raw,readonly=on,file=${code}`],
@@ -125,7 +137,7 @@ export function describeBackend(machine: InstanceSpec['machine'], id: string, si
 
 function describeMemory(
   spec: InstanceSpec,
-  addedMib: readonly number[],
+  { addedMib = [], hotplugMib = hotplugLimits.memoryBytes / mebibyte }: LaunchSettings,
   accelerator: Accelerator,
 ): readonly string[] {
   const baseMib = addedMib.reduce((left, mib) => left - mib, sizeOf(spec.limits).memoryMib);
@@ -137,7 +149,9 @@ function describeMemory(
     ...['-object', backend('pc.ram', baseBytes), '-machine', 'memory-backend=pc.ram'],
     ...[
       '-m',
-      `${baseBytes}B,slots=${hotplugLimits.memorySlots},maxmem=${baseBytes + hotplugLimits.memoryBytes}B`,
+      hotplugMib === 0
+        ? `${baseBytes}B`
+        : `${baseBytes}B,slots=${hotplugLimits.memorySlots},maxmem=${baseBytes + hotplugMib * mebibyte}B`,
     ],
     ...addedMib.flatMap((mib, index) => [
       '-object',
@@ -156,7 +170,7 @@ function describePort(port: number): readonly string[] {
   ];
 }
 
-const ownDevices = [
+const describeOwnDevices = (isBuffered: boolean): readonly string[] => [
   ...['-chardev', `socket,id=serial,fd=${descriptors.serial}`, '-serial', 'chardev:serial'],
   ...[
     '-chardev',
@@ -165,7 +179,10 @@ const ownDevices = [
     'chardev=monitor,mode=control',
   ],
   // Always raw: a guest could write the header of another format to its own disk.
-  ...['-drive', `if=none,id=root,node-name=root-disk,format=raw,discard=unmap,file=${machineDiskFile}`],
+  ...[
+    '-drive',
+    `if=none,id=root,node-name=root-disk,format=raw,discard=unmap,cache=${isBuffered ? 'writeback' : 'none'},file=${machineDiskFile}`,
+  ],
   ...['-drive', `if=none,id=config,format=raw,readonly=on,file=/${configDriveFile}`],
   ...['-device', 'virtio-blk-pci,bus=port1,drive=config,serial=config,num-queues=1'],
   ...['-chardev', `socket,id=agent,fd=${descriptors.agent},server=on,wait=off`],

@@ -3,6 +3,7 @@ import { isJsonObject } from '../../../../base/json-object.ts';
 import type { DriveSpec } from '../../../device/driver.ts';
 import { formatFlags } from '../../../exec/format-flags.ts';
 import { HostError } from '../../../exec/host-error.ts';
+import { canUseDirectIo } from '../can-use-direct-io.ts';
 import { ignoreRefusal } from '../change-machine.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { bootIndexOf } from './bays.ts';
@@ -49,17 +50,21 @@ export async function unplugDrive(tools: MachineTools, id: string, signal: Abort
 }
 
 async function openDrive(
-  { monitor }: MachineTools,
+  { commands, monitor }: MachineTools,
   { id, name, file, isDevice = false, isReadOnly = false, isShared }: Drive,
   signal: AbortSignal,
 ): Promise<void> {
-  const flags = formatFlags({ b: isDevice, r: isReadOnly, s: isShared });
+  const isDirect = isDevice || (await canUseDirectIo(commands, file, signal));
+  const flags = formatFlags({ b: isDevice, d: isDirect, r: isReadOnly, s: isShared });
   const node = {
     'node-name': toQemuId(id),
     driver: isDevice ? 'host_device' : 'file',
     'read-only': isReadOnly,
     discard: 'unmap',
     locking: 'off',
+    cache: { direct: isDirect },
+    // For a sparse file, the kernel's AIO would block QEMU's main thread while it allocates.
+    aio: isDirect && isDevice ? 'native' : 'threads',
   };
   await monitor
     .lend({ file, flags }, 'blockdev-add', (filename) => ({ ...node, filename }), signal)

@@ -6,9 +6,11 @@ import { readText } from '../../../exec/read-text.ts';
 import type { InstanceSpec } from '../../driver.ts';
 import { hotplugLimits } from '../../backend/machine-changes.ts';
 import { readDiskBytes } from '../change-machine.ts';
+import { listLacking, parseExpandedCpu, type ExpandedCpu } from '../cpu/cpu-model.ts';
 import { nicsOf, sizeOf, type Slots } from '../machine-shape.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
+import type { Accelerator } from '../qemu-args.ts';
 import { listTies } from '../../backend/memory-ties.ts';
 
 /** What a QEMU needs, besides the definition, to load another one's memory. */
@@ -16,27 +18,35 @@ export interface Layout {
   readonly uid: string;
   /** A digest of the hardware that the guest sees. */
   readonly hardware: string;
-  /** The accelerator and, under KVM, the CPU's vendor and features. */
+  /** The accelerator and, under KVM, the vendor and flags in /proc/cpuinfo. Those count only without `cpu`. */
   readonly features: readonly string[];
   /** The CPU baseline that the VM booted with. */
   readonly cpuModel?: string | undefined;
+  readonly cpu?: ExpandedCpu | undefined;
+  readonly hotplugMib?: number | undefined;
   readonly slots: Slots;
   /** The sizes of the hot-plugged memory modules. */
   readonly addedMib: readonly number[];
   readonly diskBytes: number;
 }
 
+/** Flags of /proc/cpuinfo that Linux defines itself, and adds or removes between versions. No guest sees them. */
+const kernelFlags =
+  /^(invpcid_single|xtopology|debug_swap|ibpb_exit_to_user|pti|nopl|rep_good|cpuid|cpuid_fault|constant_tsc|nonstop_tsc|tsc_known_freq|tsc_reliable|extd_apicid|amd_dcm|aperfmperf|rapl|art|epb|cpb|hw_pstate|ibrs_enhanced|split_lock_detect|user_shstk|amd_lbr_pmc_freeze)$/;
+
 export async function readLayout(
   tools: MachineTools,
-  { slots, start: { spec } }: Required<MachineState>,
+  { slots, start: { spec, platform } }: Required<MachineState>,
   signal: AbortSignal,
 ): Promise<Layout> {
   const modules = await tools.monitor.list('query-memory-devices', {}, signal);
   return {
     uid: spec.uid,
     hardware: digestHardware(spec),
-    features: await readFeatures(tools, spec.cpuModel),
+    features: await readFeatures(platform?.accelerator ?? (await tools.findAccelerator()), spec.cpuModel),
     cpuModel: spec.cpuModel,
+    cpu: platform?.cpu,
+    hotplugMib: platform?.hotplugMib,
     slots,
     addedMib: modules.map(({ data }) => (isJsonObject(data) ? Number(data['size']) / mebibyte : 0)),
     diskBytes: await readDiskBytes(tools.monitor, signal),
@@ -44,11 +54,7 @@ export async function readLayout(
 }
 
 /** Those of a `cpuModel` are left out: QEMU itself refuses to start without them. */
-export async function readFeatures(
-  { findAccelerator }: MachineTools,
-  cpuModel?: string,
-): Promise<readonly string[]> {
-  const accelerator = await findAccelerator();
+export async function readFeatures(accelerator: Accelerator, cpuModel?: string): Promise<readonly string[]> {
   const cpus = accelerator === 'kvm' ? await readText('/proc/cpuinfo') : '';
   return [
     accelerator,
@@ -69,6 +75,7 @@ export function digestHardware(spec: InstanceSpec): string {
     spec.devices.some(({ type }) => type === 'tpm'),
     ...listTies(spec),
     ...(spec.machine?.hasHugePages === true ? ['huge pages'] : []),
+    ...(spec.isNesting === true ? ['nesting'] : []),
   ];
   return sha256Hex(JSON.stringify(parts));
 }
@@ -78,26 +85,44 @@ export function findMisfit(
   layout: Layout,
   spec: InstanceSpec,
   features: readonly string[],
+  own?: ExpandedCpu,
 ): string | undefined {
   if (layout.hardware !== digestHardware(spec))
     return 'its CPUs, memory, devices or firmware differ from those that it ran with';
-  const lacking = layout.features.filter((feature) => !features.includes(feature));
+  const lacking =
+    layout.cpu && own
+      ? listLacking(layout.cpu, own)
+      : layout.features.filter((feature) => !features.includes(feature) && !kernelFlags.test(feature));
   return lacking.length === 0 ? undefined : `the CPU of this member lacks ${lacking.slice(0, 10).join(', ')}`;
 }
 
 /** It may come from a volume, which QEMU writes to. Undefined for what is none. */
 export function parseLayout(text: string): Layout | undefined {
-  const { uid, hardware, features, slots, addedMib, diskBytes, cpuModel } = parseFields(text);
+  const { uid, hardware, features, slots, addedMib, diskBytes, cpuModel, hotplugMib, ...rest } =
+    parseFields(text);
+  const cpu = parseExpandedCpu(rest['cpu']);
   const isWhole =
     isWord(uid) &&
     isWord(hardware) &&
-    (cpuModel === undefined || isWord(cpuModel)) &&
+    (cpuModel === undefined || isBaseline(cpuModel)) &&
+    (cpu !== undefined || rest['cpu'] === undefined) &&
+    (hotplugMib === undefined || hotplugMib === 0 || isCount(hotplugMib)) &&
     isList(features, 1_000, isWord) &&
     isList(slots, mostMachineNics, isWord) &&
     isList(addedMib, hotplugLimits.memorySlots, isCount) &&
     isCount(diskBytes);
   return isWhole
-    ? { uid, hardware, features, slots, addedMib, diskBytes, ...(cpuModel === undefined ? {} : { cpuModel }) }
+    ? {
+        uid,
+        hardware,
+        features,
+        slots,
+        addedMib,
+        diskBytes,
+        ...(cpuModel === undefined ? {} : { cpuModel }),
+        ...(cpu && { cpu }),
+        ...(hotplugMib === undefined ? {} : { hotplugMib }),
+      }
     : undefined;
 }
 
@@ -107,6 +132,10 @@ function parseFields(text: string): Readonly<Record<string, unknown>> {
 
 function isWord(value: unknown): value is string {
   return typeof value === 'string' && /^[\w-]{0,64}$/.test(value);
+}
+
+function isBaseline(value: unknown): value is string {
+  return typeof value === 'string' && /^[\w-]{1,64}(,[a-z\d._-]{1,40}=(on|off)){0,64}$/.test(value);
 }
 
 function isCount(value: unknown): value is number {

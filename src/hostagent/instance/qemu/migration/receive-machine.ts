@@ -5,11 +5,12 @@ import { HostError } from '../../../exec/host-error.ts';
 import { inJail } from '../../../exec/jail.ts';
 import { machineDiskFile } from '../../../storage/content/unpack-disk.ts';
 import type { InstanceSpec, LiveSource } from '../../driver.ts';
+import { findMisfitHere } from '../choose-platform.ts';
 import { connectIn } from '../connect-in.ts';
 import { findJail, launchMachine } from '../launch-machine.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import { findMisfit, parseLayout, readFeatures, type Layout } from './layout.ts';
+import { parseLayout, type Layout } from './layout.ts';
 import { readFrames, type Frame } from './live-frames.ts';
 import { awaitMigration, beginReceiving } from './migration.ts';
 
@@ -28,7 +29,7 @@ export async function receiveMachine(
   const signal = AbortSignal.any([parent, over.signal]);
   const answers = new PassThrough();
   const frames = readFrames(open(answers, signal));
-  const layout = await checkLayout(tools, spec, (await frames.next()).value, foreignIds);
+  const layout = await checkLayout(tools, spec, { first: (await frames.next()).value, foreignIds }, signal);
 
   // What an earlier try has left is of no use.
   const script = `find . -mindepth 1 -delete && truncate --size=${layout.diskBytes} ${machineDiskFile} && sync .`;
@@ -54,14 +55,14 @@ export async function receiveMachine(
 async function checkLayout(
   tools: MachineTools,
   spec: InstanceSpec,
-  first: Frame | undefined,
-  foreignIds: ReadonlyMap<string, string> | undefined,
+  { first, foreignIds }: { readonly first: Frame | undefined; readonly foreignIds: LiveSource['foreignIds'] },
+  signal: AbortSignal,
 ): Promise<Layout> {
   const layout = parseLayout(first?.bytes.toString() ?? '');
   // The guest sees no id, only the slot in which a NIC is.
   const devices = spec.devices.map((one) => ({ ...one, id: foreignIds?.get(one.id) ?? one.id }));
   const ownIds = new Map([...(foreignIds ?? [])].map(([own, foreign]) => [foreign, own]));
-  const misfit = layout && findMisfit(layout, { ...spec, devices }, await readFeatures(tools));
+  const misfit = layout && (await findMisfitHere(tools, layout, { ...spec, devices }, signal));
   if (layout !== undefined && misfit === undefined)
     return { ...layout, slots: layout.slots.map((id) => ownIds.get(id) ?? id) };
   const desired = foreignIds === undefined ? 'migration.stateful' : '--live';

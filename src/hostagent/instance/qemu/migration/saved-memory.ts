@@ -4,10 +4,11 @@ import { inJail } from '../../../exec/jail.ts';
 import { withRevert } from '../../../exec/revert.ts';
 import { feedCommand, readCommand } from '../../../exec/stream-command.ts';
 import type { InstanceSpec } from '../../driver.ts';
+import { findMisfitHere } from '../choose-platform.ts';
 import { findJail, launchMachine } from '../launch-machine.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import { digestHardware, findMisfit, parseLayout, readFeatures, readLayout, type Layout } from './layout.ts';
+import { digestHardware, parseLayout, readLayout, type Layout } from './layout.ts';
 import { awaitMigration, beginReceiving, beginSending, pourMemory } from './migration.ts';
 
 // Saved memory is two files beside the disk, so that it is part of snapshots and moves. It fits that disk only until the guest runs
@@ -87,7 +88,7 @@ export async function loadMemory(
 ): Promise<Required<MachineState> | undefined> {
   const layout = await readSaved(tools, spec, parent);
   if (layout?.uid !== spec.uid) return undefined;
-  const misfit = findMisfit(layout, spec, await readFeatures(tools));
+  const misfit = await findMisfitHere(tools, layout, spec, parent);
   if (misfit !== undefined) throw new HostError('NotSupported', misfit);
   using deadline = createDeadline(tools.clock, copyMs, 'loading the memory', parent);
   const { signal } = deadline;

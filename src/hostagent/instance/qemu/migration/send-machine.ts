@@ -118,7 +118,7 @@ async function send(
 
   // Modules and huge pages cannot have the size that `sizeMainMemory` needs.
   const isEven = layout.addedMib.length > 0 || run.start.spec.machine?.hasHugePages === true;
-  if (isEven && (await tools.findAccelerator()) === 'tcg') {
+  if (isEven && layout.features[0] === 'tcg') {
     onPaused(clock.monotonicMs() + limits.pauseMs);
     speed.lift();
     await monitor.ask('stop', {}, signal);

@@ -1,0 +1,25 @@
+import { dirname } from 'node:path';
+import type { CommandRunner } from '../../exec/command.ts';
+
+// btrfs reports checksum errors if a guest changes a page that is being written, and ZFS and FUSE cache the data themselves.
+const directFileSystems = ['ext2/ext3', 'xfs'];
+// QEMU cannot write a file whose end is not aligned for direct I/O.
+const largestSectorBytes = 4_096;
+
+/**
+ * Whether QEMU can bypass the page cache for this disk file. Through the cache, a full thin pool loses writes that the guest was
+ * told are done, instead of pausing the VM.
+ */
+export async function canUseDirectIo(
+  commands: CommandRunner,
+  file: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const script = 'stat --file-system --format=%T -- "$0" && stat --format=%s -- "$1"';
+  // Opening a missing file reports that better.
+  const output = await commands
+    .run({ program: 'sh', args: ['-c', script, dirname(file), file] }, signal)
+    .catch(() => '');
+  const [type = '', size] = output.split('\n');
+  return directFileSystems.includes(type) && Number(size) % largestSectorBytes === 0;
+}

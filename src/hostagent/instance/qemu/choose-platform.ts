@@ -1,0 +1,58 @@
+import { HostError } from '../../exec/host-error.ts';
+import type { InstanceSpec } from '../driver.ts';
+import { describeCpu, nestingFlags } from './cpu/cpu-model.ts';
+import { expandHostCpu, readAddressBits } from './cpu/read-host-cpu.ts';
+import { fitHotplugMib, sizeOf } from './machine-shape.ts';
+import type { Platform } from './machine-state.ts';
+import type { MachineTools } from './machine-tools.ts';
+import { findMisfit, readFeatures, type Layout } from './migration/layout.ts';
+
+/** Returns the platform of a launch, and the value of `-cpu`. */
+export async function choosePlatform(
+  tools: MachineTools,
+  spec: InstanceSpec,
+  resumed: Layout | undefined,
+  signal: AbortSignal,
+): Promise<{ readonly platform: Platform; readonly cpuOption: string }> {
+  const { cpuModel: baseline, isNesting = false } = spec;
+  const { accelerator, own } = await readOffer(tools, spec, resumed, signal);
+  if (isNesting && !nestingFlags.some((flag) => own?.flags.includes(flag)))
+    throw new HostError(
+      'NotSupported',
+      'security.nesting needs a member with KVM whose module has nested virtualization enabled',
+    );
+  const cpuOption = describeCpu({ accelerator, baseline, isNesting, own, resumed });
+  if (resumed !== undefined)
+    return { platform: { accelerator, cpu: resumed.cpu, hotplugMib: resumed.hotplugMib }, cpuOption };
+  const hotplugMib = fitHotplugMib(
+    sizeOf(spec.limits).memoryMib,
+    await readAddressBits(accelerator, baseline !== undefined),
+  );
+  return { platform: { accelerator, cpu: baseline === undefined ? own : undefined, hotplugMib }, cpuOption };
+}
+
+/** Returns why this member cannot continue from memory of this layout. */
+export async function findMisfitHere(
+  tools: MachineTools,
+  layout: Layout,
+  spec: InstanceSpec,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { accelerator, own } = await readOffer(tools, spec, layout, signal);
+  return findMisfit(layout, spec, await readFeatures(accelerator), own);
+}
+
+async function readOffer(
+  tools: MachineTools,
+  { isNesting = false }: InstanceSpec,
+  resumed: Layout | undefined,
+  signal: AbortSignal,
+) {
+  // Any member can emulate, also one that has got KVM since.
+  const accelerator = resumed?.features[0] === 'tcg' ? 'tcg' : await tools.findAccelerator();
+  const own =
+    accelerator === 'kvm'
+      ? await expandHostCpu(tools.commands, { accelerator, isNesting }, signal)
+      : undefined;
+  return { accelerator, own };
+}

@@ -1,0 +1,84 @@
+import { asObject, parseJson } from '../../../../base/json-object.ts';
+
+/** The host's CPU as QEMU gives it to a guest. Unlike /proc/cpuinfo, it has no flags that only the kernel defines. */
+export interface ExpandedCpu {
+  readonly vendor: string;
+  /** The features that are on. */
+  readonly flags: readonly string[];
+  readonly numbers: Readonly<Record<string, number>>;
+}
+
+export interface CpuChoice {
+  readonly accelerator: 'kvm' | 'tcg';
+  /** A named model, with its flags as `,NAME=on`. */
+  readonly baseline?: string | undefined;
+  readonly isNesting?: boolean | undefined;
+  /** This host's CPU, with nesting as it is asked for. */
+  readonly own?: ExpandedCpu | undefined;
+  /** For a VM that continues from its memory: the CPU that it booted with, if that was recorded. */
+  readonly resumed?: { readonly cpu?: ExpandedCpu | undefined } | undefined;
+}
+
+/** Intel's and AMD's virtualization extensions. QEMU turns the features that depend on them off too. */
+export const nestingFlags = ['vmx', 'svm'] as const;
+const numberNames = ['family', 'model', 'stepping', 'min-level', 'min-xlevel'];
+const mostFlags = 1_000;
+
+/** Returns the value of `-cpu`. */
+export function describeCpu({ accelerator, baseline, isNesting = false, own, resumed }: CpuChoice): string {
+  // Without `enforce`, QEMU leaves out what the host lacks, also under a guest that is using it.
+  if (accelerator === 'tcg') return baseline === undefined ? 'Westmere' : `${baseline},enforce`;
+  const nesting = nestingFlags.map(
+    (flag) => `${flag}=${isNesting && own?.flags.includes(flag) ? 'on' : 'off'}`,
+  );
+  if (baseline !== undefined) return [baseline, ...nesting, 'enforce'].join(',');
+  // An earlier release has booted it, with all of the host's features.
+  if (resumed !== undefined && resumed.cpu === undefined) return 'host';
+  return ['host', ...nesting, ...(resumed?.cpu && own ? reduceTo(resumed.cpu, own) : [])].join(',');
+}
+
+/** A guest must not see new features on a richer member, or it could not move back. */
+function reduceTo(booted: ExpandedCpu, own: ExpandedCpu): readonly string[] {
+  return [
+    ...own.flags.filter((flag) => !booted.flags.includes(flag)).map((flag) => `${flag}=off`),
+    ...Object.entries(booted.numbers).map(([name, value]) => `${name}=${value}`),
+  ];
+}
+
+/** Returns what a guest that booted with one CPU would miss on the other. */
+export function listLacking(booted: ExpandedCpu, own: ExpandedCpu): readonly string[] {
+  return booted.vendor === own.vendor
+    ? booted.flags.filter((flag) => !own.flags.includes(flag))
+    : [booted.vendor];
+}
+
+/** Reads the lines that QMP has answered to a static `query-cpu-model-expansion`. */
+export function parseExpansion(output: string): ExpandedCpu | undefined {
+  const properties = output
+    .split('\n')
+    .map((line) => asObject(asObject(asObject(asObject(parseJson(line))['return'])['model'])['props']))
+    .find((one) => 'vendor' in one);
+  return (
+    properties &&
+    parseExpandedCpu({
+      vendor: properties['vendor'],
+      flags: Object.keys(properties)
+        .filter((name) => properties[name] === true)
+        .toSorted(),
+      numbers: properties,
+    })
+  );
+}
+
+/** The value may come from a volume that a guest's QEMU writes to. Only its numbers reach a command line. */
+export function parseExpandedCpu(value: unknown): ExpandedCpu | undefined {
+  const { vendor, flags, numbers } = asObject(value);
+  const isName = (name: unknown): name is string => typeof name === 'string' && /^[\w. -]{1,64}$/.test(name);
+  if (!isName(vendor) || !Array.isArray(flags) || flags.length > mostFlags || !flags.every(isName))
+    return undefined;
+  const known = numberNames.map((name) => [name, asObject(numbers)[name]] as const);
+  const isWhole = known.every(([, number]) => Number.isSafeInteger(number) && Number(number) >= 0);
+  return isWhole
+    ? { vendor, flags, numbers: Object.fromEntries(known.map(([name, number]) => [name, Number(number)])) }
+    : undefined;
+}
