@@ -275,7 +275,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     });
     await blank.patch({ placement: { member: 'n2' } });
     const { status } = await blank.until('is refused', (said) =>
-      JSON.stringify(said).includes('the shared directory at /open cannot be moved live'),
+      JSON.stringify(said).includes('the shared directory at /open cannot be saved with its memory'),
     );
     assert.equal(status?.member, 'n1');
     await muster('delete blank --force');
