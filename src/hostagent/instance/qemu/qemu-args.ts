@@ -1,11 +1,11 @@
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { mebibyte } from '../../../base/sizes.ts';
 import type { NicSpec } from '../../device/driver.ts';
-import { machineDiskFile } from '../../storage/content/unpack-disk.ts';
 import type { InstanceSpec } from '../driver.ts';
 import { hotplugLimits } from '../backend/machine-changes.ts';
 import { describeCpu } from './cpu/cpu-model.ts';
 import { nicsOf, sizeOf, type Slots } from './machine-shape.ts';
+import { describeRootDrive, type RootDrive } from './root-drive.ts';
 import { bayCounts, bootIndexOf } from './devices/bays.ts';
 
 export type Accelerator = 'kvm' | 'tcg';
@@ -39,12 +39,10 @@ export interface Launch {
 }
 
 /** What depends on the member, or on an earlier run. */
-export interface LaunchSettings {
+export interface LaunchSettings extends RootDrive {
   /** The value of `-cpu`. The default is that of a first boot. */
   readonly cpuOption?: string;
   readonly hotplugMib?: number | undefined;
-  /** The root disk's file system cannot use direct I/O. */
-  readonly isBuffered?: boolean;
   /** See `Layout`. With it, the machine waits for the memory of one that ran before. */
   readonly addedMib?: readonly number[] | undefined;
 }
@@ -60,11 +58,7 @@ export function describeLaunch(
   accelerator: Accelerator,
   settings: LaunchSettings = {},
 ): Launch {
-  const {
-    cpuOption = describeCpu({ accelerator, baseline: spec.cpuModel }),
-    addedMib,
-    isBuffered = false,
-  } = settings;
+  const { cpuOption = describeCpu({ accelerator, baseline: spec.cpuModel }), addedMib } = settings;
   const nics = nicsOf(spec);
   const hasTpm = spec.devices.some(({ type }) => type === 'tpm');
   const options = [
@@ -83,7 +77,7 @@ export function describeLaunch(
     ...describeMemory(spec, settings, accelerator),
     ...(addedMib === undefined ? [] : ['-incoming', 'defer']),
     ...Array.from({ length: fixedPorts + slots.length }, (_, port) => describePort(port)).flat(),
-    ...describeOwnDevices(isBuffered),
+    ...describeOwnDevices(settings),
     ...[
       '-device',
       `virtio-blk-pci,bus=port0,drive=root,serial=root,bootindex=${bootIndexOf(spec, 'root')},num-queues=1`,
@@ -170,7 +164,7 @@ function describePort(port: number): readonly string[] {
   ];
 }
 
-const describeOwnDevices = (isBuffered: boolean): readonly string[] => [
+const describeOwnDevices = (rootDrive: RootDrive): readonly string[] => [
   ...['-chardev', `socket,id=serial,fd=${descriptors.serial}`, '-serial', 'chardev:serial'],
   ...[
     '-chardev',
@@ -178,11 +172,7 @@ const describeOwnDevices = (isBuffered: boolean): readonly string[] => [
     '-mon',
     'chardev=monitor,mode=control',
   ],
-  // Always raw: a guest could write the header of another format to its own disk.
-  ...[
-    '-drive',
-    `if=none,id=root,node-name=root-disk,format=raw,discard=unmap,cache=${isBuffered ? 'writeback' : 'none'},file=${machineDiskFile}`,
-  ],
+  ...describeRootDrive(rootDrive),
   ...['-drive', `if=none,id=config,format=raw,readonly=on,file=/${configDriveFile}`],
   ...['-device', 'virtio-blk-pci,bus=port1,drive=config,serial=config,num-queues=1'],
   ...['-chardev', `socket,id=agent,fd=${descriptors.agent},server=on,wait=off`],
