@@ -125,6 +125,12 @@ spec:
                 - rule: "!self.?statefulStop.orValue(false) || self.?type.orValue('container') == 'virtual-machine'"
                   fieldPath: .statefulStop
                   message: only a virtual machine can be stopped with its memory state
+                - rule: "!has(self.hardwareVersion) || self.?type.orValue('container') == 'virtual-machine'"
+                  fieldPath: .hardwareVersion
+                  message: only a virtual machine has a hardware version
+                - rule: "!has(self.guestOS) || self.?type.orValue('container') == 'virtual-machine'"
+                  fieldPath: .guestOS
+                  message: only a virtual machine has a guest OS
                 - rule: self.?type.orValue('container') == oldSelf.?type.orValue('container')
                   fieldPath: .type
                   message: the type of an instance cannot be changed; create a new instance
@@ -555,6 +561,23 @@ spec:
                     architecture.
                   type: string
                   enum: [x86_64, i686, aarch64, armv8l, armv7l, armv6l, ppc64le, s390x, riscv64, loongarch64]
+                hardwareVersion:
+                  description: >-
+                    A virtual machine's virtual hardware. 1: the root disk is /dev/vda. 2: it is /dev/sda, disks and NICs have
+                    several queues, and the agent loaders of LXD's and Incus' images work. A new VM gets the newest, and a copy
+                    that of its original. An update without the field keeps it; a VM that has none has version 1. A change applies
+                    at the next start.
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 2
+                guestOS:
+                  description: >-
+                    Windows gives a virtual machine SATA CD drives, a USB tablet, a clock in the host's local time and, under KVM,
+                    Hyper-V enlightenments. Default: Windows if the property os of its Image says so and hardwareVersion is at
+                    least 2, otherwise Other. A change applies at the next start. Incus: image.os.
+                  type: string
+                  enum: [Other, Windows]
                 placement:
                   description: >-
                     Controls which member the instance is placed on. Default: the member with the fewest instances. Changing
@@ -1522,7 +1545,7 @@ spec:
                       minimum: 1
                       maximum: 100
                 boot:
-                  description: The start order of a namespace's instances on a member, and the shutdown timeout.
+                  description: The start order of a namespace's instances on a member, the shutdown timeout, and a VM's firmware.
                   type: object
                   properties:
                     autostart:
@@ -1553,6 +1576,12 @@ spec:
                       format: int32
                       minimum: 0
                       maximum: 3600
+                    firmware:
+                      description: >-
+                        What a virtual machine boots with, from its next start. Default UEFI. BIOS cannot be combined with
+                        security.secureBoot. No effect on containers. LXD: security.csm.
+                      type: string
+                      enum: [UEFI, BIOS]
                     stopSeconds:
                       description: >-
                         How long the instance may take to shut down before it is killed, 0 to 3600; default 30. LXD:

@@ -717,7 +717,7 @@ spec:
                       minimum: 1
                       maximum: 100
                 boot:
-                  description: The start order of a namespace's instances on a member, and the shutdown timeout.
+                  description: The start order of a namespace's instances on a member, the shutdown timeout, and a VM's firmware.
                   type: object
                   properties:
                     autostart:
@@ -748,6 +748,12 @@ spec:
                       format: int32
                       minimum: 0
                       maximum: 3600
+                    firmware:
+                      description: >-
+                        What a virtual machine boots with, from its next start. Default UEFI. BIOS cannot be combined with
+                        security.secureBoot. No effect on containers. LXD: security.csm.
+                      type: string
+                      enum: [UEFI, BIOS]
                     stopSeconds:
                       description: >-
                         How long the instance may take to shut down before it is killed, 0 to 3600; default 30. LXD:

@@ -36,15 +36,26 @@ int connect_to(const char *name)
 	return connection;
 }
 
-/* It is down and on no bridge until musterd has entered its rules. */
-int open_tap(const char *name)
+/*
+ * It is down and on no bridge until musterd has entered its rules. Stores a descriptor for each queue, then with --vhost one of
+ * vhost-net for each queue, and returns their number.
+ */
+unsigned open_tap(const struct options *options, const char *name, int *descriptors)
 {
-	struct ifreq request = { .ifr_flags = (short)(IFF_TAP | IFF_NO_PI | IFF_VNET_HDR | IFF_TUN_EXCL) };
-	int tap = must(open("/dev/net/tun", O_RDWR | O_CLOEXEC), "opening", "/dev/net/tun");
+	int flags = IFF_TAP | IFF_NO_PI | IFF_VNET_HDR | (options->queues > 1 ? IFF_MULTI_QUEUE : 0);
+	unsigned count = 0;
 
-	snprintf(request.ifr_name, sizeof request.ifr_name, "%s", name);
-	must(ioctl(tap, TUNSETIFF, &request), "making interface", name);
-	return tap;
+	for (; count < options->queues; count++) {
+		/* The first queue creates the interface, and the others join it. */
+		struct ifreq request = { .ifr_flags = (short)(flags | (count == 0 ? IFF_TUN_EXCL : 0)) };
+
+		descriptors[count] = must(open("/dev/net/tun", O_RDWR | O_CLOEXEC), "opening", "/dev/net/tun");
+		snprintf(request.ifr_name, sizeof request.ifr_name, "%s", name);
+		must(ioctl(descriptors[count], TUNSETIFF, &request), "making interface", name);
+	}
+	for (; options->has_vhost && count < 2 * options->queues; count++)
+		descriptors[count] = must(open("/dev/vhost-net", O_RDWR | O_CLOEXEC), "opening", "/dev/vhost-net");
+	return count;
 }
 
 /* Node cannot send a descriptor. A negative one is none. */
@@ -95,13 +106,33 @@ static FILE *open_monitor(void)
 }
 
 /* QEMU keeps it for the command that musterd sends next. */
-void hand_over(int descriptor, const char *name)
+static void give(FILE *monitor, int descriptor, const char *name)
 {
 	char command[256];
 
 	sprintf(command, "{\"execute\":\"getfd\",\"arguments\":{\"fdname\":\"%.64s\"}}", name);
-	if (!ask(open_monitor(), command, descriptor))
+	if (!ask(monitor, command, descriptor))
 		exit(EXIT_FAILURE);
+}
+
+void hand_over(int descriptor, const char *name)
+{
+	give(open_monitor(), descriptor, name);
+}
+
+/* The descriptors are named NAME, NAME.1, NAME.2 and so on. */
+void hand_over_tap(const struct options *options, const char *name)
+{
+	int descriptors[TAP_DESCRIPTORS_MAX];
+	unsigned count = open_tap(options, name, descriptors);
+	FILE *monitor = open_monitor();
+
+	for (unsigned index = 0; index < count; index++) {
+		char numbered[64];
+
+		snprintf(numbered, sizeof numbered, "%.32s.%u", name, index);
+		give(monitor, descriptors[index], index == 0 ? name : numbered);
+	}
 }
 
 /* In one connection: QEMU 7.2 drops a set that nothing uses when its monitor is left. */

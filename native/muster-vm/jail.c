@@ -1,5 +1,5 @@
 /*
- * A root file system that has the host's programs and libraries, read-only; a few harmless devices; each shown file under its own
+ * A root file system that has the host's programs and libraries, read-only; a few harmless devices; each shown file or directory under its own
  * name, read-only; and one folder to write in, /disk. There is no network, no /proc, and no way to gain a right.
  * Where it is asked for, there is a folder as /etc, a program that lies elsewhere as /program, and the network of the host.
  */
@@ -78,7 +78,10 @@ void enter_jail(const struct options *options)
 		show_pci_device(options->pci_devices.items[index]);
 	for (unsigned index = 0; index < options->shown.count; index++) {
 		const char *file = options->shown.items[index];
-		must(mknod(basename(file), S_IFREG, 0), "showing", file);
+		struct stat found;
+
+		must(stat(file, &found), "showing", file);
+		must(S_ISDIR(found.st_mode) ? mkdir(basename(file), 0755) : mknod(basename(file), S_IFREG, 0), "showing", file);
 		bind_at(file, basename(file), MS_RDONLY | MS_NOEXEC);
 	}
 	if (options->program != NULL) {

@@ -3,10 +3,10 @@
  *
  *   muster-vm jail  JAIL [--etc=FOLDER] [--program=FILE] [--network | --door=PORT...] -- PROGRAM...
  *                                          becomes the program; for --door, see relays.c
- *   muster-vm start JAIL --home=FOLDER [--cgroup=FOLDER]... [--socket=NAME]... [--tap=NAME]... [--tpm] -- QEMU...
+ *   muster-vm start JAIL --home=FOLDER [--cgroup=FOLDER]... [--socket=NAME]... [--tap=NAME]... TAPS [--tpm] -- QEMU...
  *                                          prints the process id of QEMU, which runs on: see supervise.c
  *   muster-vm end   --home=FOLDER          kills what runs for that folder, and waits until it is gone
- *   muster-vm hand  --home=FOLDER --tap=NAME | --socket=NAME | --connect=NAME
+ *   muster-vm hand  --home=FOLDER --tap=NAME TAPS | --socket=NAME | --connect=NAME
  *                                          makes it or connects to it, and gives it to the running QEMU under that name
  *   muster-vm lend  --home=FOLDER --file=PATH --flags=LETTERS --name=NUMBER -- COMMAND
  *                                          has QEMU do a command that opens the file as /dev/fdset/NUMBER: see descriptors.c
@@ -14,6 +14,7 @@
  *                                          serves a device of that QEMU until "end" with the same --name: see helper.c
  *
  * JAIL is --user=ID [--disk=FOLDER] [--show=FILE]... [--kvm] [--pci=ADDRESS]...: see jail.c.
+ * TAPS is [--queues=COUNT] [--vhost]: see open_tap.
  *
  * QEMU opens no socket and no interface itself. It inherits the serial line as descriptor 100, the TPM as 101, and from 102 on
  * the sockets and then the taps. So it cannot put a link where root connects, and its interfaces end with it.
@@ -68,6 +69,7 @@ static void read_options(int count, char **words, struct options *options)
 		{ "pci", required_argument, NULL, 'P' },    { "fuse", required_argument, NULL, 'U' },
 		{ "etc", required_argument, NULL, 'E' },    { "program", required_argument, NULL, 'X' },
 		{ "network", no_argument, NULL, 'W' },      { "door", required_argument, NULL, 'D' },
+		{ "queues", required_argument, NULL, 'q' }, { "vhost", no_argument, NULL, 'v' },
 		{ NULL, 0, NULL, 0 },
 	};
 
@@ -96,9 +98,13 @@ static void read_options(int count, char **words, struct options *options)
 		case 'X': options->program = optarg; break;
 		case 'W': options->has_network = true; break;
 		case 'D': add(&options->relays, optarg); break;
+		case 'q': options->queues = strtoul(optarg, NULL, 10); break;
+		case 'v': options->has_vhost = true; break;
 		default: refuse();
 		}
 	}
+	if (options->queues < 1 || options->queues > QUEUES_MAX || options->taps.count > TAPS_MAX)
+		refuse();
 }
 
 static void end_machine(void)
@@ -109,7 +115,7 @@ static void end_machine(void)
 
 int main(int count, char **words)
 {
-	struct options options = { 0 };
+	struct options options = { .queues = 1 };
 
 	act_as_fusermount(words[0]);
 	if (count < 3)
@@ -138,7 +144,7 @@ int main(int count, char **words)
 	else if (strcmp(words[1], "end") == 0)
 		end_machine();
 	else if (strcmp(words[1], "hand") == 0 && options.taps.count == 1)
-		hand_over(open_tap(options.taps.items[0]), options.taps.items[0]);
+		hand_over_tap(&options, options.taps.items[0]);
 	else if (strcmp(words[1], "hand") == 0 && options.sockets.count == 1)
 		hand_over(listen_at(options.sockets.items[0]), options.sockets.items[0]);
 	else if (strcmp(words[1], "hand") == 0 && options.peer != NULL)

@@ -133,7 +133,7 @@ int make_pair(int *other)
 static void supervise(const struct options *options, char **words, int report)
 {
 	char *swtpm[] = { "swtpm", "socket", "--tpm2", "--tpmstate", "dir=/disk", "--ctrl", "type=unixio,clientfd=100", NULL };
-	int given[2 + 2 * LIST_MAX], complaints;
+	int given[2 + LIST_MAX + TAPS_MAX * TAP_DESCRIPTORS_MAX], complaints;
 	unsigned count = 2;
 	sigset_t ending;
 
@@ -156,7 +156,7 @@ static void supervise(const struct options *options, char **words, int report)
 	for (unsigned index = 0; index < options->sockets.count; index++)
 		given[count++] = listen_at(options->sockets.items[index]);
 	for (unsigned index = 0; index < options->taps.count; index++)
-		given[count++] = open_tap(options->taps.items[index]);
+		count += open_tap(options, options->taps.items[index], given + count);
 	for (unsigned index = 0; index < options->cgroups.count; index++)
 		join_cgroup(options->cgroups.items[index]);
 	enter_jail(options);

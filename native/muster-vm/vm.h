@@ -8,6 +8,10 @@
 
 #define LIST_MAX 32
 #define FIRST_DESCRIPTOR 100
+#define TAPS_MAX 8
+#define QUEUES_MAX 4
+/* For each queue, one of the tap and one of vhost-net. */
+#define TAP_DESCRIPTORS_MAX (2 * QUEUES_MAX)
 
 struct list {
 	unsigned count;
@@ -19,7 +23,8 @@ struct options {
 	uid_t user;
 	const char *disk, *home, *peer, *name, *flags, *below, *file, *rules, *etc, *program;
 	pid_t qemu;
-	bool has_kvm, has_tpm, has_network;
+	unsigned queues;
+	bool has_kvm, has_vhost, has_tpm, has_network;
 	struct list shown, cgroups, sockets, taps, pci_devices, fuse, relays;
 };
 
@@ -39,7 +44,8 @@ void open_relays(const struct options *options);
 /* descriptors.c */
 int listen_at(const char *name);
 int connect_to(const char *name);
-int open_tap(const char *name);
+unsigned open_tap(const struct options *options, const char *name, int *descriptors);
+void hand_over_tap(const struct options *options, const char *name);
 void hand_over(int descriptor, const char *name);
 int open_device(const struct options *options);
 void lend(int descriptor, const char *set, const char *command);

@@ -45,7 +45,7 @@ import {
   findMachineLack,
   probeAccelerator,
 } from './instance/qemu/find-accelerator.ts';
-import type { Accelerator } from './instance/qemu/qemu-args.ts';
+import type { Accelerator } from './instance/qemu/cpu/cpu-model.ts';
 import { createQemuDriver } from './instance/qemu/qemu-driver.ts';
 import { ZoneServer } from './zone/zone-server.ts';
 import { BgpSpeaker } from './bgp/bgp-speaker.ts';

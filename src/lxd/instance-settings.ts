@@ -7,7 +7,7 @@ import { listPaths, patchConfig, type ConfigRules, type Setting } from './transl
 const needless = [
   'security\\.idmap\\.isolated=.*',
   'security\\.idmap\\.size=auto',
-  'security\\.(csm|syscalls\\.intercept\\.(?!mknod=|setxattr=)\\w+)=false',
+  'security\\.syscalls\\.intercept\\.(?!mknod=|setxattr=)\\w+=false',
   'limits\\.memory\\.enforce=hard',
 ];
 const free = /^(environment|user)\./;
@@ -17,7 +17,7 @@ export const instanceRules: ConfigRules = {
   keys: instanceKeys,
   free,
   needless: new RegExp(`^(${needless.join('|')})$`, 's'),
-  musterOnly: /^(oci\.|migration\.(bandwidth|max_pause_ms)$)/,
+  musterOnly: /^(oci\.|hardware\.|migration\.(bandwidth|max_pause_ms)$)/,
   explain: explainKey,
 };
 

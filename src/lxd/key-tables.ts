@@ -80,6 +80,8 @@ const flags: ReadonlyMap<string, boolean> = new Map([
 const toRestartPolicy = (value: string): string =>
   flags.get(value.toLowerCase()) === true ? 'Always' : 'Never';
 
+const toFirmware = (csm: string): string => (flags.get(csm.toLowerCase()) === true ? 'BIOS' : 'UEFI');
+
 export const clientSecretKey = 'oidc.client.secret';
 
 export const clusterKeys: KeyTable = {
@@ -261,6 +263,11 @@ export const profileKeys: KeyTable = {
     'migration.stateful': flag('migration', 'stateful'),
     'raw.idmap': text('raw', 'idmap'),
     'raw.lxc': text('raw', 'lxc'),
+    'security.csm': {
+      ...flag('boot', 'firmware'),
+      read: (value) => (flags.has(value.toLowerCase()) ? toFirmware(value) : undefined),
+      format: (firmware) => String(firmware === 'BIOS'),
+    },
     'security.devlxd': flag('security', 'guestSocket'),
     'security.idmap.size': integer('security', 'idmapSize'),
     'security.nesting': flag('security', 'nesting'),
@@ -279,6 +286,8 @@ export const profileKeys: KeyTable = {
 export const instanceKeys: KeyTable['keys'] = {
   ...profileKeys.keys,
   ephemeral: flag('ephemeral'),
+  'hardware.os': text('guestOS'),
+  'hardware.version': integer('hardwareVersion'),
   'oci.cwd': text('application', 'workingDir'),
   'oci.entrypoint': { path: ['application', 'command'], read: splitWords, expects: 'a command line' },
   'oci.gid': text('application', 'group'),

@@ -7,6 +7,7 @@ import { describe, translateConfig, type ConfigRules } from './translate-config.
 import { plainNaming, translateDevices, type Naming } from './translate-devices.ts';
 import { volumeRules } from './volume-settings.ts';
 import { withoutContainerSettings } from '../api/instance/container-settings.ts';
+import { namesWindows } from '../api/instance/machines.ts';
 
 // What LXD gives a machine whose root disk names no size.
 const usualMachineDisk = '10GiB';
@@ -24,6 +25,7 @@ export function translateInstance(instance: LxdInstance, naming = plainNaming): 
   return {
     spec: {
       ...(isMachine && { type: 'virtual-machine' }),
+      ...(isMachine && namesWindows(instance.config?.['image.os']) && { guestOS: 'Windows' }),
       ...(architecture !== '' && { architecture: architecture as InstanceSpec['architecture'] }), // the API checks it
       running: false,
       ...(ephemeral === true && { ephemeral }),

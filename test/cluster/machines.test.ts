@@ -39,6 +39,13 @@ describe('cluster: a virtual machine', function () {
     assert.match((await cluster().get(members, 'n1')).status?.virtualMachines ?? '', /^(kvm|tcg)$/);
   });
 
+  it('has hardware version 2: its root disk is the first SCSI disk, and its NIC has several queues', async () => {
+    assert.equal((await untilReady()).spec.hardwareVersion, 2);
+    assert.equal(await sh('awk \'$2 == "/" { print $1 }\' /proc/mounts'), '/dev/sda2');
+    const multiqueueBit = 22;
+    assert.equal((await sh('cat /sys/class/net/eth0/device/features'))[multiqueueBit], '1');
+  });
+
   it('runs QEMU without rights, files or network of the host', async () => {
     assert.match(
       await readFile(`/proc/${pid}/status`, 'utf8'),
@@ -51,6 +58,8 @@ describe('cluster: a virtual machine', function () {
       'disk',
       'lib',
       'lib64',
+      'loader',
+      'loader.iso',
       'usr',
     ]);
     assert.doesNotMatch(await readFile(`/proc/${pid}/net/dev`, 'utf8'), /musterbr0/);
@@ -152,10 +161,10 @@ ip address del $other/32 dev eth0`;
         files: { type: 'disk', disk: { volume: 'files', path: '/srv' } },
       },
     });
-    await untilTrue('test -b /dev/sda && grep -q /srv /proc/mounts');
-    assert.equal(await sh('tail -c +5 /sys/block/sda/device/vpd_pg80 >/srv/serial; cat /srv/serial'), 'data');
+    await untilTrue('test -b /dev/sdb && grep -q /srv /proc/mounts');
+    assert.equal(await sh('tail -c +5 /sys/block/sdb/device/vpd_pg80 >/srv/serial; cat /srv/serial'), 'data');
     await patch({ devices: { data: null, files: null } });
-    await untilTrue('[ ! -e /dev/sda -a ! -e /srv/serial ]');
+    await untilTrue('[ ! -e /dev/sdb -a ! -e /srv/serial ]');
   });
 
   it('gets CPUs, memory and disk while it runs, and says what has to wait', async () => {
@@ -168,7 +177,7 @@ ip address del $other/32 dev eth0`;
       ? 'grep -q 0-1 /sys/devices/system/cpu/online'
       : 'dmesg | grep -q "Unable to map lapic"';
     await sh(`until ${gotCpu} && ! grep -q '${memory}' /proc/meminfo &&
-grep -q ${11 * 2 ** 21} /sys/block/vda/size; do sleep 0.5; done`);
+grep -q ${11 * 2 ** 21} /sys/block/sda/size; do sleep 0.5; done`);
     await patch({ devices: root('1GiB') });
     await untilTold(/it has 11264MiB and cannot shrink/);
     await patch({ resources: { cpus: 1 }, devices: root('11GiB') });

@@ -35,8 +35,8 @@ describe('long: a virtual machine on Ceph', function () {
     await vm.untilReady();
     await muster('volume create shared disk size=8MiB --type block');
     await muster('volume attach shared disk vm');
-    await vm.untilTrue('[ -b /dev/sda ]');
-    await vm.sh('echo before >/root/letter; echo on disk >/dev/sda; sync');
+    await vm.untilTrue('[ -b /dev/sdb ]');
+    await vm.sh('echo before >/root/letter; echo on disk >/dev/sdb; sync');
   });
 
   it('shares a volume on CephFS with a container, with the same owners and size', async () => {
@@ -79,7 +79,7 @@ describe('long: a virtual machine on Ceph', function () {
     await untilRestartedBy(/^qemu-storage-daemon/, ['vm', 'box']);
     await vm.untilReady();
     await vm.untilTrue('grep -q box /data/answer');
-    assert.equal(await vm.sh('cat /root/letter; head -n 1 /dev/sda'), 'before\non disk');
+    assert.equal(await vm.sh('cat /root/letter; head -n 1 /dev/sdb'), 'before\non disk');
     await eventually('a disk that works', bootMs, () => box.sh('dd if=/own/letter of=/own/copy conv=fsync'));
     assert.equal(await box.sh('cat /own/copy'), 'synced');
     assert.match(await cluster().kubectl(['get', 'events']), /DiskSevered/);
@@ -91,7 +91,7 @@ describe('long: a virtual machine on Ceph', function () {
     for (const line of ['stop --force vm', 'move vm --target n2', 'restore vm first', 'start vm --no-wait'])
       await muster(line);
     assert.equal((await vm.untilReady()).status?.member, 'n2');
-    assert.equal(await vm.sh('cat /root/letter; head -n 1 /dev/sda'), 'before\non disk');
+    assert.equal(await vm.sh('cat /root/letter; head -n 1 /dev/sdb'), 'before\non disk');
   });
 
   it('takes its memory along through the pool when its stop is stateful', async () => {

@@ -74,8 +74,8 @@ describe('long: disks, folders and ports of virtual machines', function () {
     ]);
     await writeGuestKernel(fileOf('boot'), {
       flavour: 'cloud-amd64',
-      modules: ['virtio_pci', 'virtio_blk'],
-      script: 'echo installer sees $(grep vda$ /proc/partitions); sleep 9999',
+      modules: ['virtio_pci', 'virtio_scsi', 'sd_mod'],
+      script: 'until [ -b /dev/sda ]; do sleep 0.1; done; echo installer sees $(grep sda$ /proc/partitions); sleep 9999',
     });
     await runCommand('sh', ['-ec', isoScript, 'press', cluster().directory]);
     await muster(`volume import local ${fileOf('setup.iso')} --target n1`);
@@ -113,20 +113,20 @@ describe('long: disks, folders and ports of virtual machines', function () {
 
   it('reads an ISO image that it gets while it runs', async () => {
     await muster('volume attach local setup vm');
-    await vm.untilTrue('mount -t iso9660 -o ro /dev/sr0 /mnt');
+    await vm.untilTrue('mount -t iso9660 -o ro /dev/sr2 /mnt');
     assert.equal(await vm.sh('cat /mnt/word; umount /mnt'), 'pressed');
   });
 
   it('grows a block volume that is open, and does not shrink it', async () => {
     await muster('volume attach local data vm');
-    await vm.untilTrue('test -b /dev/sda');
-    await vm.sh('echo first | dd of=/dev/sda conv=fsync; setsid sleep 999 </dev/sda >/dev/null 2>&1 &');
+    await vm.untilTrue('test -b /dev/sdb');
+    await vm.sh('echo first | dd of=/dev/sdb conv=fsync; setsid sleep 999 </dev/sdb >/dev/null 2>&1 &');
     await assert.rejects(muster('volume set local data size=4MiB'), /cannot shrink/);
     await muster('volume set local data size=16MiB');
-    await vm.untilTrue('grep -q 32768 /sys/block/sda/size');
+    await vm.untilTrue('grep -q 32768 /sys/block/sdb/size');
     assert.equal(
-      await vm.sh('head -n1 /dev/sda; dmesg | grep -c "Attached SCSI disk"; killall -q sleep; true'),
-      'first\n1',
+      await vm.sh('head -n1 /dev/sdb; dmesg | grep -c "Attached SCSI disk"; killall -q sleep; true'),
+      'first\n2',
     );
   });
 
@@ -135,10 +135,10 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await muster(`volume export local copy ${fileOf('copy.tar')}`);
     await muster(`volume import local ${fileOf('copy.tar')} back --target n1`);
     await vm.patch({ devices: { back: { type: 'disk', disk: { volume: 'back', readOnly: true } } } });
-    await vm.untilTrue('test -b /dev/sdb');
-    assert.equal(await vm.sh('head -n1 /dev/sdb; cat /sys/block/sdb/ro'), 'first\n1');
+    await vm.untilTrue('test -b /dev/sdc');
+    assert.equal(await vm.sh('head -n1 /dev/sdc; cat /sys/block/sdc/ro'), 'first\n1');
     await vm.patch({ devices: { back: null, setup: null } });
-    await vm.untilTrue('[ ! -e /dev/sdb -a ! -e /dev/sr0 ]');
+    await vm.untilTrue('[ ! -e /dev/sdc -a ! -e /dev/sr2 ]');
   });
 
   it('follows no link in place of a disk or on the way to a folder', async () => {
@@ -257,14 +257,14 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await blank.untilTold(/attaching disk data: another VM is using it/);
     await muster('volume set local data security.shared=true');
     await muster('volume detach local data vm');
-    await vm.untilTrue('[ ! -e /dev/sda ]');
+    await vm.untilTrue('[ ! -e /dev/sdb ]');
     await muster('volume attach local data vm');
-    await vm.untilTrue('test -b /dev/sda');
+    await vm.untilTrue('test -b /dev/sdb');
     await blank.until('runs', ({ state }) => state === 'Running');
   });
 
   it('boots an empty machine from an ISO image', async () => {
-    await untilLogs('blank', /installer sees \d+ 0 1048576 vda/);
+    await untilLogs('blank', /installer sees \d+ 0 1048576 sda/);
   });
 
   it('refuses to move live with a folder of its member', async () => {

@@ -50,7 +50,7 @@ describe('long: mistakes with a virtual machine at the command line', function (
 
   it('takes the type from the image where --vm is forgotten', async () => {
     await muster('launch guest vm -c limits.memory=256MiB');
-    assert.equal(await sh('ls /dev/vda'), '/dev/vda');
+    assert.equal(await sh('ls /dev/sda'), '/dev/sda');
   });
 
   it('shows which snapshot has memory, and orders none of a stopped machine', async () => {

@@ -273,7 +273,7 @@ describe('long: restoring a virtual machine into the running cluster', function 
       devices,
     } as const;
     await cluster().apply(buildInstance('vm', spec));
-    const drive = '/dev/sda';
+    const drive = '/dev/sdb';
     const untilAttached = () => vm.untilReady().then(() => vm.untilTrue(`test -b ${drive}`));
     const write = (word: string) => vm.sh(`echo ${word} >/root/word; echo ${word} >${drive}; sync`);
     const read = () => vm.sh(`cat /root/word; head -c 5 ${drive}; cat /sys/class/net/eth0/address`);

@@ -27,7 +27,7 @@ describe('long: Secrets in a VM', function () {
     await untilTrue(`grep -qx ${version} /run/secrets/password && [ ! -L /run/secrets/old ]`);
     assert.equal(await sh('echo "$PASSWORD"; ls /run/secrets'), `${canary}\n${version}\nblob\npassword`);
   };
-  const readSeed = () => sh('mount -t iso9660 -o ro /dev/vdb /mnt; cat /mnt/user-data; umount /mnt');
+  const readSeed = () => sh('mount -t iso9660 -o ro /dev/vda /mnt; cat /mnt/user-data; umount /mnt');
 
   before(() =>
     cluster().apply(

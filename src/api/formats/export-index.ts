@@ -1,6 +1,7 @@
 import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
 import type { InstanceSpec } from '../generated/instance.ts';
 import type { StorageVolumeSpec } from '../generated/storage-volume.ts';
+import { withOwnHardware } from '../instance/machines.ts';
 import { withoutHistory } from '../instance/without-history.ts';
 import { formatTimestamp } from './timestamp.ts';
 
@@ -77,7 +78,7 @@ export function parseIndex(text: string): ExportIndex {
 
 /** What belongs to the place that it was in does not come along, nor does it run before somebody has looked at it. */
 export function specForImport(spec: InstanceSpec, image: string): InstanceSpec {
-  const { placement: _placement, ...kept } = withoutHistory(spec);
+  const { placement: _placement, ...kept } = withOwnHardware(withoutHistory(spec));
   return { ...kept, image, running: false };
 }
 

@@ -97,6 +97,14 @@ export interface InstanceSpec {
         | 'loongarch64'
       )
     | undefined;
+  /**
+   * A virtual machine's virtual hardware. 1: the root disk is /dev/vda. 2: it is /dev/sda, disks and NICs have several queues, and the agent loaders of LXD's and Incus' images work. A new VM gets the newest, and a copy that of its original. An update without the field keeps it; a VM that has none has version 1. A change applies at the next start.
+   */
+  hardwareVersion?: number | undefined;
+  /**
+   * Windows gives a virtual machine SATA CD drives, a USB tablet, a clock in the host's local time and, under KVM, Hyper-V enlightenments. Default: Windows if the property os of its Image says so and hardwareVersion is at least 2, otherwise Other. A change applies at the next start. Incus: image.os.
+   */
+  guestOS?: ('Other' | 'Windows') | undefined;
   placement?: InstancePlacement | undefined;
   /**
    * What happens to the instance when its member is evacuated. auto, the default: refresh-migrate, or stop if it uses host devices. refresh-migrate: copied while it runs, and stopped only for the last changes. migrate: stopped, then moved. live-migrate: a virtual machine with migration.stateful keeps running, as with auto; others use refresh-migrate. stop: shut down until the member is restored. force-stop: the same, but killed. stateful-stop: like stop, but a virtual machine saves its memory state. An instance that no other member can take is stopped. LXD: cluster.evacuate.
@@ -848,7 +856,7 @@ export interface InstanceLiveness {
   failureThreshold?: number | undefined;
 }
 /**
- * The start order of a namespace's instances on a member, and the shutdown timeout.
+ * The start order of a namespace's instances on a member, the shutdown timeout, and a VM's firmware.
  */
 export interface InstanceBoot {
   /**
@@ -867,6 +875,10 @@ export interface InstanceBoot {
    * How long instances with a lower priority wait after this one has started, 0 to 3600; default 0. LXD: boot.autostart.delay.
    */
   delaySeconds?: number | undefined;
+  /**
+   * What a virtual machine boots with, from its next start. Default UEFI. BIOS cannot be combined with security.secureBoot. No effect on containers. LXD: security.csm.
+   */
+  firmware?: ('UEFI' | 'BIOS') | undefined;
   /**
    * How long the instance may take to shut down before it is killed, 0 to 3600; default 30. LXD: boot.host_shutdown_timeout.
    */

@@ -9,7 +9,19 @@ import { listContainerSettings } from './container-settings.ts';
 /** A container without limits has what its member has; a VM needs numbers. */
 export const machineDefaults = { cpus: 1, memoryBytes: 1024 ** 3, diskBytes: 10 * 1024 ** 3 };
 export const mostMachineNics = 8;
+export const mostSataDrives = 4;
+export const newestHardwareVersion = 2;
 const mostCpus = 255;
+
+/** For a VM that is recreated from an export or a backup. Without a version it would get the newest, like a new VM. */
+export function withOwnHardware(spec: InstanceSpec): InstanceSpec {
+  return spec.type === 'virtual-machine' ? { ...spec, hardwareVersion: spec.hardwareVersion ?? 1 } : spec;
+}
+
+/** `os` is the property of an image, such as "Windows 11". */
+export function namesWindows(os = ''): boolean {
+  return /windows/i.test(os);
+}
 
 interface Asked extends Pick<InstanceSpec, 'boot' | 'linux' | 'migration' | 'raw'> {
   readonly devices: ReadonlyMap<string, InstanceDevice>;
@@ -27,6 +39,9 @@ export function findUnservedForMachine(asked: Asked): readonly string[] {
     ...listContainerSettings(asked).filter((path) => path !== 'security.nesting'),
     // A VM has no exit code.
     ...(asked.boot?.restartPolicy === 'OnFailure' ? ['boot.restartPolicy OnFailure'] : []),
+    ...(asked.boot?.firmware === 'BIOS' && asked.security.secureBoot === true
+      ? ['boot.firmware BIOS together with security.secureBoot']
+      : []),
     // The target of a live move would compute another size.
     ...(resources.memory?.endsWith('%') === true && migration?.stateful === true
       ? ['memory in percent together with migration.stateful']

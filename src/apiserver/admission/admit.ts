@@ -11,6 +11,7 @@ import { admitDefinition } from './definition.ts';
 import { admitEvacuation } from './evacuation.ts';
 import { admitFeatureLevel } from './feature-level.ts';
 import { admitGitRepository } from './git-repository.ts';
+import { admitHardwareVersion } from './hardware-version.ts';
 import { admitInstanceSet } from './instance-set.ts';
 import { admitLimitRange } from './limit-range.ts';
 import { admitLinkSnapshot, admitLinkUse } from './link-use.ts';
@@ -54,6 +55,7 @@ const rules: readonly AdmissionRule[] = [
   admitStateChange,
   admitSettings,
   admitFeatureLevel,
+  admitHardwareVersion,
   admitPlacementProgram,
   admitNamespaceLifecycle,
   admitReplicaMode,

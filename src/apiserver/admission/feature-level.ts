@@ -45,6 +45,7 @@ type Novelty = readonly [level: number, Resource<KubernetesObject>, ...path: Pat
 const settings: readonly (readonly PathStep[])[] = [
   ['backup'],
   ['boot', 'autostart'],
+  ['boot', 'firmware', /^BIOS$/],
   ['boot', 'restartPolicy'],
   ...['networkConfigFrom', 'sshKeys', 'userDataFrom', 'vendorDataFrom'].map((field) => ['cloudInit', field]),
   ['config', /^environment\..*[.-]/],
@@ -77,6 +78,8 @@ const instanceSettings = [
   ...settings,
   ['dnsAliases'],
   ['ephemeral'],
+  ['guestOS'],
+  ['hardwareVersion', /^2$/],
   ...ofApplication.map((field) => ['application', field]),
 ];
 const rolloutFields = [
@@ -180,7 +183,9 @@ function listValues(value: unknown, [step, ...rest]: readonly PathStep[]): reado
   if (value === undefined || value === null) return [];
   if (step === undefined) return [value];
   if (step instanceof RegExp)
-    return (typeof value === 'string' ? [value] : Object.keys(value)).filter((text) => step.test(text));
+    return (
+      typeof value === 'string' || typeof value === 'number' ? [`${value}`] : Object.keys(value)
+    ).filter((text) => step.test(text));
   const children: readonly unknown[] = step === '*' ? Object.values(value) : [valueAt(value, [step])];
   return children.flatMap((child) => listValues(child, rest));
 }

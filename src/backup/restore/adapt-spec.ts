@@ -4,6 +4,7 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { nicHwaddr } from '../../api/instance/device-names.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
+import { withOwnHardware } from '../../api/instance/machines.ts';
 import { withoutTakenAddresses } from '../../api/instance/without-history.ts';
 
 export type GetProfile = (name: string) => Profile | undefined;
@@ -102,6 +103,7 @@ export function isolateSpec(original: Instance, profiles: readonly Profile[]): I
   );
   const { cpuSet: _cpuSet, hugePages: _hugePages, ...shared } = resources;
   const { idmapSize, secureBoot } = security;
+  const { hardwareVersion, guestOS } = withOwnHardware(whole);
   const { drillCommand } = whole.backup ?? {};
   return {
     ...{
@@ -119,7 +121,8 @@ export function isolateSpec(original: Instance, profiles: readonly Profile[]): I
     ...(drillCommand === undefined
       ? { readiness }
       : { readiness: { command: drillCommand }, backup: { drillCommand } }),
-    boot: { restartPolicy: whole.boot?.restartPolicy },
+    ...{ hardwareVersion, guestOS },
+    boot: { restartPolicy: whole.boot?.restartPolicy, firmware: whole.boot?.firmware },
     ...{ profiles: [], running: true, healing: 'never', resources: shared },
     security: { idmapSize, secureBoot },
     devices: Object.fromEntries(devices),

@@ -7,6 +7,7 @@ import { cloudInitIdAnnotation } from '../../api/instance/adoption.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { listReferences } from '../../api/instance/inputs.ts';
 import { findOwningSet } from '../../api/instance/instance-set.ts';
+import { withOwnHardware } from '../../api/instance/machines.ts';
 import { withoutHistory } from '../../api/instance/without-history.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { keyOf, type Resource } from '../../api/resource.ts';
@@ -73,7 +74,7 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
     return { spec: isolateSpec(original, selectKind(facts.contents.objects, profiles)), notes };
   }
   const { uid = '' } = original.metadata;
-  const spec = withoutHistory(original.spec);
+  const spec = withOwnHardware(withoutHistory(original.spec));
   const key = `${facts.namespace}/${name}`;
   const others = facts.instances.filter((one) => keyOf(one) !== key);
   if (others.some((one) => keyOf(one) === keyOf(original))) return withoutClaims(spec, getProfile);

@@ -228,6 +228,8 @@ export interface InstanceSpec extends InputsSpec, KernelSpec {
   readonly devices: readonly DeviceSpec[];
   /** Present for a VM, whose disk is a file in `rootfs`. */
   readonly machine?: MachineSpec;
+  /** Changes when the root disk is restored or rebuilt. A VM of version 2 derives its generation ID from it. */
+  readonly diskId?: string;
   /** On a stop, the VM saves its memory, and resumes from it at its next start. */
   readonly keepsMemory?: boolean;
   /** The VM's CPU model, if it is not the host's. */
@@ -293,7 +295,11 @@ export interface KernelSpec {
 }
 
 export interface MachineSpec {
+  /** The hardware version. Absent for version 1, as in the definitions that earlier releases have written. */
+  readonly version?: number;
   readonly hasSecureBoot: boolean;
+  readonly hasBios?: true;
+  readonly isWindows?: true;
   readonly hasHugePages?: true;
   /** `root` and the IDs of drives. Unlisted drives follow in slot order. */
   readonly bootOrder?: readonly string[];

@@ -9,6 +9,8 @@ import type {
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { InstanceObservation, InstanceSpec } from './driver.ts';
+import type { DiskRecord } from './instance-records.ts';
+import { predictDiskID } from './status/describe-carried-out.ts';
 import { planInstance, type InstancePlan, type DesiredInstance } from './plan.ts';
 import type { InstanceParts, Resolution } from './spec/resolve-instance.ts';
 import type { Restart, RestartPolicy } from './start/restart-policy.ts';
@@ -24,6 +26,7 @@ export interface PlanDeps {
 interface Looked {
   readonly stored: Instance;
   readonly hostName: string;
+  readonly disk?: DiskRecord | undefined;
   readonly resolution: Resolution;
   readonly observed: InstanceObservation | undefined;
   readonly plan: InstancePlan;
@@ -37,13 +40,13 @@ const usualStopGraceMs = 30_000;
 /** The plan for what is known now. Without a resolution, what was written down last still can be stopped. */
 export function planWithRestarts(
   { clock, restarts }: PlanDeps,
-  { stored, hostName, resolution, observed, hold, lifecycle }: Looked,
+  { stored, hostName, disk, resolution, observed, hold, lifecycle }: Looked,
   rootfs: string | undefined,
 ): InstancePlan {
   const isUp = observed?.state === 'Running';
   const spec =
     resolution.kind === 'resolved' && rootfs !== undefined
-      ? buildSpec({ stored, hostName, rootfs, parts: resolution.parts })
+      ? buildSpec({ stored, hostName, disk, rootfs, parts: resolution.parts })
       : (isUp && buildMeanwhile({ stored, hostName }, resolution, observed)) || observed?.spec;
   if (spec === undefined) return { steps: [] };
   const restart = isUp ? findRestart(stored, observed) : undefined;
@@ -170,12 +173,12 @@ function buildMeanwhile(
   return { ...wanted, devices: [...wanted.devices, ...kept] };
 }
 
-interface Described extends Pick<Looked, 'hostName' | 'stored'> {
+interface Described extends Pick<Looked, 'disk' | 'hostName' | 'stored'> {
   readonly rootfs: string;
   readonly parts: InstanceParts;
 }
 
-export function buildSpec({ stored, hostName, rootfs, parts }: Described): InstanceSpec {
+export function buildSpec({ stored, hostName, disk, rootfs, parts }: Described): InstanceSpec {
   const { metadata, status } = stored;
   const { name, uid = '' } = metadata;
   return {
@@ -188,6 +191,7 @@ export function buildSpec({ stored, hostName, rootfs, parts }: Described): Insta
     limits: parts.limits,
     devices: parts.devices.map(({ spec }) => spec),
     ...(parts.machine === undefined ? {} : { machine: parts.machine }),
+    ...(parts.machine?.version === undefined ? {} : { diskId: predictDiskID(stored, disk) }),
     ...(isStopStateful(stored) ? { keepsMemory: true } : {}),
     ...(parts.cpuModel === undefined ? {} : { cpuModel: parts.cpuModel }),
     ...(parts.isNesting ? { isNesting: true } : {}),

@@ -5,7 +5,8 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { qemuProgram, sizeMainMemory } from '../../../src/hostagent/instance/qemu/qemu-args.ts';
+import { sizeMainMemory } from '../../../src/hostagent/instance/qemu/hardware/memory.ts';
+import { qemuProgram } from '../../../src/hostagent/instance/qemu/qemu-args.ts';
 import { eventually } from '../../support/eventually.ts';
 
 // Counts in a register and in 15 pages, and halts when they differ.

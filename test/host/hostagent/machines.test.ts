@@ -13,7 +13,7 @@ import { vmProgram } from '../../../src/hostagent/exec/jail.ts';
 import type { InstanceSpec, LiveSource } from '../../../src/hostagent/instance/driver.ts';
 import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
 import { connectIn } from '../../../src/hostagent/instance/qemu/connect-in.ts';
-import { firmware } from '../../../src/hostagent/instance/qemu/qemu-args.ts';
+import { firmware } from '../../../src/hostagent/instance/qemu/hardware/board.ts';
 import { stopInstances } from '../../../src/hostagent/instance/stop-instances.ts';
 import { buildInstance, neverAborted as signal } from '../../support/build-objects.ts';
 import {

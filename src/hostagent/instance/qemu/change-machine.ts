@@ -5,7 +5,7 @@ import { hotplugLimits } from '../backend/machine-changes.ts';
 import type { DiskRate, InstanceLimits, InstanceSpec } from '../driver.ts';
 import { sizeOf } from './machine-shape.ts';
 import type { Monitor } from './monitor.ts';
-import { describeBackend } from './qemu-args.ts';
+import { describeBackend } from './hardware/memory.ts';
 
 /** Each part asks QEMU what is there first: a change that was cut off is simply made again. */
 export async function growMachine(

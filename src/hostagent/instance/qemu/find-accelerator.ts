@@ -7,7 +7,9 @@ import type { CommandRunner } from '../../exec/command.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { vmProgram } from '../../exec/jail.ts';
 import { readText } from '../../exec/read-text.ts';
-import { firmware, qemuProgram, type Accelerator } from './qemu-args.ts';
+import type { Accelerator } from './cpu/cpu-model.ts';
+import { firmware } from './hardware/board.ts';
+import { qemuProgram } from './qemu-args.ts';
 
 const needed = [
   [qemuProgram, 'qemu-system-x86'],

@@ -12,6 +12,7 @@ import { enterSettings } from '../../cgroup/cgroup-files.ts';
 import { limitTogether } from '../../cgroup/host-share.ts';
 import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { canUseDirectIo } from './can-use-direct-io.ts';
+import { canUseVhost } from './can-use-vhost.ts';
 import { growMachine, throttleDisk } from './change-machine.ts';
 import { choosePlatform } from './choose-platform.ts';
 import { findMachineLack } from './find-accelerator.ts';
@@ -20,7 +21,9 @@ import { machineSettings, makeCgroup } from './machine-cgroup.ts';
 import { nicsOf } from './machine-shape.ts';
 import type { MachineStart, MachineState } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
-import { describeLaunch, firmwareOf } from './qemu-args.ts';
+import { describeLaunch } from './qemu-args.ts';
+import { firmwareOf } from './hardware/board.ts';
+import { writeAgentLoader } from './guest/write-agent-loader.ts';
 import { writeConfigDrive } from './guest/write-config-drive.ts';
 import type { Layout } from './migration/layout.ts';
 
@@ -63,10 +66,14 @@ export async function launchMachine(
     ]),
     signal,
   );
-  const drive = await writeConfigDrive(commands, home, spec, signal);
+  const shown = [
+    await writeConfigDrive(commands, home, spec, signal),
+    ...(await writeAgentLoader(commands, home, spec, signal)),
+  ];
   const { platform, cpuOption } = await choosePlatform(tools, spec, resumed, signal);
   const { options, words } = describeLaunch(spec, slots, platform.accelerator, {
     ...{ cpuOption, hotplugMib: platform.hotplugMib, addedMib: resumed?.addedMib },
+    ...{ hasVhost: await canUseVhost(spec, platform.accelerator), nowMs: clock.now() },
     isBuffered: !(await canUseDirectIo(commands, join(spec.rootfs, machineDiskFile), signal)),
   });
   const oldLeases = resumed === undefined ? await readLeaseLines(tools.networksDirectory, nicsOf(spec)) : [];
@@ -74,7 +81,11 @@ export async function launchMachine(
   const cgroups = await cgroup.whileStarting(() => makeCgroup(`${cgroup.of(spec.name)}/${payloadCgroup}`));
   await enterSettings(cgroups, [], machineSettings(spec.limits, host));
   await limitTogether(await cgroup.list(cgroups.map((place) => dirname(place))), host.share);
-  const places = [`--home=${home}`, `--show=${drive}`, ...cgroups.map((place) => `--cgroup=${place}`)];
+  const places = [
+    `--home=${home}`,
+    ...shown.map((path) => `--show=${path}`),
+    ...cgroups.map((place) => `--cgroup=${place}`),
+  ];
   const pid = Number(await commands.run(inJail(jail, words, [...places, ...options], 'start'), signal));
   try {
     const process = await identifyProcess(pid);

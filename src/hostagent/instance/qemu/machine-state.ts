@@ -5,9 +5,8 @@ import { readBootId, type ProcessIdentity } from '../../exec/process-identity.ts
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { InstanceSpec } from '../driver.ts';
-import type { ExpandedCpu } from './cpu/cpu-model.ts';
+import type { Accelerator, ExpandedCpu } from './cpu/cpu-model.ts';
 import type { Slots } from './machine-shape.ts';
-import type { Accelerator } from './qemu-args.ts';
 
 export interface MachineState {
   readonly spec: InstanceSpec;

@@ -4,7 +4,7 @@ import type { SessionRunner } from '../../exec/session.ts';
 import type { InstanceHost } from '../instance-host.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
 import type { Monitor } from './monitor.ts';
-import type { Accelerator } from './qemu-args.ts';
+import type { Accelerator } from './cpu/cpu-model.ts';
 
 export interface QemuDriverDeps {
   readonly commands: CommandRunner;

@@ -354,7 +354,7 @@ export class Machine {
     const spec = { ...run.start.spec, devices };
     if (isOfMember(device)) await plugMemberDevice(this.tools, { ...run.start, spec }, device, signal);
     if (device.type === 'nic') {
-      await plugNic(this.tools, device, slots, signal);
+      await plugNic(this.tools, { start: run.start, slots }, device, signal);
       if (run.start.unconnected?.includes(device.id) === true)
         await replugCable(this.tools, device.id, signal);
     }

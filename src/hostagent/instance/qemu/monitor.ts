@@ -59,8 +59,13 @@ export class Monitor {
   }
 
   /** Makes an interface or a listening socket, which the next command can name as a descriptor. */
-  async hand(kind: 'connect' | 'socket' | 'tap', name: string, signal: AbortSignal): Promise<void> {
-    const args = ['hand', `--home=${this.#home}`, `--${kind}=${name}`];
+  async hand(
+    kind: 'connect' | 'socket' | 'tap',
+    name: string,
+    signal: AbortSignal,
+    options: readonly string[] = [],
+  ): Promise<void> {
+    const args = ['hand', `--home=${this.#home}`, `--${kind}=${name}`, ...options];
     await this.#inTurn(() => this.#commands.run({ program: vmProgram, args }, signal), signal);
   }
 

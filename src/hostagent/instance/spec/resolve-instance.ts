@@ -142,7 +142,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
     pool,
     devices,
     ...(followed.size === 0 ? {} : { followed }),
-    ...readSizes(instance, expanded, root),
+    ...readSizes(instance, expanded, root, image),
     environment: environmentOf(expanded),
     stopGraceMs: readStopGraceMs(instance, expanded, devices),
     isProtectedFromStart: expanded.security.protectedFromStart ?? false,
@@ -204,13 +204,14 @@ function readSizes(
   instance: Instance,
   expanded: ExpandedInstance,
   root: NonNullable<InstanceDevice['disk']>,
+  image: Image | undefined,
 ): Pick<InstanceParts, 'limits' | 'machine' | 'rootBytes'> {
   const limits = readLimits(expanded.resources, root);
   const bytes = root.size === undefined ? undefined : parseBytes(root.size);
   if (!expanded.isMachine) return { limits, ...(bytes === undefined ? {} : { rootBytes: bytes }) };
 
   return {
-    machine: resolveMachine(instance, expanded),
+    machine: resolveMachine(instance, expanded, image),
     limits: { ...limits, ...(bytes === undefined ? {} : { diskBytes: bytes }) },
   };
 }

@@ -1,11 +1,14 @@
+import type { Image } from '../../../api/generated/image.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { deviceId } from '../../../api/instance/device-names.ts';
 import type { ExpandedInstance } from '../../../api/instance/expand-instance.ts';
+import { namesWindows } from '../../../api/instance/machines.ts';
 import type { MachineSpec } from '../driver.ts';
 
 export function resolveMachine(
   { metadata, spec }: Instance,
-  { devices, resources, security }: ExpandedInstance,
+  { boot, devices, resources, security }: ExpandedInstance,
+  image: Image | undefined,
 ): MachineSpec {
   const disks = [...devices].map(([name, { disk: { path, bootPriority = 0 } = {} }]) => ({
     name,
@@ -18,8 +21,17 @@ export function resolveMachine(
   ]
     .toSorted((a, b) => b.bootPriority - a.bootPriority)
     .map(({ name, path }) => (path === '/' ? 'root' : deviceId(metadata.uid ?? '', name)));
+  const { hardwareVersion: version = 1, guestOS } = spec;
+  // A VM of version 1 may have been created from such an image before that changed its hardware.
+  const isWindows =
+    guestOS === undefined
+      ? version > 1 && namesWindows(image?.status?.properties?.['os'])
+      : guestOS === 'Windows';
   return {
+    ...(version > 1 ? { version } : {}),
     hasSecureBoot: security.secureBoot ?? false,
+    ...(boot.firmware === 'BIOS' ? { hasBios: true } : {}),
+    ...(isWindows ? { isWindows } : {}),
     ...(resources.hugePages === true ? { hasHugePages: true } : {}),
     ...(bootOrder.length > 1 ? { bootOrder } : {}),
     ...(spec.image === undefined ? { beginsEmpty: true } : {}),

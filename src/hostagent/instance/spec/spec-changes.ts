@@ -22,6 +22,7 @@ const effects: Readonly<Record<keyof InstanceSpec, Effect>> = {
   devices: 'atOnce',
   keepsMemory: 'never',
   machine: 'atNextStart',
+  diskId: 'never',
   isNesting: 'atNextStart',
   isPrivileged: 'atNextStart',
   idCount: 'atNextStart',
@@ -39,7 +40,7 @@ const effects: Readonly<Record<keyof InstanceSpec, Effect>> = {
 
 /** What people call a field, where that is not its name here. */
 const apiNames: Partial<Record<keyof InstanceSpec, string>> = {
-  machine: 'Secure Boot, huge pages or boot order',
+  machine: 'virtual hardware, Secure Boot, huge pages or boot order',
   fileDirectories: 'the paths of files',
   seedInputs: 'the references and SSH keys of cloudInit',
   isNesting: 'security.nesting',

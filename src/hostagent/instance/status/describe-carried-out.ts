@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance, InstanceStatus } from '../../../api/generated/instance.ts';
+import { readDiskID, reportReplacement } from '../../../api/storage/disk-requests.ts';
 import type { DiskRecord } from '../instance-records.ts';
 
 /**
@@ -16,4 +17,13 @@ export function describeCarriedOut(
     restored: choose(spec.restore, status?.restored, disk.restored),
     rebuilt: choose(spec.rebuild, status?.rebuilt, disk.rebuilt),
   };
+}
+
+/** The `status.diskID` that the next report will have. An instance starts after a restore before that is reported. */
+export function predictDiskID(stored: Instance, disk: DiskRecord | undefined): string {
+  if (disk === undefined) return readDiskID(stored);
+  const imageDigest = disk.imageDigest ?? stored.status?.imageDigest;
+  const status = { ...stored.status, imageDigest, ...describeCarriedOut(stored, disk) };
+  reportReplacement(stored, status, disk, 'Waiting');
+  return readDiskID({ ...stored, status });
 }

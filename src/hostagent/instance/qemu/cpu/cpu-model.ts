@@ -1,5 +1,7 @@
 import { asObject, parseJson } from '../../../../base/json-object.ts';
 
+export type Accelerator = 'kvm' | 'tcg';
+
 /** The host's CPU as QEMU gives it to a guest. Unlike /proc/cpuinfo, it has no flags that only the kernel defines. */
 export interface ExpandedCpu {
   readonly vendor: string;
@@ -9,7 +11,7 @@ export interface ExpandedCpu {
 }
 
 export interface CpuChoice {
-  readonly accelerator: 'kvm' | 'tcg';
+  readonly accelerator: Accelerator;
   /** A named model, with its flags as `,NAME=on`. */
   readonly baseline?: string | undefined;
   readonly isNesting?: boolean | undefined;

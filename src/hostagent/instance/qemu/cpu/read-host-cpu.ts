@@ -1,8 +1,8 @@
 import type { CommandRunner } from '../../../exec/command.ts';
 import { vmProgram } from '../../../exec/jail.ts';
 import { readText } from '../../../exec/read-text.ts';
-import { qemuProgram, type Accelerator } from '../qemu-args.ts';
-import { nestingFlags, parseExpansion, type ExpandedCpu } from './cpu-model.ts';
+import { qemuProgram } from '../qemu-args.ts';
+import { nestingFlags, parseExpansion, type Accelerator, type ExpandedCpu } from './cpu-model.ts';
 
 const nobody = 65_534;
 const answerMs = 15_000;

@@ -1,3 +1,4 @@
+import { mostSataDrives } from '../../../../api/instance/machines.ts';
 import type { DeviceSpec } from '../../../device/driver.ts';
 import type { InstanceSpec } from '../../driver.ts';
 import { assignSlots, type Slots } from '../machine-shape.ts';
@@ -11,10 +12,17 @@ export const bayCounts = { drives: 32, cards: 8 } as const;
 /** All USB devices share this card, which stays until the machine stops. */
 export const usbController = 'usb';
 
-export function assignBays(before: Bays | undefined, devices: readonly DeviceSpec[]): Bays {
+export function assignBays(
+  before: Bays | undefined,
+  devices: readonly DeviceSpec[],
+  machine?: InstanceSpec['machine'],
+): Bays {
   const nodes = devices.filter((device) => device.type === 'node');
+  const attached = devices.filter((device) => device.type === 'drive');
+  const sataCount = countSataBays(machine);
+  const cds = attached.filter(({ medium }) => sataCount > 0 && medium === 'iso');
   const drives = [
-    ...devices.filter((device) => device.type === 'drive'),
+    ...attached.filter((device) => !cds.includes(device)),
     ...nodes.filter(({ kind }) => kind === 'block').map(({ id, path }) => ({ id, name: path })),
   ];
   const hasUsb = nodes.some(({ kind }) => kind === 'char') || before?.cards.includes(usbController) === true;
@@ -24,9 +32,17 @@ export function assignBays(before: Bays | undefined, devices: readonly DeviceSpe
     .concat(hasUsb ? [usbController] : [])
     .map((id) => ({ id, name: id }));
   return {
-    drives: assignSlots(before?.drives ?? [], drives, bayCounts.drives, 'a disk'),
+    drives: [
+      ...assignSlots(before?.drives.slice(0, sataCount) ?? [], cds, sataCount, 'a CD'),
+      ...assignSlots(before?.drives.slice(sataCount) ?? [], drives, bayCounts.drives - sataCount, 'a disk'),
+    ],
     cards: assignSlots(before?.cards ?? [], cards, bayCounts.cards, 'a shared directory or a PCI device'),
   };
+}
+
+/** In a Windows VM, the first bays of `drives` are its SATA CD drives. */
+export function countSataBays(machine: InstanceSpec['machine']): number {
+  return machine?.isWindows === true ? mostSataDrives : 0;
 }
 
 export function portOf({ cards }: Bays, id: string): string {

@@ -54,7 +54,11 @@ export function unplugMemberDevice(
 async function prepare(tools: MachineTools, start: MachineStart): Promise<Plugging> {
   const records = createRecordStore<Bays>(tools.home);
   // A record that cannot be read costs the order of the devices, and not the start.
-  const bays = assignBays(await records.get('bays').catch(() => undefined), start.spec.devices);
+  const bays = assignBays(
+    await records.get('bays').catch(() => undefined),
+    start.spec.devices,
+    start.spec.machine,
+  );
   await records.put('bays', bays);
   return { ...tools, start, bays };
 }

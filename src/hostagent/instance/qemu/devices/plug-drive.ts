@@ -5,9 +5,11 @@ import { formatFlags } from '../../../exec/format-flags.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { canUseDirectIo } from '../can-use-direct-io.ts';
 import { ignoreRefusal } from '../change-machine.ts';
+import { isVersion1 } from '../hardware/version.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import { bootIndexOf } from './bays.ts';
+import { bootIndexOf, countSataBays } from './bays.ts';
 import { awaitRelease, isPlugged, removeDevice, toQemuId, type Plugging } from './plugging.ts';
+import { ejectCd, findSataDrive, insertCd } from './sata-media.ts';
 
 /** A raw file or a block device of this host. QEMU gets it as a descriptor, so neither its place nor its owner matters. */
 interface Drive extends Partial<DriveSpec> {
@@ -24,19 +26,20 @@ export async function plugDrive(tools: Plugging, drive: Drive, signal: AbortSign
   const { bays, monitor, start } = tools;
   const id = toQemuId(drive.id);
   if (await isPlugged(tools, id, signal)) return announceSize(tools, drive, signal);
+  const slot = bays.drives.indexOf(drive.id);
+  const isSata = slot < countSataBays(start.spec.machine);
+  if (isSata && (await findSataDrive(monitor, id, signal)) !== undefined) return;
   await closeDrive(tools, id, signal);
   await openDrive(tools, drive, signal);
-  const slot = bays.drives.indexOf(drive.id);
   const serial = drive.name.replaceAll(/[^\w-]/g, '_').slice(0, longestSerial);
-  const place = {
-    bus: 'scsi.0',
-    'scsi-id': slot,
-    lun: 0,
-    bootindex: bootIndexOf(start.spec, drive.id, slot),
-  };
+  const bootIndex = bootIndexOf(start.spec, drive.id, slot);
+  // From version 2, the root disk is LUN 0 of the first target, so that the guest finds it first.
+  const place = { bus: 'scsi.0', 'scsi-id': slot, lun: isVersion1(start.spec) ? 0 : 1, bootindex: bootIndex };
   const driver = drive.medium === 'iso' ? 'scsi-cd' : 'scsi-hd';
   try {
-    await monitor.ask('device_add', { driver, id, drive: id, serial, device_id: serial, ...place }, signal);
+    if (isSata) await insertCd(monitor, { node: id, port: slot, bootIndex }, signal);
+    else
+      await monitor.ask('device_add', { driver, id, drive: id, serial, device_id: serial, ...place }, signal);
   } catch (error) {
     await unplugDrive(tools, id, signal);
     throw error;
@@ -45,7 +48,9 @@ export async function plugDrive(tools: Plugging, drive: Drive, signal: AbortSign
 
 /** SCSI does not ask the guest. */
 export async function unplugDrive(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
-  await removeDevice(tools, id, signal);
+  const sataDrive = await findSataDrive(tools.monitor, id, signal);
+  if (sataDrive === undefined) await removeDevice(tools, id, signal);
+  else await ejectCd(tools.monitor, sataDrive, signal);
   await closeDrive(tools, id, signal);
 }
 

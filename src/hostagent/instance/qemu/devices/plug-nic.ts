@@ -1,29 +1,34 @@
 import { join } from 'node:path';
 import type { NicSpec } from '../../../device/driver.ts';
 import { portScriptCommand, portUndoCommand } from '../../../network/port-script.ts';
+import { canUseVhost } from '../can-use-vhost.ts';
 import { ignoreRefusal } from '../change-machine.ts';
-import type { Slots } from '../machine-shape.ts';
+import { countDescriptors, describeNic, describeTap, listTapOptions } from '../hardware/nics.ts';
+import { countQueues } from '../hardware/version.ts';
+import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import type { Monitor } from '../monitor.ts';
-import { describeNic } from '../qemu-args.ts';
 import { isPlugged, removeDevice } from './plugging.ts';
 
 // Linux looks at a lost carrier once a second.
 const cableMs = 1_100;
 const releaseMs = 3_000;
+const mostDescriptors = 8;
 
 export async function plugNic(
   tools: MachineTools,
+  { start: { spec, platform }, slots }: Pick<Required<MachineState>, 'slots' | 'start'>,
   nic: NicSpec,
-  slots: Slots,
   signal: AbortSignal,
 ): Promise<void> {
   const { monitor } = tools;
   if (!(await isPlugged(tools, nic.id, signal))) {
     await dropTap(monitor, nic.id, signal);
-    await monitor.hand('tap', nic.id, signal);
-    await monitor.ask('netdev_add', { type: 'tap', id: nic.id, fd: nic.id }, signal);
-    await monitor.ask('device_add', describeNic(nic, slots), signal);
+    const taps = { queues: countQueues(spec), hasVhost: await canUseVhost(spec, platform?.accelerator) };
+    const names = nameDescriptors(nic.id, countDescriptors(taps));
+    await monitor.hand('tap', nic.id, signal, listTapOptions(taps));
+    await monitor.ask('netdev_add', { type: 'tap', ...describeTap(nic.id, taps, names) }, signal);
+    await monitor.ask('device_add', describeNic(spec, nic, slots), signal);
   }
   await connectTap(tools, nic, signal);
 }
@@ -73,5 +78,11 @@ export async function unplugNic(tools: MachineTools, id: string, signal: AbortSi
 
 async function dropTap(monitor: Monitor, id: string, signal: AbortSignal): Promise<void> {
   await monitor.ask('netdev_del', { id }, signal).catch(ignoreRefusal);
-  await monitor.ask('closefd', { fdname: id }, signal).catch(ignoreRefusal);
+  for (const fdname of nameDescriptors(id, mostDescriptors))
+    await monitor.ask('closefd', { fdname }, signal).catch(ignoreRefusal);
+}
+
+/** As `hand_over_tap` of muster-vm names them. */
+function nameDescriptors(id: string, length: number): readonly string[] {
+  return Array.from({ length }, (_, index) => (index === 0 ? id : `${id}.${index}`));
 }

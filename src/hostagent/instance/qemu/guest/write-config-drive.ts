@@ -4,23 +4,29 @@ import { findReleaseRoot } from '../../../../base/release-root.ts';
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import type { CommandRunner } from '../../../exec/command.ts';
 import type { InstanceSpec } from '../../driver.ts';
-import { configDriveFile } from '../qemu-args.ts';
+import { guestFiles } from '../hardware/fixed-devices.ts';
 import { buildCloudSeed } from '../../backend/build-cloud-seed.ts';
 import { InputStore, withSeedInputs } from '../../backend/input-store.ts';
 import { describeMounts } from './guest-mounts.ts';
 
-const agentProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-guest');
+export const agentProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-guest');
 
 /** The agent comes from the drive at each boot, so it is always that of the member's release. */
 const startAgent = `#!/bin/sh
 # Starts Muster's guest agent. Run it at each boot, from the drive labelled "cidata".
 set -e
+# cloud-init and an image's agent loader may both run this, at the same time.
+mkdir -p /run
+mkdir /run/muster-starting 2>/dev/null || exit 0
+trap 'rmdir /run/muster-starting' EXIT
 [ ! -e /run/muster/agent ] || exit 0
 mkdir -p /run/muster
 # /run itself often runs no programs.
 mount -t tmpfs -o mode=700,size=8m muster /run/muster
 cp "$(dirname "$0")/agent" /run/muster/agent
 chmod 700 /run/muster/agent
+# SELinux does not let systemd run a file with the label of a tmpfs. With this one it becomes an unconfined service.
+[ ! -e /sys/fs/selinux/enforce ] || chcon -t bin_t /run/muster/agent || true
 sh "$(dirname "$0")/mount-folders" || true
 cd /
 if [ -d /run/systemd/system ]; then
@@ -49,7 +55,7 @@ export async function writeConfigDrive(
   const inputs = await store.read();
   // The seed may have values of Secrets.
   const place = inputs === undefined ? home : store.directory;
-  const [directory, drive] = [join(place, 'config'), join(place, configDriveFile)];
+  const [directory, drive] = [join(place, 'config'), join(place, guestFiles.config)];
   // A machine has no other way to learn its name.
   const cloudInit = withSeedInputs(
     spec.cloudInit ?? buildCloudSeed({ name: spec.hostname, uid: spec.uid }, {}),
@@ -61,27 +67,33 @@ export async function writeConfigDrive(
   for (const [name, text] of Object.entries({
     ...cloudInit,
     'vendor-data': vendorData,
-    'start-agent': startAgent,
-    'mount-folders': describeMounts(spec.devices, 1),
+    ...describeAgentScripts(spec),
   }))
     await writeFile(join(directory, name), text);
-  const args = [
-    '-quiet',
-    '-volid',
-    'cidata',
-    '-joliet',
-    '-rational-rock',
-    '-graft-points',
-    '-output',
-    drive,
-    directory,
-    `agent=${agentProgram}`,
-  ];
-  await commands.run({ program: 'genisoimage', args }, signal);
+  const sources = [directory, `agent=${agentProgram}`];
+  await writeIso(commands, { file: drive, label: 'cidata', sources }, signal);
   await rm(directory, { recursive: true });
-  // For QEMU, in its jail. Nobody else gets into the directory.
-  await chmod(drive, 0o644);
   return drive;
+}
+
+/** The scripts that start the program `agent` in their directory, by file name. */
+export function describeAgentScripts({ devices }: InstanceSpec): Readonly<Record<string, string>> {
+  return { 'start-agent': startAgent, 'mount-folders': describeMounts(devices, 1) };
+}
+
+export async function writeIso(
+  commands: CommandRunner,
+  {
+    file,
+    label,
+    sources,
+  }: { readonly file: string; readonly label: string; readonly sources: readonly string[] },
+  signal: AbortSignal,
+): Promise<void> {
+  const args = ['-quiet', '-volid', label, '-joliet', '-rational-rock', '-graft-points', '-output', file];
+  await commands.run({ program: 'genisoimage', args: [...args, ...sources] }, signal);
+  // For QEMU, in its jail. Only root can enter the directory.
+  await chmod(file, 0o644);
 }
 
 /** cloud-init tells what a plain part is by its first line; one that is MIME itself has its own headers. */

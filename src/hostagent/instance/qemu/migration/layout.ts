@@ -6,11 +6,11 @@ import { readText } from '../../../exec/read-text.ts';
 import type { InstanceSpec } from '../../driver.ts';
 import { hotplugLimits } from '../../backend/machine-changes.ts';
 import { readDiskBytes } from '../change-machine.ts';
-import { listLacking, parseExpandedCpu, type ExpandedCpu } from '../cpu/cpu-model.ts';
+import { listLacking, parseExpandedCpu, type Accelerator, type ExpandedCpu } from '../cpu/cpu-model.ts';
 import { nicsOf, sizeOf, type Slots } from '../machine-shape.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import type { Accelerator } from '../qemu-args.ts';
+import { listTraits } from '../hardware/version.ts';
 import { listTies } from '../../backend/memory-ties.ts';
 
 /** What a QEMU needs, besides the definition, to load another one's memory. */
@@ -76,6 +76,7 @@ export function digestHardware(spec: InstanceSpec): string {
     ...listTies(spec),
     ...(spec.machine?.hasHugePages === true ? ['huge pages'] : []),
     ...(spec.isNesting === true ? ['nesting'] : []),
+    ...listTraits(spec),
   ];
   return sha256Hex(JSON.stringify(parts));
 }

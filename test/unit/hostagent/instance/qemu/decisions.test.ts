@@ -35,7 +35,11 @@ describe('virtual machines', () => {
     [{ limits: { cpuCount: 2, memoryBytes: 2e9 } }, false, ['memory']],
     [{ devices: [nic('eth1')] }, true, []],
     [{ devices: [resolveTpm('t', 't').spec] }, false, ['the TPM and PCI devices']],
-    [{ machine: { hasSecureBoot: true } }, false, ['Secure Boot, huge pages or boot order']],
+    [
+      { machine: { hasSecureBoot: true } },
+      false,
+      ['virtual hardware, Secure Boot, huge pages or boot order'],
+    ],
   ];
   for (const [change, now, later] of changes) {
     it(`while it runs: ${JSON.stringify(change)}`, () => {

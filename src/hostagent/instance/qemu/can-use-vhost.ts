@@ -1,0 +1,22 @@
+import { open } from 'node:fs/promises';
+import { release } from 'node:os';
+import type { InstanceSpec } from '../driver.ts';
+import type { Accelerator } from './cpu/cpu-model.ts';
+import { isVersion1 } from './hardware/version.ts';
+
+/** Whether the kernel can move this VM's packets instead of QEMU. Opening the device loads its module. */
+export async function canUseVhost(
+  spec: InstanceSpec,
+  accelerator: Accelerator | undefined,
+): Promise<boolean> {
+  if (accelerator !== 'kvm' || !keepsNicFeatures(spec, release())) return false;
+  const device = await open('/dev/vhost-net', 'r+').catch(() => undefined);
+  await device?.close();
+  return device !== undefined;
+}
+
+/** A NIC of version 1 offers to reset its queues. With the vhost-net of Linux before 6.2 it would not, and saved memory would not load. */
+export function keepsNicFeatures(spec: Pick<InstanceSpec, 'machine'>, kernel: string): boolean {
+  const [major = 0, minor = 0] = kernel.split('.').map((part) => parseInt(part, 10));
+  return !isVersion1(spec) || major > 6 || (major === 6 && minor >= 2);
+}

@@ -1,0 +1,49 @@
+import { mebibyte } from '../../../../base/sizes.ts';
+import { hotplugLimits } from '../../backend/machine-changes.ts';
+import type { InstanceSpec } from '../../driver.ts';
+import type { Accelerator } from '../cpu/cpu-model.ts';
+import { sizeOf } from '../machine-shape.ts';
+
+export interface MemorySettings {
+  readonly hotplugMib?: number | undefined;
+  /** See `Layout`. With it, the VM waits for the memory of one that ran before. */
+  readonly addedMib?: readonly number[] | undefined;
+}
+
+/** In bytes. Under TCG, QEMU before 9.0 loses writes in a live move if the size is a multiple of 256 KiB: see ADR 100. */
+export function sizeMainMemory(mib: number, accelerator: Accelerator): number {
+  return mib * mebibyte + (accelerator === 'tcg' ? 8192 : 0);
+}
+
+/** Shared, because virtiofsd works in the guest's memory, and a directory can be added at any time. */
+export function describeBackend(machine: InstanceSpec['machine'], id: string, size: number): object {
+  const pages = machine?.hasHugePages === true ? { hugetlb: true } : {};
+  return { 'qom-type': 'memory-backend-memfd', id, size, share: true, ...pages };
+}
+
+export function describeMemory(
+  spec: InstanceSpec,
+  { addedMib = [], hotplugMib = hotplugLimits.memoryBytes / mebibyte }: MemorySettings,
+  accelerator: Accelerator,
+): readonly string[] {
+  const baseMib = addedMib.reduce((left, mib) => left - mib, sizeOf(spec.limits).memoryMib);
+  const baseBytes =
+    spec.machine?.hasHugePages === true ? baseMib * mebibyte : sizeMainMemory(baseMib, accelerator);
+  const backend = (id: string, bytes: number): string =>
+    JSON.stringify(describeBackend(spec.machine, id, bytes));
+  return [
+    ...['-object', backend('pc.ram', baseBytes), '-machine', 'memory-backend=pc.ram'],
+    ...[
+      '-m',
+      hotplugMib === 0
+        ? `${baseBytes}B`
+        : `${baseBytes}B,slots=${hotplugLimits.memorySlots},maxmem=${baseBytes + hotplugMib * mebibyte}B`,
+    ],
+    ...addedMib.flatMap((mib, index) => [
+      '-object',
+      backend(`memory${index}`, mib * mebibyte),
+      '-device',
+      `pc-dimm,memdev=memory${index}`,
+    ]),
+  ];
+}

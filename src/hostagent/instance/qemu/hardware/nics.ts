@@ -1,0 +1,52 @@
+import type { NicSpec } from '../../../device/driver.ts';
+import type { InstanceSpec } from '../../driver.ts';
+import type { Slots } from '../machine-shape.ts';
+import { countQueues } from './version.ts';
+
+// With four ports before it the first NIC is enp5s0, which LXD's images configure.
+export const fixedPorts = 4;
+
+/** How the host serves the NICs of a VM. */
+export interface TapSettings {
+  readonly queues: number;
+  readonly hasVhost: boolean;
+}
+
+export function describeNic(
+  spec: Pick<InstanceSpec, 'machine'>,
+  { id, hwaddr, mtu }: NicSpec,
+  slots: Slots,
+): object {
+  const bus = `port${fixedPorts + slots.indexOf(id)}`;
+  const queues = countQueues(spec);
+  return {
+    ...{ driver: 'virtio-net-pci', id, netdev: id, mac: hwaddr, bus, romfile: '', host_mtu: mtu },
+    // Two vectors for each pair of queues, one for control and one for the configuration.
+    // vhost-net resets queues only since Linux 6.2, so that feature would differ between members.
+    ...(queues > 1 && { mq: true, vectors: 2 * queues + 2, queue_reset: false }),
+  };
+}
+
+/** The options of muster-vm that open such taps. */
+export function listTapOptions({ queues, hasVhost }: TapSettings): readonly string[] {
+  return [...(queues > 1 ? [`--queues=${queues}`] : []), ...(hasVhost ? ['--vhost'] : [])];
+}
+
+/** A tap has a descriptor for each queue, and then as many of vhost-net. */
+export function countDescriptors({ queues, hasVhost }: TapSettings): number {
+  return hasVhost ? 2 * queues : queues;
+}
+
+/** The arguments of a netdev, given the numbers or names of its descriptors. */
+export function describeTap(
+  id: string,
+  { queues, hasVhost }: TapSettings,
+  descriptors: readonly (number | string)[],
+): Readonly<Record<string, boolean | string>> {
+  const plural = queues > 1 ? 's' : '';
+  return {
+    id,
+    [`fd${plural}`]: descriptors.slice(0, queues).join(':'),
+    ...(hasVhost && { vhost: true, [`vhostfd${plural}`]: descriptors.slice(queues).join(':') }),
+  };
+}

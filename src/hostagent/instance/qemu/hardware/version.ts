@@ -1,0 +1,29 @@
+import type { InstanceSpec } from '../../driver.ts';
+
+type Versioned = Pick<InstanceSpec, 'machine'>;
+
+export function isVersion1({ machine }: Versioned): boolean {
+  return machine?.version === undefined;
+}
+
+/**
+ * The queues of the SCSI controller and of each NIC. The number is fixed, because it cannot change when CPUs are added, and must be
+ * the same on the target of a live move. A guest uses at most one for each CPU.
+ */
+export function countQueues(spec: Versioned): number {
+  return isVersion1(spec) ? 1 : 4;
+}
+
+/** Whether the VM has the devices that the agent loaders of LXD's and Incus' images look for. The agent runs only on Linux. */
+export function hasAgentLoader(spec: Versioned): boolean {
+  return !isVersion1(spec) && spec.machine?.isWindows !== true;
+}
+
+/** What the guest sees of these settings, for the comparison with saved memory. Empty for every VM of an earlier release. */
+export function listTraits({ machine }: Versioned): readonly string[] {
+  return [
+    ...(machine?.version === undefined ? [] : [`version ${machine.version}`]),
+    ...(machine?.hasBios === true ? ['BIOS'] : []),
+    ...(machine?.isWindows === true ? ['Windows'] : []),
+  ];
+}

@@ -1,0 +1,91 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { specForImport } from '../../../src/api/formats/export-index.ts';
+import { restoreAnnotation } from '../../../src/api/names.ts';
+import { valueAt } from '../../../src/base/json-object.ts';
+import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
+
+const apiVersion = 'muster.dev/v1alpha1';
+const root = `/apis/${apiVersion}`;
+const instances = `${root}/namespaces/default/instances`;
+const vm = { type: 'virtual-machine' } as const;
+
+describe('apiserver: the hardware version of a VM', () => {
+  let server: TestApiServer;
+  let admin: TestClient;
+
+  async function send(method: string, path: string, body?: object, patch = 'merge-patch+json'): Promise<unknown> {
+    const headers = method === 'PATCH' ? { 'content-type': `application/${patch}` } : {};
+    const { code, text } = await admin.send(method, path, body, headers);
+    assert(code < 300, text);
+    return JSON.parse(text);
+  }
+  const build = (name: string, spec: object) => ({ apiVersion, kind: 'Instance', metadata: { name }, spec });
+  const versionOf = async (answer: Promise<unknown>) => valueAt(await answer, ['spec', 'hardwareVersion']);
+  const create = (name: string, spec: object) => versionOf(send('POST', instances, build(name, spec)));
+  const patch = (name: string, spec: object) => versionOf(send('PATCH', `${instances}/${name}`, { spec }));
+  const apply = (name: string, spec: object) =>
+    versionOf(send('PATCH', `${instances}/${name}?fieldManager=git`, build(name, spec), 'apply-patch+yaml'));
+  const setLevel = (featureLevel: number) =>
+    send('PATCH', `${root}/clusters/cluster/status`, { status: { featureLevel } });
+
+  before(async () => {
+    server = await startTestApiServer();
+    admin = createTestClient(server.url, server.adminTls);
+    await send('POST', `${root}/clusters`, { apiVersion, kind: 'Cluster', metadata: { name: 'cluster' }, spec: {} });
+  });
+  after(async () => {
+    await admin.close();
+    await server.close();
+  });
+
+  it('is 1 while a member would ignore it', async () => {
+    await setLevel(3);
+    assert.equal(await apply('old', vm), undefined);
+    assert.equal(await create('pinned', { ...vm, hardwareVersion: 1 }), 1);
+    for (const spec of [{ hardwareVersion: 2 }, { guestOS: 'Windows' }, { boot: { firmware: 'BIOS' } }])
+      await assert.rejects(patch('old', spec), /needs feature level 4/);
+    await setLevel(4);
+  });
+
+  it('is 2 for a new or adopted VM, and a container has none', async () => {
+    assert.equal(await create('new', vm), 2);
+    assert.equal(await create('adopted', { ...vm, from: { kind: 'Adoption', name: 'lxd' } }), 2);
+    assert.equal(await create('box', { image: 'busybox' }), undefined);
+    await assert.rejects(patch('box', { hardwareVersion: 2 }), /only a virtual machine/);
+    await assert.rejects(patch('new', { hardwareVersion: 3 }), /hardwareVersion/);
+  });
+
+  it('survives updates that omit it', async () => {
+    assert.equal(await apply('old', { ...vm, description: 'applied again' }), undefined);
+    assert.equal(await apply('applied', vm), 2);
+    assert.equal(await apply('applied', { ...vm, description: 'applied again' }), 2);
+    assert.equal(await patch('new', { hardwareVersion: null }), 2);
+    const stored = await send('GET', `${instances}/new`);
+    const replaced = { ...build('new', vm), metadata: valueAt(stored, ['metadata']) };
+    assert.equal(await versionOf(send('PUT', `${instances}/new`, replaced)), 2);
+  });
+
+  for (const [name, version] of [['old', undefined], ['new', 2]] as const) {
+    it(`goes with the disk of the ${name} VM to a copy and a new name`, async () => {
+      const snapshot = { metadata: { name: `${name}.s` }, spec: { of: { kind: 'Instance', name } } };
+      await send('POST', `${root}/namespaces/default/snapshots`, { apiVersion, kind: 'Snapshot', ...snapshot });
+      assert.equal(await create(`${name}-copy`, { ...vm, from: { kind: 'Snapshot', name: `${name}.s` } }), version);
+      assert.equal(await create(`${name}-renamed`, { ...vm, renamedFrom: name }), version);
+    });
+  }
+
+  it('stays 1 for an old VM that is imported, transferred or adopted as a stray', async () => {
+    assert.equal(await create('imported', specForImport(vm, 'disk')), 1);
+    assert.equal(await create('sent', { ...vm, from: { kind: 'Transfer', name: 't' } }), undefined);
+    const metadata = { name: 'stray', uid: randomUUID(), annotations: { [restoreAnnotation]: 'true' } };
+    const stray = { ...build('stray', vm), metadata, status: { member: 'n1' } };
+    assert.equal(await versionOf(send('POST', instances, stray)), undefined);
+  });
+
+  it('is changed on purpose, in both directions', async () => {
+    assert.equal(await patch('pinned', { hardwareVersion: 2 }), 2);
+    assert.equal(await patch('pinned', { hardwareVersion: 1 }), 1);
+  });
+});
