@@ -58,7 +58,7 @@ export async function planImport(
   const resource = snapshotSources[order.kind] as Resource<Subject>; // the same kind as the subject
   const drafted = await (order.kind === 'Instance' ? draftInstance : draftVolume)(client, order, index);
   const dryRun = { isDryRun: true };
-  await outlastElection(() =>
+  const admitted = await outlastElection(() =>
     clusterApi.create(resource, withImage(drafted.subject, 'import'), signal, dryRun),
   );
   const fitted = index.snapshots.map((one) => ({
@@ -73,10 +73,17 @@ export async function planImport(
     );
   }
   return {
-    ...{ index, resource, ...drafted },
+    ...{ index, resource, ...drafted, subject: withHardwareOf(admitted, drafted.subject) },
     snapshots: fitted.map(({ one, expiresAt }) => ({ ...one, expiresAt })),
     notes: [...drafted.notes, ...fitted.flatMap(({ note }) => note ?? [])],
   };
+}
+
+/** A VM from LXD or another system is new here. Once it refers to its uploaded disk, it would count as an old one of Muster. */
+function withHardwareOf(admitted: Subject, subject: Subject): Subject {
+  if (!isInstance(admitted) || !isInstance(subject)) return subject;
+  const { hardwareVersion } = admitted.spec;
+  return hardwareVersion === undefined ? subject : { ...subject, spec: { ...subject.spec, hardwareVersion } };
 }
 
 type Draft = Pick<ImportPlan, 'member' | 'notes' | 'subject'>;

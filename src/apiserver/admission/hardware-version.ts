@@ -1,7 +1,8 @@
 import type { InstanceSpec } from '../../api/generated/instance.ts';
-import { clusters, instances, snapshots } from '../../api/generated/resources.ts';
+import { clusters, images, instances, snapshots } from '../../api/generated/resources.ts';
 import { newestHardwareVersion } from '../../api/instance/machines.ts';
 import { clusterName } from '../../api/names.ts';
+import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { asObject, valueAt } from '../../base/json-object.ts';
 import { instancePrefix } from '../quota/prefixes.ts';
 import type { AdmissionRule } from './admission-rule.ts';
@@ -28,15 +29,16 @@ export const admitHardwareVersion: AdmissionRule = ({ kind, place, object, store
 function chooseVersion(
   view: StoreView,
   namespace: string,
-  { from, renamedFrom }: InstanceSpec,
+  { from, image = '', renamedFrom }: InstanceSpec,
 ): number | undefined {
   const readVersion = (name = ''): number | undefined =>
     view.get(instances, { namespace, name })?.spec.hardwareVersion;
   if (renamedFrom !== undefined) return readVersion(renamedFrom);
   if (from?.kind === 'Snapshot')
     return readVersion(view.get(snapshots, { namespace, name: from.name })?.spec.of.name);
-  // A transfer brings the spec of its original.
-  if (from?.kind === 'Transfer') return undefined;
+  // A transfer and an export bring the spec of their original.
+  const { annotations = {} } = view.get(images, { namespace, name: image })?.metadata ?? {};
+  if (from?.kind === 'Transfer' || exportedAnnotation in annotations) return undefined;
   const level = view.get(clusters, { name: clusterName })?.status?.featureLevel ?? leastFeatureLevel;
   return level < leastFeatureLevel ? undefined : newestHardwareVersion;
 }

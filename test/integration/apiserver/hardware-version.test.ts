@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { specForImport } from '../../../src/api/formats/export-index.ts';
 import { restoreAnnotation } from '../../../src/api/names.ts';
+import { exportedAnnotation } from '../../../src/api/storage/snapshot-content.ts';
 import { valueAt } from '../../../src/base/json-object.ts';
 import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
 import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
@@ -15,7 +16,12 @@ describe('apiserver: the hardware version of a VM', () => {
   let server: TestApiServer;
   let admin: TestClient;
 
-  async function send(method: string, path: string, body?: object, patch = 'merge-patch+json'): Promise<unknown> {
+  async function send(
+    method: 'GET' | 'PATCH' | 'POST' | 'PUT',
+    path: string,
+    body?: object,
+    patch = 'merge-patch+json',
+  ): Promise<unknown> {
     const headers = method === 'PATCH' ? { 'content-type': `application/${patch}` } : {};
     const { code, text } = await admin.send(method, path, body, headers);
     assert(code < 300, text);
@@ -33,7 +39,12 @@ describe('apiserver: the hardware version of a VM', () => {
   before(async () => {
     server = await startTestApiServer();
     admin = createTestClient(server.url, server.adminTls);
-    await send('POST', `${root}/clusters`, { apiVersion, kind: 'Cluster', metadata: { name: 'cluster' }, spec: {} });
+    await send('POST', `${root}/clusters`, {
+      apiVersion,
+      kind: 'Cluster',
+      metadata: { name: 'cluster' },
+      spec: {},
+    });
   });
   after(async () => {
     await admin.close();
@@ -67,11 +78,21 @@ describe('apiserver: the hardware version of a VM', () => {
     assert.equal(await versionOf(send('PUT', `${instances}/new`, replaced)), 2);
   });
 
-  for (const [name, version] of [['old', undefined], ['new', 2]] as const) {
+  for (const [name, version] of [
+    ['old', undefined],
+    ['new', 2],
+  ] as const) {
     it(`goes with the disk of the ${name} VM to a copy and a new name`, async () => {
       const snapshot = { metadata: { name: `${name}.s` }, spec: { of: { kind: 'Instance', name } } };
-      await send('POST', `${root}/namespaces/default/snapshots`, { apiVersion, kind: 'Snapshot', ...snapshot });
-      assert.equal(await create(`${name}-copy`, { ...vm, from: { kind: 'Snapshot', name: `${name}.s` } }), version);
+      await send('POST', `${root}/namespaces/default/snapshots`, {
+        apiVersion,
+        kind: 'Snapshot',
+        ...snapshot,
+      });
+      assert.equal(
+        await create(`${name}-copy`, { ...vm, from: { kind: 'Snapshot', name: `${name}.s` } }),
+        version,
+      );
       assert.equal(await create(`${name}-renamed`, { ...vm, renamedFrom: name }), version);
     });
   }
@@ -82,6 +103,13 @@ describe('apiserver: the hardware version of a VM', () => {
     const metadata = { name: 'stray', uid: randomUUID(), annotations: { [restoreAnnotation]: 'true' } };
     const stray = { ...build('stray', vm), metadata, status: { member: 'n1' } };
     assert.equal(await versionOf(send('POST', instances, stray)), undefined);
+  });
+
+  it('stays 1 for an export that the CLI of an earlier release imports', async () => {
+    const metadata = { name: 'import-1', annotations: { [exportedAnnotation]: 'true' } };
+    const spec = { ...vm, source: { file: 'import-1' } };
+    await send('POST', `${root}/namespaces/default/images`, { apiVersion, kind: 'Image', metadata, spec });
+    assert.equal(await create('by-old-cli', { ...vm, image: 'import-1' }), undefined);
   });
 
   it('is changed on purpose, in both directions', async () => {
