@@ -107,7 +107,7 @@ describe('apiserver: the hardware version of a VM', () => {
 
   it('stays 1 for an export that the CLI of an earlier release imports', async () => {
     const metadata = { name: 'import-1', annotations: { [exportedAnnotation]: 'true' } };
-    const spec = { ...vm, source: { file: 'import-1' } };
+    const spec = { ...vm, source: { file: 'import-1', member: 'n1' } };
     await send('POST', `${root}/namespaces/default/images`, { apiVersion, kind: 'Image', metadata, spec });
     assert.equal(await create('by-old-cli', { ...vm, image: 'import-1' }), undefined);
   });
