@@ -51,7 +51,7 @@ const homes = {
 };
 // A backend imports no folder beside its own, but for those that are there for all of them.
 const backends = {
-  storage: { folders: '[^/]+', shared: ['block', 'content', 'mounted'] },
+  storage: { folders: '[^/]+', shared: ['block', 'content', 'mounted', 'raw'] },
   network: { folders: '[^/]+', shared: [] },
   instance: { folders: 'lxc|qemu|sim|backend', shared: ['backend'] },
 };

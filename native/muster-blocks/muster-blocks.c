@@ -1,12 +1,17 @@
 /*
  * muster-blocks: makes a sparse file like another one, and reads the holes of neither. Each side's output is the other's input.
  *
- *   muster-blocks receive FOLDER NAME OWNER
+ *   muster-blocks receive FOLDER NAME OWNER [DEVICE blank|used]
  *       Tells the digest of each block that the file has, and takes those that differ. File and folder are made, and become the owner's.
- *   muster-blocks send FOLDER NAME
+ *   muster-blocks send FOLDER NAME [DEVICE]
  *       Answers with the blocks that differ, and then with the size and the time of the file.
+ *   muster-blocks map DEVICE
+ *       Prints the size, and then a line with the offset and the length of each part that is not zeros.
+ *   muster-blocks read DEVICE
+ *       Writes the bytes of the parts whose lines are on standard input.
  *
- * Both are root of the host in a folder of a tenant, so they touch only a plain file that has this one name.
+ * Both sides are root of the host in a folder of a tenant, so they touch only a plain file that has this one name.
+ * With a device, the data is there, and the file has only the size and the time. A device cannot report holes, so all of it is read.
  */
 #define _GNU_SOURCE
 #include <endian.h>
@@ -25,6 +30,7 @@
 #define BLOCK_BYTES 65536
 #define PAGE_BYTES 4096
 #define SILENT_BLOCKS_MAX 256
+#define EXTENTS_MAX (1 << 20)
 #define NOWHERE INT64_MAX
 
 enum kind { HAVE, DATA /* the block follows */, HOLE, END /* the offset is the size */, NO_FILE, ALIVE };
@@ -38,6 +44,7 @@ struct record {
 struct disk {
 	int file;
 	off_t size;
+	bool is_device;
 };
 
 static _Thread_local unsigned char block[BLOCK_BYTES];
@@ -94,33 +101,57 @@ static int open_plain(int folder, const char *name, int flags, struct stat *foun
 	return file;
 }
 
-/* The first block from here on that is not all hole. */
-static off_t find_data(int file, off_t from, off_t size)
+/* QEMU bypasses the page cache, so what an earlier pass has left there is stale. */
+static struct disk open_device(const char *path, int flags)
 {
-	if (from >= size)
-		return NOWHERE;
-	off_t found = lseek(file, from, SEEK_DATA);
-	require(found >= 0 || errno == ENXIO, "looking for data");
-	return found < 0 || found >= size ? NOWHERE : found - found % BLOCK_BYTES;
+	struct disk disk = { .file = open(path, flags), .is_device = true };
+	require(disk.file >= 0 && (disk.size = lseek(disk.file, 0, SEEK_END)) >= 0, "opening the device");
+	posix_fadvise(disk.file, 0, 0, POSIX_FADV_DONTNEED);
+	posix_fadvise(disk.file, 0, 0, POSIX_FADV_SEQUENTIAL);
+	return disk;
 }
 
-static struct record read_block(int file, off_t offset)
+/* The first block from here on that is not all hole. */
+static off_t find_data(const struct disk *disk, off_t from)
 {
-	struct record record = { .kind = HAVE, .offset = offset };
+	if (from >= disk->size)
+		return NOWHERE;
+	if (disk->is_device)
+		return from;
+	off_t found = lseek(disk->file, from, SEEK_DATA);
+	require(found >= 0 || errno == ENXIO, "looking for data");
+	return found < 0 || found >= disk->size ? NOWHERE : found - found % BLOCK_BYTES;
+}
+
+/* Returns whether the block has anything but zeros. */
+static bool load_block(int file, off_t offset)
+{
 	size_t filled = 0;
 	for (ssize_t length = 1; length > 0 && filled < sizeof block; filled += length) {
 		length = pread(file, block + filled, sizeof block - filled, offset + filled);
 		require(length >= 0, "reading the disk");
 	}
 	memset(block + filled, 0, sizeof block - filled);
+	return memcmp(block, zeros, sizeof block) != 0;
+}
+
+static struct record digest_block(enum kind kind, off_t offset)
+{
+	struct record record = { .kind = kind, .offset = offset };
 	SHA256(block, sizeof block, record.digest);
 	return record;
 }
 
-static void send_file(int folder, const char *name)
+static void send_file(int folder, const char *name, const char *device)
 {
 	struct stat found = { 0 };
-	int file = open_plain(folder, name, O_RDONLY, &found);
+	int file = open_plain(folder, name, device == NULL ? O_RDONLY : O_RDWR, &found);
+	struct disk disk = device == NULL ? (struct disk){ file, found.st_size, false } : open_device(device, O_RDONLY);
+	/* rsync comes next, and would replace the receiver's disk with a file of another size. */
+	errno = ENOENT;
+	if (device != NULL)
+		require(file >= 0 && (found.st_size == disk.size || (ftruncate(file, disk.size) == 0 && fstat(file, &found) == 0)),
+			"sizing the file that stands in for the disk");
 	struct record theirs = take();
 	if (file < 0) {
 		while (theirs.kind == HAVE)
@@ -129,12 +160,14 @@ static void send_file(int folder, const char *name)
 		return;
 	}
 	unsigned compared = 0;
-	for (off_t own = find_data(file, 0, found.st_size); own != NOWHERE || theirs.offset != NOWHERE;) {
+	for (off_t own = find_data(&disk, 0); own != NOWHERE || theirs.offset != NOWHERE;) {
 		off_t offset = own < theirs.offset ? own : theirs.offset;
-		struct record record = read_block(file, offset);
-		record.kind = memcmp(block, zeros, sizeof block) == 0 ? HOLE : DATA;
-		if (offset != theirs.offset || memcmp(record.digest, theirs.digest, sizeof record.digest) != 0)
-			put(record);
+		bool has_data = load_block(disk.file, offset);
+		if (has_data || offset == theirs.offset) {
+			struct record record = digest_block(has_data ? DATA : HOLE, offset);
+			if (offset != theirs.offset || memcmp(record.digest, theirs.digest, sizeof record.digest) != 0)
+				put(record);
+		}
 		/* The digests of gigabytes fit into the buffers of a connection, which is given up when nothing moves on it. */
 		if (++compared % SILENT_BLOCKS_MAX == 0) {
 			put((struct record){ .kind = ALIVE });
@@ -143,7 +176,7 @@ static void send_file(int folder, const char *name)
 		if (offset == theirs.offset)
 			theirs = take();
 		if (offset == own)
-			own = find_data(file, own + BLOCK_BYTES, found.st_size);
+			own = find_data(&disk, own + BLOCK_BYTES);
 	}
 	put((struct record){ .kind = END, .offset = found.st_size, .seconds = found.st_mtim.tv_sec, .nanoseconds = found.st_mtim.tv_nsec });
 }
@@ -166,14 +199,15 @@ static size_t find_empty_page(const unsigned char *bytes, size_t from)
 }
 
 /* Empty pages become holes: the file must fit where its source does. */
-static void write_block(int file, struct record record)
+static void write_block(const struct disk *disk, struct record record)
 {
+	int file = disk->file;
 	unsigned char digest[SHA256_DIGEST_LENGTH];
 	const unsigned char *bytes = record.kind == HOLE ? zeros : block;
 	SHA256(bytes, BLOCK_BYTES, digest);
 	errno = EBADMSG;
 	require(memcmp(digest, record.digest, sizeof digest) == 0, "a block failed verification");
-	bool is_emptied = find_empty_page(bytes, 0) < BLOCK_BYTES &&
+	bool is_emptied = (disk->is_device ? record.kind == HOLE : find_empty_page(bytes, 0) < BLOCK_BYTES) &&
 			  fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, record.offset, BLOCK_BYTES) == 0;
 	for (size_t from = 0, to; from < BLOCK_BYTES; from = to + PAGE_BYTES) {
 		to = is_emptied ? find_empty_page(bytes, from) : BLOCK_BYTES;
@@ -185,14 +219,20 @@ static void write_block(int file, struct record record)
 static void *tell_digests(void *argument)
 {
 	const struct disk *disk = argument;
-	for (off_t offset = 0; (offset = find_data(disk->file, offset, disk->size)) != NOWHERE; offset += BLOCK_BYTES)
-		put(read_block(disk->file, offset));
+	for (off_t offset = 0; (offset = find_data(disk, offset)) != NOWHERE; offset += BLOCK_BYTES) {
+		/* The sender waits for the next digest, so one is sent now and then in a long run of zeros too. */
+		bool is_due = disk->is_device && offset / BLOCK_BYTES % SILENT_BLOCKS_MAX == 0;
+		if (load_block(disk->file, offset) || is_due || !disk->is_device)
+			put(digest_block(HAVE, offset));
+		if (is_due)
+			flush();
+	}
 	put((struct record){ .kind = END, .offset = NOWHERE });
 	flush();
 	return NULL;
 }
 
-static void receive_file(int folder, const char *name, uid_t owner)
+static void receive_file(int folder, const char *name, uid_t owner, const char *device, bool is_blank)
 {
 	struct stat found;
 	struct record record;
@@ -200,27 +240,71 @@ static void receive_file(int folder, const char *name, uid_t owner)
 	/* Whatever else has the name is left to rsync. */
 	int file = open_plain(folder, name, O_RDWR, &found);
 	require(fchown(folder, owner, owner) == 0 && (file < 0 || fchown(file, owner, owner) == 0), "setting the owner");
-	struct disk disk = { file, file < 0 ? 0 : found.st_size };
+	struct disk disk = device == NULL ? (struct disk){ file, file < 0 ? 0 : found.st_size, false } : open_device(device, O_RDWR);
+	struct disk told = { disk.file, is_blank ? 0 : disk.size, disk.is_device };
 	/* No block comes before its digest, or that of a later one, has left. So the two never meet. */
 	pthread_t teller;
-	errno = pthread_create(&teller, NULL, tell_digests, &disk);
+	errno = pthread_create(&teller, NULL, tell_digests, &told);
 	require(errno == 0, "starting a thread");
 	while ((record = take()).kind != END && record.kind != NO_FILE)
-		if (file >= 0 && record.kind != ALIVE)
-			write_block(file, record);
+		if (file >= 0 && record.kind != ALIVE && (!disk.is_device || record.offset < disk.size))
+			write_block(&disk, record);
 	pthread_join(teller, NULL);
 	struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, { record.seconds, record.nanoseconds } };
 	if (file >= 0 && record.kind == END)
 		require(ftruncate(file, record.offset) == 0 && futimens(file, times) == 0, "sizing the disk");
+	if (!disk.is_device)
+		return;
+	errno = ENOENT;
+	require(file >= 0 && record.kind == END, "looking for the disk");
+	require(fsync(disk.file) == 0, "writing the disk");
+	errno = EFBIG;
+	require(record.offset <= disk.size, "the disk is larger than the volume");
+}
+
+/* Short runs of zeros count as data, so that the number of parts is bounded. */
+static void print_map(const char *device)
+{
+	struct disk disk = open_device(device, O_RDONLY);
+	long long start = 0, end = 0;
+	printf("%lld\n", (long long)disk.size);
+	for (off_t offset = 0; offset < disk.size; offset += BLOCK_BYTES) {
+		if (!load_block(disk.file, offset))
+			continue;
+		if (end == 0 || offset - end > disk.size / EXTENTS_MAX) {
+			if (end > 0)
+				printf("%lld %lld\n", start, end - start);
+			start = offset;
+		}
+		end = offset + BLOCK_BYTES < disk.size ? offset + BLOCK_BYTES : disk.size;
+	}
+	if (end > 0)
+		printf("%lld %lld\n", start, end - start);
+}
+
+static void print_parts(const char *device)
+{
+	struct disk disk = open_device(device, O_RDONLY);
+	for (long long offset, left; scanf("%lld %lld", &offset, &left) == 2;) {
+		for (; left > 0; left -= BLOCK_BYTES, offset += BLOCK_BYTES) {
+			load_block(disk.file, offset);
+			require(fwrite(block, left < BLOCK_BYTES ? left : BLOCK_BYTES, 1, stdout) == 1, "writing to the other side");
+		}
+	}
 }
 
 int main(int argc, char **argv)
 {
-	if (argc == 4 && strcmp(argv[1], "send") == 0) {
-		send_file(open(argv[2], O_DIRECTORY | O_NOFOLLOW), argv[3]);
-	} else if (argc == 5 && strcmp(argv[1], "receive") == 0) {
+	if ((argc == 4 || argc == 5) && strcmp(argv[1], "send") == 0) {
+		send_file(open(argv[2], O_DIRECTORY | O_NOFOLLOW), argv[3], argc == 5 ? argv[4] : NULL);
+	} else if ((argc == 5 || argc == 7) && strcmp(argv[1], "receive") == 0) {
 		require(mkdir(argv[2], 0700) == 0 || errno == EEXIST, "creating the directory");
-		receive_file(open(argv[2], O_DIRECTORY | O_NOFOLLOW), argv[3], strtoul(argv[4], NULL, 10));
+		receive_file(open(argv[2], O_DIRECTORY | O_NOFOLLOW), argv[3], strtoul(argv[4], NULL, 10), argc == 7 ? argv[5] : NULL,
+			     argc == 7 && strcmp(argv[6], "blank") == 0);
+	} else if (argc == 3 && strcmp(argv[1], "map") == 0) {
+		print_map(argv[2]);
+	} else if (argc == 3 && strcmp(argv[1], "read") == 0) {
+		print_parts(argv[2]);
 	} else {
 		fprintf(stderr, "muster-blocks: use it as native/muster-blocks/muster-blocks.c says\n");
 		return 2;

@@ -30,7 +30,9 @@
  *   muster-disk grow FILE BYTES
  *       Makes a sparse file, or makes it larger; a link is refused. Prints the size that it had.
  *   muster-disk idle DEVICE
- *       Prints "busy" if the device stays mounted for a second, in whatever namespace.
+ *       Prints "busy" if the device stays mounted for a second, in whatever namespace, or is locked.
+ *   muster-disk locked DEVICE
+ *       Prints "busy" if a QEMU has the device for a second: muster-vm locks the descriptors that it passes on.
  *   muster-disk zvol DATASET SECONDS
  *       Prints the device of a ZFS volume; nothing if it has none within that time.
  *   muster-disk map FROM TO COUNT DIRECTORY PROGRAM ARGUMENT...
@@ -160,6 +162,18 @@ static void await_idle(const char *device)
 	puts("busy");
 }
 
+static void await_unlocked(const char *device)
+{
+	int file = open(device, O_RDONLY);
+	for (int tries = 0; tries < 50; tries++) {
+		struct flock lock = { .l_type = F_WRLCK };
+		if (file < 0 || fcntl(file, F_OFD_GETLK, &lock) < 0 || lock.l_type == F_UNLCK)
+			return;
+		usleep(20000);
+	}
+	puts("busy");
+}
+
 int main(int argc, char **argv)
 {
 	if (argc == 4 && strcmp(argv[1], "look") == 0) {
@@ -226,6 +240,11 @@ int main(int argc, char **argv)
 	}
 	if (argc == 3 && strcmp(argv[1], "idle") == 0) {
 		await_idle(argv[2]);
+		await_unlocked(argv[2]);
+		return 0;
+	}
+	if (argc == 3 && strcmp(argv[1], "locked") == 0) {
+		await_unlocked(argv[2]);
 		return 0;
 	}
 	if (argc == 4 && strcmp(argv[1], "zvol") == 0) {

@@ -152,7 +152,7 @@ void lend(int descriptor, const char *set, const char *command)
 
 /*
  * Flags: b a block device, c a character device, and else a plain file, in whose place a tenant's backup may have anything;
- * d direct I/O; r read-only; s others may write too.
+ * d direct I/O; n no exclusive open of a block device; r read-only; s others may write too.
  * The lock goes with the descriptor, so it lasts exactly as long as QEMU has the disk.
  */
 int open_device(const struct options *options)
@@ -160,7 +160,7 @@ int open_device(const struct options *options)
 	mode_t type = has_flag(options, 'b') ? S_IFBLK : has_flag(options, 'c') ? S_IFCHR : S_IFREG;
 	bool is_alone = !has_flag(options, 'r') && !has_flag(options, 's');
 	/* O_EXCL: not while the host has it mounted. */
-	int care = type == S_IFREG ? O_NOFOLLOW | O_NONBLOCK : type == S_IFBLK && is_alone ? O_EXCL : 0;
+	int care = type == S_IFREG ? O_NOFOLLOW | O_NONBLOCK : type == S_IFBLK && is_alone && !has_flag(options, 'n') ? O_EXCL : 0;
 	int file = must(open(options->file, (has_flag(options, 'r') ? O_RDONLY : O_RDWR) | O_NOCTTY | care), "opening", options->file);
 	struct stat found;
 

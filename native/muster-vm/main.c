@@ -3,7 +3,7 @@
  *
  *   muster-vm jail  JAIL [--etc=FOLDER] [--program=FILE] [--network | --door=PORT...] -- PROGRAM...
  *                                          becomes the program; for --door, see relays.c
- *   muster-vm start JAIL --home=FOLDER [--cgroup=FOLDER]... [--socket=NAME]... [--tap=NAME]... TAPS [--tpm] -- QEMU...
+ *   muster-vm start JAIL --home=FOLDER [--cgroup=FOLDER]... [--socket=NAME]... [--tap=NAME]... TAPS [--tpm] [--file=DEVICE --flags=LETTERS] -- QEMU...
  *                                          prints the process id of QEMU, which runs on: see supervise.c
  *   muster-vm end   --home=FOLDER          kills what runs for that folder, and waits until it is gone
  *   muster-vm hand  --home=FOLDER --tap=NAME TAPS | --socket=NAME | --connect=NAME
@@ -18,6 +18,7 @@
  *
  * QEMU opens no socket and no interface itself. It inherits the serial line as descriptor 100, the TPM as 101, and from 102 on
  * the sockets and then the taps. So it cannot put a link where root connects, and its interfaces end with it.
+ * A raw root disk is descriptor 99.
  */
 #include "vm.h"
 #include "../shared/serve-fuse.h"

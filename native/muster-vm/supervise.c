@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#define DISK_DESCRIPTOR (FIRST_DESCRIPTOR - 1)
 #define LOG_BYTES (1024 * 1024)
 #define SLOW_READER_BYTES (4 * 1024 * 1024)
 
@@ -157,6 +158,9 @@ static void supervise(const struct options *options, char **words, int report)
 		given[count++] = listen_at(options->sockets.items[index]);
 	for (unsigned index = 0; index < options->taps.count; index++)
 		count += open_tap(options, options->taps.items[index], given + count);
+	int disk = options->file == NULL ? -1 : open_device(options);
+	if (disk >= 0)
+		must(fcntl(disk, F_SETFD, FD_CLOEXEC), "opening", options->file);
 	for (unsigned index = 0; index < options->cgroups.count; index++)
 		join_cgroup(options->cgroups.items[index]);
 	enter_jail(options);
@@ -167,7 +171,13 @@ static void supervise(const struct options *options, char **words, int report)
 	dup2(complaints, 2);
 
 	pid_t emulator = options->has_tpm ? spawn(options->user, swtpm, &tpm, 1) : 0;
+	if (disk >= 0)
+		must(dup2(disk, DISK_DESCRIPTOR), "opening", options->file);
 	pid_t qemu = spawn(options->user, words, given, count);
+	if (disk >= 0) {
+		close(disk);
+		close(DISK_DESCRIPTOR);
+	}
 	if (write(report, &qemu, sizeof qemu) == sizeof qemu)
 		serve(&own);
 	kill(qemu, SIGKILL);

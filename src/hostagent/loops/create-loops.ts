@@ -1,3 +1,4 @@
+import { clusterName } from '../../api/names.ts';
 import { join } from 'node:path';
 import { cephName, isCephReady } from '../../api/storage/ceph.ts';
 import { configFileOf } from '../ceph/format-config.ts';
@@ -32,6 +33,7 @@ import { createUpdateLoop } from './update-loop.ts';
 import { createVolumeLoop } from './volume-loop.ts';
 import { keyOfVolumeId } from '../volume/volume-id.ts';
 import { createZoneLoop } from './zone-loop.ts';
+import { rawDisksLevel } from '../storage/raw/raw-device.ts';
 
 /** For each kind of thing on this host: a queue, and the keys that feed it. */
 export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, importJobs: Jobs) {
@@ -41,6 +43,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
   const toldVolumes = new Map<string, readonly string[]>();
   const disks = createInstanceDisks({
     isOrphan: (pool, volume) => toldVolumes.get(pool)?.includes(volume) === true,
+    allowsRawDisks: () => (informers.clusters.get(clusterName)?.status?.featureLevel ?? 0) >= rawDisksLevel,
     drivers: host.storage,
     ids: host.ids,
     records: poolRecords,

@@ -135,6 +135,8 @@ export interface VolumeSpec {
   readonly idCount?: number | undefined;
   /** The initial size, for drivers that need one. Only `limitVolume` sets a limit. */
   readonly sizeBytes?: number | undefined;
+  /** For a VM or block volume. A pool of block devices then creates a raw disk; a clone keeps the layout of its origin. */
+  readonly disk?: DiskSpace | undefined;
 }
 
 /** What a new volume begins with. Volumes and snapshots are those of the same pool. */

@@ -13,3 +13,8 @@ const fixedBytes = 128 * 1024 ** 2;
 export function spaceForDisk({ diskBytes, spareBytes = 0 }: DiskSpace): number {
   return Math.ceil((diskBytes + spareBytes) * overhead) + fixedBytes;
 }
+
+/** The size of the file system of a volume whose disk is raw. */
+export function spaceBesideDisk({ spareBytes = 0 }: DiskSpace): number {
+  return spaceForDisk({ diskBytes: 0, spareBytes });
+}

@@ -5,6 +5,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { diskProgram } from './disk-program.ts';
+import { findRawDevice } from './raw/raw-device.ts';
 
 /** By the paths of root file systems. Those of which nothing is known, or not soon, are left out. */
 export type ReadSpace = (roots: readonly string[]) => Promise<ReadonlyMap<string, DiskSpace>>;
@@ -36,7 +37,10 @@ export function createSpaceReader(commands: CommandRunner, clock: Clock): ReadSp
 
   return async (roots) => {
     using deadline = createDeadline(clock, patienceMs, 'measuring the disks');
-    const pools = [...Map.groupBy(roots, (root) => dirname(dirname(root)))];
+    // The file system beside a raw disk says nothing about that disk.
+    const devices = await Promise.all(roots.map(findRawDevice));
+    const measurable = roots.filter((_, at) => devices[at] === undefined);
+    const pools = [...Map.groupBy(measurable, (root) => dirname(dirname(root)))];
     const answers = await Promise.allSettled(
       pools.map(([pool, own]) => orAborted(ask(pool, own), deadline.signal)),
     );

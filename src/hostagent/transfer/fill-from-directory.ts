@@ -13,6 +13,7 @@ import { flushFiles } from '../storage/content/copy-files.ts';
 import { readOwned, sharedIds, workerOf, type OwnerTools } from '../storage/content/tree-owners.ts';
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 import { borrowedDirectory, showWithoutLinks, withBorrowed } from '../storage/disk-program.ts';
+import { findRawDevice } from '../storage/raw/raw-device.ts';
 import { counted } from './receive-tree.ts';
 import { describeReceivingBlocks, describeSendingBlocks } from './sync-blocks.ts';
 import { describeIndexing, describeSending, indexFile, markChanged, pullFiles } from './sync-files.ts';
@@ -81,10 +82,11 @@ interface Work {
 }
 
 async function fillDisk(deps: FillDeps, work: Work, signal: AbortSignal): Promise<boolean> {
-  if (await share(deps, work, shareDiskScript, signal)) return true;
+  const device = await findRawDevice(work.filling.rootfs);
+  if (device === undefined && (await share(deps, work, shareDiskScript, signal))) return true;
   await feedCommand(
     deps.sessions,
-    describeReceivingBlocks(work.draft),
+    describeReceivingBlocks(work.draft, device),
     (output, until) => work.source({ kind: 'blocks', snapshot: undefined }, until, output),
     signal,
   );

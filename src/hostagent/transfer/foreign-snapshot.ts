@@ -1,14 +1,17 @@
+import { join } from 'node:path';
 import type { SessionRunner } from '../exec/session.ts';
 import { flushFiles } from '../storage/content/copy-files.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
+import { findRawDevice, rawMarker } from '../storage/raw/raw-device.ts';
 import { receiveFiles, receiveState, type FilesPass } from './sync-files.ts';
 import type { ForeignOrigin } from './volume-transfer.ts';
 
 // Root of the host opens what lies beside rootfs/, and mounts rootfs/ itself. Saved memory would be read by QEMU.
 const sealScript = `
 [ -d "$1/rootfs" ] && [ ! -L "$1/rootfs" ] || { echo 'what has arrived has no root file system' >&2; exit 1; }
-exec find "$1" -mindepth 1 -maxdepth 1 ! -name rootfs \\( ! -type f -o -links +1 -o -name memory -o -name memory.json \\) \\
-  -exec rm -rf --one-file-system -- {} +
+find "$1" -mindepth 1 -maxdepth 1 ! -name rootfs \\( ! -type f -o -links +1 -o -name memory -o -name memory.json -o -name ${rawMarker} \\) \\
+  -exec rm -rf --one-file-system -- {} + || exit
+[ "$2" = false ] || mkdir -- "$1/${rawMarker}"
 `;
 
 /**
@@ -27,6 +30,7 @@ export async function receiveForeign(
   };
   await receiveFiles({ files, sessions }, pass, signal);
   await receiveState(sessions, pass, signal);
-  await files.run('sh', ['-c', sealScript, 'seal', draft.directory], signal);
+  const isRaw = (await findRawDevice(join(draft.directory, 'rootfs'))) !== undefined;
+  await files.run('sh', ['-c', sealScript, 'seal', draft.directory, `${isRaw}`], signal);
   await flushFiles(files, draft.directory, signal);
 }

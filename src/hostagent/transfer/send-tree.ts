@@ -11,8 +11,9 @@ import { readOwned, type OwnerTools } from '../storage/content/tree-owners.ts';
 import { equipReader } from '../storage/content/tree-rights.ts';
 import type { PoolRef, Sending } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
-import { describeSendingBlocks, findDiskScript } from './sync-blocks.ts';
-import { describeIndexing, describePackingState, describeSending } from './sync-files.ts';
+import { findRawDevice } from '../storage/raw/raw-device.ts';
+import { describeSendingBlocks, findDiskScript, readFoundDisk } from './sync-blocks.ts';
+import { describeIndexing, describePackingState, describeSending, refuseRawArchive } from './sync-files.ts';
 import { nameSent } from './transfer-entries.ts';
 import type { TreeTransferDeps } from './tree-streams.ts';
 import type { TransferCall, VolumeOffer } from './volume-transfer.ts';
@@ -75,7 +76,7 @@ async function makeOffer(
     isShared: own?.[0] === 0,
     ...(owner !== 0 && idCount > fewestIds ? { idCount } : {}),
     hasState: lines.some(([what]) => what === '1f'),
-    hasDisk: lines.some(([what]) => what === 'disk'),
+    ...readFoundDisk(answer),
     format: streams !== undefined && (await streams.canSend(directory, signal)) ? streams.format : undefined,
   };
 }
@@ -115,7 +116,9 @@ async function openAnswer(
 ): Promise<AsyncIterable<Buffer> | readonly Buffer[]> {
   const { files, sessions } = deps;
   const run = (command: StreamedCommand) => readCommand(sessions, command, signal, input);
-  if (call.kind === 'blocks') return run(describeSendingBlocks(directory));
+  const device = await findRawDevice(join(directory, 'rootfs'));
+  if (call.kind === 'blocks') return run(describeSendingBlocks(directory, device));
+  if (call.kind === 'archive' && device !== undefined) throw refuseRawArchive();
   if (call.kind === 'state') return run(describePackingState(directory));
   const found = await readOwned(deps, directory, signal);
   if (call.kind === 'survey') return [Buffer.from(JSON.stringify(await auditTree(files, found, signal)))];

@@ -1,30 +1,47 @@
 import { join } from 'node:path';
 import { findReleaseRoot } from '../../base/release-root.ts';
+import { isHostError } from '../exec/host-error.ts';
 import type { StreamedCommand } from '../exec/stream-command.ts';
 import type { OwnedTree } from '../storage/content/as-root-of.ts';
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
+import type { VolumeOffer } from './volume-transfer.ts';
 
 /** Ours: see `native/muster-blocks/muster-blocks.c`. */
-const program = join(findReleaseRoot(import.meta.url), 'build', 'muster-blocks');
+export const blocksProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-blocks');
 
-/** Prints the line `disk` where the volume in the directory `$1` has that of a machine. */
-export const findDiskScript = `[ ! -f "$1/rootfs/${machineDiskFile}" ] || echo disk`;
+/** Prints the line `disk BYTES` where the volume in the directory `$1` has that of a machine. */
+export const findDiskScript = `[ ! -f "$1/rootfs/${machineDiskFile}" ] || stat --format='disk %s' -- "$1/rootfs/${machineDiskFile}"`;
 
-export function describeSendingBlocks(directory: string): StreamedCommand {
+/** Reads output that includes that of `findDiskScript`. */
+export function readFoundDisk(output: string): Pick<VolumeOffer, 'fileBytes' | 'hasDisk'> {
+  const [, bytes] = /^disk (\d+)$/m.exec(output) ?? [];
+  return bytes === undefined ? { hasDisk: false } : { hasDisk: true, fileBytes: Number(bytes) };
+}
+
+/** `device` is the volume's raw disk, if it has one. */
+export function describeSendingBlocks(directory: string, device?: string): StreamedCommand {
   return {
-    program,
-    args: ['send', join(directory, 'rootfs'), machineDiskFile],
+    program: blocksProgram,
+    args: ['send', join(directory, 'rootfs'), machineDiskFile, ...(device === undefined ? [] : [device])],
     doing: `sending ${directory}`,
   };
 }
 
-export function describeReceivingBlocks({
-  directory,
-  storedAs,
-}: Pick<OwnedTree, 'directory' | 'storedAs'>): StreamedCommand {
+/** A device that is known to be blank is not read. */
+export function describeReceivingBlocks(
+  { directory, storedAs }: Pick<OwnedTree, 'directory' | 'storedAs'>,
+  device?: string,
+  isBlank = false,
+): StreamedCommand {
+  const raw = device === undefined ? [] : [device, isBlank ? 'blank' : 'used'];
   return {
-    program,
-    args: ['receive', join(directory, 'rootfs'), machineDiskFile, `${storedAs}`],
+    program: blocksProgram,
+    args: ['receive', join(directory, 'rootfs'), machineDiskFile, `${storedAs}`, ...raw],
     doing: `receiving ${directory}`,
   };
+}
+
+/** Whether receiving failed because the device is smaller than the sender's disk. The file then has the needed length. */
+export function isTooLarge(error: unknown): boolean {
+  return isHostError(error) && error.message.includes('larger than the volume');
 }

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { HostError } from '../exec/host-error.ts';
 import type { SessionRunner } from '../exec/session.ts';
 import { feedCommand, type StreamedCommand } from '../exec/stream-command.ts';
 import { asRootOf, type OwnedTree } from '../storage/content/as-root-of.ts';
@@ -10,6 +11,7 @@ import { equip, rightsFor, type Allowance } from '../storage/content/tree-rights
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 import { diskProgram } from '../storage/disk-program.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
+import { findRawDevice, rawMarker } from '../storage/raw/raw-device.ts';
 import { describeReceivingBlocks } from './sync-blocks.ts';
 import { readSurvey, type TransferCall, type VolumeOffer, type VolumeSource } from './volume-transfer.ts';
 
@@ -80,7 +82,14 @@ export function describeSending(tree: OwnedTree, call: FilesCall): StreamedComma
 export function describePackingState(directory: string): StreamedCommand {
   return {
     program: 'tar',
-    args: ['--create', '--file=-', '--exclude=./rootfs', `--directory=${directory}`, '.'],
+    args: [
+      '--create',
+      '--file=-',
+      '--exclude=./rootfs',
+      `--exclude=./${rawMarker}`,
+      `--directory=${directory}`,
+      '.',
+    ],
     doing: `sending ${directory}`,
   };
 }
@@ -128,6 +137,8 @@ export interface FilesPass {
 interface SurveyedPass extends FilesPass {
   /** Those of the sender. */
   readonly rights?: Rights | undefined;
+  /** The draft's raw disk. */
+  readonly device: string | undefined;
 }
 
 /** Makes the draft hold what the source holds. Every pass refuses what cannot be kept, so the first does while the instance runs. */
@@ -142,6 +153,8 @@ export async function receiveFiles(
     pass.isFirst ? undefined : auditTree(files, pass.draft, signal),
   ]);
   const draft = needs === undefined ? pass.draft : equip(pass.draft, needs, allowance);
+  const device = await findRawDevice(join(draft.directory, 'rootfs'));
+  if (device !== undefined && needs?.needsArchive === true) throw refuseRawArchive();
   // An archive replaces everything, so an early pass would save nothing.
   if (needs?.needsArchive === true && pass.isChanging) return;
   if (held !== undefined && (needs?.needsArchive === true || !canUpdate(draft, held))) {
@@ -151,7 +164,15 @@ export async function receiveFiles(
   if (needs?.needsArchive === true) {
     const call = { kind: 'archive', snapshot, rights: rightsFor(needs) } as const;
     await extractTree(sessions, draft, (until) => source(call, until), signal);
-  } else await syncFiles(sessions, { ...pass, draft, rights: needs && rightsFor(needs) }, signal);
+  } else await syncFiles(sessions, { ...pass, draft, device, rights: needs && rightsFor(needs) }, signal);
+}
+
+/** An archive would hold the empty file that stands in for the disk. */
+export function refuseRawArchive(): HostError {
+  return new HostError(
+    'NotSupported',
+    'transferring a raw disk: the files beside it have paths or attributes that no VM needs; restore it from a snapshot or backup',
+  );
 }
 
 /** Whether rsync can change or delete all that an earlier pass has left in the draft. */
@@ -162,14 +183,15 @@ function canUpdate({ isHostRoot, ids }: OwnedTree, held: TreeNeeds): boolean {
 /** Only what differs travels, and rsync checks each such file by its digest. */
 async function syncFiles(sessions: SessionRunner, pass: SurveyedPass, signal: AbortSignal): Promise<void> {
   const { draft, source, snapshot, isFirst, isChanging, isUnrelated = false } = pass;
-  const { hasDisk = false } = pass.offer;
+  const { device } = pass;
+  const hasDisk = pass.offer.hasDisk === true || device !== undefined;
   if (snapshot === undefined && !isUnrelated && (isChanging || !isFirst))
     await markChanged(sessions, pass, signal);
   // rsync would read its holes. It finds the size and the time right, and sees to the rest.
   if (hasDisk) {
     await feedCommand(
       sessions,
-      describeReceivingBlocks(draft),
+      describeReceivingBlocks(draft, device, isFirst),
       (output, until) => source({ kind: 'blocks', snapshot }, until, output),
       signal,
     );
@@ -188,7 +210,7 @@ async function syncFiles(sessions: SessionRunner, pass: SurveyedPass, signal: Ab
     pass,
     call,
     signal,
-    hasDisk && isChanging ? [`--exclude=/${machineDiskFile}`] : [],
+    device !== undefined || (hasDisk && isChanging) ? [`--exclude=/${machineDiskFile}`] : [],
   );
 }
 

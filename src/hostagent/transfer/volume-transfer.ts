@@ -6,6 +6,7 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import { HostError } from '../exec/host-error.ts';
 import { fewestIds, mostIds } from '../id-map.ts';
 import type { Rights, TreeNeeds } from '../storage/content/tree-needs.ts';
+import type { DiskSpace } from '../storage/space-for-disk.ts';
 
 /**
  * A volume on another member or in another pool. The receiver drives a transfer by calls; the sender only answers. An answer ends with an
@@ -66,6 +67,10 @@ export interface VolumeOffer {
   readonly hasState: boolean;
   /** Whether the `blocks` call has anything to send. */
   readonly hasDisk?: boolean;
+  /** The size of that disk, if it is raw. */
+  readonly rawBytes?: number | undefined;
+  /** Its length, if it is a file. Earlier releases do not send it. */
+  readonly fileBytes?: number | undefined;
   /** The stream format that the sender supports for this volume. Absent if it can send only files. */
   readonly format?: string | undefined;
   /** Set for a volume that is a block device. */
@@ -94,6 +99,8 @@ export interface Reception {
   readonly tag: string;
   /** See `VolumeSpec`; by default that of the offer. */
   readonly sizeBytes?: number | undefined;
+  /** See `VolumeSpec`. The disk gets the size that it has at the sender. */
+  readonly disk?: DiskSpace | undefined;
   /** It gets a size limit afterwards. A pool without quotas then refuses the first pass, before the disk has moved. */
   readonly isLimited?: boolean;
   /** Fetch only the snapshots, because the volume itself arrives another way. */
@@ -114,9 +121,8 @@ export function tagReceiver(name: string): string {
 
 export async function readOffer(source: VolumeSource, signal: AbortSignal): Promise<VolumeOffer> {
   const offer = await json(source({ kind: 'offer' }, signal));
-  const { snapshots, isShared, hasState, hasDisk, format, sizeBytes, idCount } = isJsonObject(offer)
-    ? offer
-    : {};
+  const { snapshots, isShared, hasState, hasDisk, format, sizeBytes, idCount, rawBytes, fileBytes } =
+    isJsonObject(offer) ? offer : {};
   if (!Array.isArray(snapshots))
     throw new HostError('NotSupported', 'reading the offer of a volume: it lists no snapshots');
   return {
@@ -126,6 +132,8 @@ export async function readOffer(source: VolumeSource, signal: AbortSignal): Prom
     hasDisk: hasDisk === true,
     format: readOptional(format),
     ...(typeof sizeBytes === 'number' ? { sizeBytes } : {}),
+    ...(typeof rawBytes === 'number' ? { rawBytes } : {}),
+    ...(typeof fileBytes === 'number' ? { fileBytes } : {}),
     ...(typeof idCount === 'number' && idCount > fewestIds ? { idCount: Math.min(idCount, mostIds) } : {}),
   };
 }

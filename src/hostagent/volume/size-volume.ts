@@ -2,6 +2,7 @@ import { parseBytes } from '../../api/formats/quantity.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
+import type { VolumeSpec } from '../storage/driver.ts';
 import { spaceForDisk, type DiskSpace } from '../storage/space-for-disk.ts';
 
 /** Of a block volume, in whole MiB. */
@@ -9,11 +10,16 @@ export function diskBytesOf({ contentType, size = '0' }: StorageVolume['spec']):
   return contentType === 'block' ? Math.max(1, Math.ceil(parseBytes(size) / mebibyte)) * mebibyte : undefined;
 }
 
-/** See `VolumeSpec.sizeBytes`. */
-export function volumeSizeOf(spec: StorageVolume['spec']): number | undefined {
+function volumeSizeOf(spec: StorageVolume['spec']): number | undefined {
   const diskBytes = diskBytesOf(spec);
   if (diskBytes !== undefined) return spaceForDisk({ diskBytes });
   return spec.size === undefined ? undefined : parseBytes(spec.size);
+}
+
+/** See `VolumeSpec.sizeBytes` and `VolumeSpec.disk`. */
+export function volumeShapeOf(spec: StorageVolume['spec']): Pick<VolumeSpec, 'disk' | 'sizeBytes'> {
+  const diskBytes = diskBytesOf(spec);
+  return { sizeBytes: volumeSizeOf(spec), ...(diskBytes === undefined ? {} : { disk: { diskBytes } }) };
 }
 
 // An ISO volume has no size. The largest installers are half of this.

@@ -24,7 +24,7 @@ import type { VolumeCopies } from './volume-copies.ts';
 import { volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
 import { withUnpackLimit } from '../storage/content/unpack-limit.ts';
-import { contentSizeOf, diskBytesOf, sizeVolume, volumeSizeOf } from './size-volume.ts';
+import { contentSizeOf, diskBytesOf, sizeVolume, volumeShapeOf } from './size-volume.ts';
 import { isHostError } from '../exec/host-error.ts';
 import { movesAlone } from '../../api/placement/move.ts';
 import { fetchVolume, releaseVolume, type MoveVolumeDeps } from './move-volume.ts';
@@ -175,7 +175,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   await records.put(id, { pool, isMade: false });
   const origin =
     stored.status?.recovery === undefined ? withUnpackLimit(from, contentSizeOf(stored.spec)) : from;
-  const message = disks.create(pool, id, origin, { isShared: true, sizeBytes: volumeSizeOf(stored.spec) });
+  const message = disks.create(pool, id, origin, { isShared: true, ...volumeShapeOf(stored.spec) });
   await report(deps, stored, { status: 'False', reason: 'Making', message }, signal);
   return { recheckMs: workRecheckMs };
 }

@@ -17,7 +17,7 @@ import { evaluateVolumeCopy } from './evaluate-volume-copy.ts';
 import type { StrayVolumes } from './stray-volumes.ts';
 import { keyOfVolumeId, volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
-import { sizeVolume, volumeSizeOf } from './size-volume.ts';
+import { sizeVolume, volumeShapeOf } from './size-volume.ts';
 
 interface VolumeCopiesDeps extends AgentTools {
   readonly disks: Pick<InstanceDisks, 'grow' | 'isShared' | 'limit' | 'receive' | 'remove'>;
@@ -123,7 +123,7 @@ export class VolumeCopies {
     const record = { pool, epoch: epoch + 1, arrivesWith: carrier?.metadata.name ?? '', restored };
     await records.put(id, { ...record, isMade: false });
     const reception = { volume: id, source, offer, tag: tagReceiver(memberName), isChanging: !isLast };
-    await disks.receive(pool, { ...reception, sizeBytes: volumeSizeOf(volume.spec) }, signal, (progress) =>
+    await disks.receive(pool, { ...reception, ...volumeShapeOf(volume.spec) }, signal, (progress) =>
       report(`volume ${volume.metadata.name}, ${progress}`),
     );
     if (!isLast) return;

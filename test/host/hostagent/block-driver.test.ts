@@ -9,6 +9,7 @@ import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/
 import { nameDraft, nameSuccessor } from '../../../src/hostagent/storage/mounted/disk-names.ts';
 import { describeBlockDriver } from '../../support/contracts/block-driver-contract.ts';
 import { describeMachineDisk } from '../../support/contracts/machine-disk-contract.ts';
+import { describeRawDisk } from '../../support/contracts/raw-disk-contract.ts';
 import { describeStorageDriver } from '../../support/contracts/storage-driver-contract.ts';
 import {
   describeTransfer,
@@ -65,6 +66,7 @@ describe('host: hostagent: volumes that are disks', function () {
   }));
   describeBlockDriver('loop files', disks);
   describeMachineDisk('loop files', disks);
+  describeRawDisk('loop files', disks, directories);
   describeTransfer('disks to dir', disks, directories);
   describeTransfer('dir to disks', directories, disks);
 

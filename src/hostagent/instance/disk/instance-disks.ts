@@ -43,7 +43,7 @@ export interface InstanceDisks {
     pool: string,
     volume: string,
     from: DiskOrigin,
-    shape?: Pick<VolumeSpec, 'idCount' | 'isShared' | 'sizeBytes'>,
+    shape?: Pick<VolumeSpec, 'disk' | 'idCount' | 'isShared' | 'sizeBytes'>,
   ): string;
   /** Runs one pass of a transfer. Call it from a job. */
   receive(pool: string, reception: Reception, signal: AbortSignal, report: ReportProgress): Promise<void>;
@@ -114,7 +114,7 @@ interface RemoteOrigin {
   readonly open: () => Omit<RemoteSource, 'machine'>;
 }
 
-interface PoolCopy extends Pick<Reception, 'isLimited' | 'sizeBytes'> {
+interface PoolCopy extends Pick<Reception, 'disk' | 'isLimited' | 'sizeBytes'> {
   readonly from: string;
   readonly to: string;
 }
@@ -146,6 +146,8 @@ export interface InstanceDisksDeps {
   readonly ids?: Pick<IdBook, 'hold' | 'release'> | undefined;
   /** Whether a shared pool's volume has no owner. Other shared volumes are not listed, because most belong to other members. */
   readonly isOrphan?: (pool: string, volume: string) => boolean;
+  /** False while the cluster has members of a release that does not know raw disks. */
+  readonly allowsRawDisks?: () => boolean;
   /** Called when a job of this volume has ended. */
   readonly onEnd?: (volume: string) => void;
   /** Called with the name of an unusable pool, so that it is reconciled and reports the cause. */
@@ -166,6 +168,7 @@ export function createInstanceDisks({
   jobs,
   ids,
   isOrphan,
+  allowsRawDisks = () => true,
   onEnd,
   onTrouble,
   endUsers,
@@ -175,6 +178,13 @@ export function createInstanceDisks({
 
   /** The pool from which the spare copy of a volume was removed, until `removeSpare` has reported that. */
   const removedSpares = new Map<string, string>();
+
+  /** A raw disk stays raw, whether or not the receiver knows what the volume is for. */
+  function withLayout({ disk, ...reception }: Reception): Reception {
+    const { rawBytes: diskBytes } = reception.offer;
+    const space = disk ?? (diskBytes === undefined ? undefined : { diskBytes });
+    return space !== undefined && allowsRawDisks() ? { ...reception, disk: space } : reception;
+  }
 
   async function placeOf(name: string): Promise<LocatedPool | undefined> {
     const record = await records.get(name);
@@ -279,7 +289,8 @@ export function createInstanceDisks({
     detach: (pool, name, signal) => apply(pool, { action: 'detachVolume', name }, signal),
     findImage: (digest) => store.find(digest),
 
-    create(pool, volume, from, shape) {
+    create(pool, volume, from, { disk, ...rest } = {}) {
+      const shape = disk !== undefined && allowsRawDisks() ? { ...rest, disk } : rest;
       const request = { on: volume, doing: making, wake: () => onEnd?.(volume) };
       return jobs.ensure(request, async (report, signal) => {
         const place = await requirePlace(pool);
@@ -296,7 +307,7 @@ export function createInstanceDisks({
 
     async receive(pool, reception, signal, report) {
       const place = await requirePlace(pool);
-      await place.driver.receive(place.pool, reception, signal, report);
+      await place.driver.receive(place.pool, withLayout(reception), signal, report);
     },
 
     copyToPool(volume, { from, to, ...size }, { after, ...request }) {
@@ -309,7 +320,12 @@ export function createInstanceDisks({
         const tag = tagReceiver(volume);
         const reception = { volume, source, tag, offer: await readOffer(source, signal), ...size };
         try {
-          await place.driver.receive(place.pool, { ...reception, isChanging: false }, signal, report);
+          await place.driver.receive(
+            place.pool,
+            withLayout({ ...reception, isChanging: false }),
+            signal,
+            report,
+          );
         } catch (error) {
           await removeCopy(to, volume, signal);
           throw error;
@@ -445,8 +461,8 @@ async function copyRemote(
     open,
     isShared,
     idCount = 0,
-    sizeBytes,
-  }: Pick<VolumeSpec, 'idCount' | 'isShared' | 'sizeBytes'> & {
+    ...size
+  }: Pick<VolumeSpec, 'disk' | 'idCount' | 'isShared' | 'sizeBytes'> & {
     readonly volume: string;
     readonly open: () => Omit<RemoteSource, 'machine'>;
   },
@@ -464,7 +480,7 @@ async function copyRemote(
     idCount: Math.max(idCount, found.idCount ?? 0),
   };
   try {
-    await driver.receive(pool, { volume, source, tag, offer, sizeBytes, isChanging: false }, signal, report);
+    await driver.receive(pool, { volume, source, tag, offer, ...size, isChanging: false }, signal, report);
   } finally {
     await endTransfer(source, tag);
   }

@@ -7,7 +7,7 @@ import { planInterruption } from '../plan.ts';
 import type { InstanceParts } from '../spec/resolve-instance.ts';
 import type { InstanceDisks } from './instance-disks.ts';
 import type { RestoreDeps } from './restore-disk.ts';
-import { rootSizeOf } from './root-size.ts';
+import { rootSizeOf, spaceOf } from './root-size.ts';
 
 interface PoolMoveDeps extends Pick<RestoreDeps, 'driver' | 'events' | 'isDraining' | 'wake'> {
   readonly disks: Pick<InstanceDisks, 'copyToPool' | 'isShared' | 'isRemovingSpare' | 'removeSpare'>;
@@ -55,7 +55,13 @@ export async function moveToPool(
     await remember({ ...known, pool: to, sparePool: from, sizeBytes: undefined });
     events.record(stored, 'Normal', 'Moved', `moved its root disk from pool ${from} to ${to}`);
   };
-  const copy = { from, to, sizeBytes: rootSizeOf(parts), isLimited: parts.rootBytes !== undefined };
+  const copy = {
+    from,
+    to,
+    sizeBytes: rootSizeOf(parts),
+    disk: spaceOf(parts),
+    isLimited: parts.rootBytes !== undefined,
+  };
   return disks.copyToPool(volume, copy, { doing, wake, after });
 }
 

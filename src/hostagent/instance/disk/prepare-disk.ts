@@ -132,6 +132,7 @@ export async function prepareDisk(
   const progress = disks.create(poolName, volume, from, {
     ...(idCount === undefined ? {} : { idCount }),
     sizeBytes: rootSizeOf(parts),
+    disk: spaceOf(parts),
     // Its files belong to root itself.
     ...(isPrivileged ? { isShared: true } : {}),
   });

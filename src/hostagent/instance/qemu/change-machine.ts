@@ -1,6 +1,7 @@
 import { isJsonObject } from '../../../base/json-object.ts';
 import { mebibyte } from '../../../base/sizes.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
+import { roundRawBytes } from '../../storage/raw/raw-device.ts';
 import { hotplugLimits } from '../backend/machine-changes.ts';
 import type { DiskRate, InstanceLimits, InstanceSpec } from '../driver.ts';
 import { sizeOf } from './machine-shape.ts';
@@ -100,7 +101,8 @@ async function growDisk(monitor: Monitor, bytes: number, signal: AbortSignal): P
   const present = await readDiskBytes(monitor, signal);
   const size = Math.ceil(bytes / mebibyte) * mebibyte;
   if (size > present) await monitor.ask('block_resize', { device: 'root', size }, signal);
-  if (size >= present) return;
+  // A disk that has been in a pool of block devices is rounded up.
+  if (roundRawBytes(size) >= present) return;
   const has = `${Math.ceil(present / mebibyte)}MiB`;
   throw new HostError(
     'NotSupported',

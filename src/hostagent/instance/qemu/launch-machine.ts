@@ -11,7 +11,6 @@ import { refuseEndedLease } from '../../lease/lease-directory.ts';
 import { enterSettings } from '../../cgroup/cgroup-files.ts';
 import { limitTogether } from '../../cgroup/host-share.ts';
 import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
-import { canUseDirectIo } from './can-use-direct-io.ts';
 import { canUseVhost } from './can-use-vhost.ts';
 import { growMachine, throttleDisk } from './change-machine.ts';
 import { choosePlatform } from './choose-platform.ts';
@@ -22,6 +21,7 @@ import { nicsOf } from './machine-shape.ts';
 import type { MachineStart, MachineState } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
 import { describeLaunch } from './qemu-args.ts';
+import { findRootDrive, listRootDriveOptions } from './root-drive.ts';
 import { firmwareOf } from './hardware/board.ts';
 import { writeAgentLoader } from './guest/write-agent-loader.ts';
 import { writeConfigDrive } from './guest/write-config-drive.ts';
@@ -71,10 +71,11 @@ export async function launchMachine(
     ...(await writeAgentLoader(commands, home, spec, signal)),
   ];
   const { platform, cpuOption } = await choosePlatform(tools, spec, resumed, signal);
+  const rootDrive = await findRootDrive(commands, spec.rootfs, signal);
   const { options, words } = describeLaunch(spec, slots, platform.accelerator, {
     ...{ cpuOption, hotplugMib: platform.hotplugMib, addedMib: resumed?.addedMib },
     ...{ hasVhost: await canUseVhost(spec, platform.accelerator), nowMs: clock.now() },
-    isBuffered: !(await canUseDirectIo(commands, join(spec.rootfs, machineDiskFile), signal)),
+    ...rootDrive,
   });
   const oldLeases = resumed === undefined ? await readLeaseLines(tools.networksDirectory, nicsOf(spec)) : [];
 
@@ -83,6 +84,7 @@ export async function launchMachine(
   await limitTogether(await cgroup.list(cgroups.map((place) => dirname(place))), host.share);
   const places = [
     `--home=${home}`,
+    ...listRootDriveOptions(rootDrive),
     ...shown.map((path) => `--show=${path}`),
     ...cgroups.map((place) => `--cgroup=${place}`),
   ];

@@ -1,16 +1,44 @@
+import { join } from 'node:path';
+import type { CommandRunner } from '../../exec/command.ts';
 import { machineDiskFile } from '../../storage/content/unpack-disk.ts';
+import { findRawDevice } from '../../storage/raw/raw-device.ts';
+import { canUseDirectIo } from './can-use-direct-io.ts';
 
 /** How QEMU reaches the root disk on this member. The guest sees none of it. */
 export interface RootDrive {
+  /** The block device of a raw disk. Without it, the disk is a file in the jail. */
+  readonly device?: string;
   /** The root disk's file system cannot use direct I/O. */
   readonly isBuffered?: boolean;
 }
 
+/** As muster-vm passes it on. */
+const deviceDescriptor = 99;
+
+export async function findRootDrive(
+  commands: CommandRunner,
+  rootfs: string,
+  signal: AbortSignal,
+): Promise<RootDrive> {
+  const device = await findRawDevice(rootfs);
+  if (device !== undefined) return { device };
+  return { isBuffered: !(await canUseDirectIo(commands, join(rootfs, machineDiskFile), signal)) };
+}
+
+/** The options of muster-vm. The device is not opened exclusively, because both sides of a live move may have it. */
+export function listRootDriveOptions({ device }: RootDrive): readonly string[] {
+  return device === undefined ? [] : [`--file=${device}`, '--flags=bds'];
+}
+
 /** Always raw: a guest could write the header of another format to its own disk. */
-export function describeRootDrive({ isBuffered = false }: RootDrive): readonly string[] {
-  const cache = isBuffered ? 'writeback' : 'none';
+export function describeRootDrive({ device, isBuffered = false }: RootDrive): readonly string[] {
+  const drive = 'if=none,id=root,node-name=root-disk,format=raw,discard=unmap';
+  if (device === undefined)
+    return ['-drive', `${drive},cache=${isBuffered ? 'writeback' : 'none'},file=${machineDiskFile}`];
+  // With auto-read-only, QEMU would first look for a read-only descriptor in the set.
+  const file = 'auto-read-only=off,file.driver=host_device,file.filename=/dev/fdset/0,file.locking=off';
   return [
-    '-drive',
-    `if=none,id=root,node-name=root-disk,format=raw,discard=unmap,cache=${cache},file=${machineDiskFile}`,
+    ...['-add-fd', `fd=${deviceDescriptor},set=0`],
+    ...['-drive', `${drive},cache=none,aio=native,werror=enospc,${file}`],
   ];
 }

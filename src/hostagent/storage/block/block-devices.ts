@@ -13,7 +13,12 @@ export interface BlockDevices {
   measure(pool: PoolRef, signal: AbortSignal): Promise<PoolUsage>;
   /** No disk is mapped at `closePool`, and none is listed at `deletePool`. */
   apply(pool: PoolRef, step: PoolStep, signal: AbortSignal): Promise<void>;
-  /** Sizes are multiples of 4 MiB. The disk need not be zeroed. */
+  /** False if the pool cannot guarantee the zeros of a raw disk. Its VMs then get a file. The default is true. */
+  canHoldRawDisks?(pool: PoolRef, signal: AbortSignal): Promise<boolean>;
+  /**
+   * Sizes are multiples of 4 MiB. A guest reads a raw disk (see `isRawDisk`) directly, so that must hold only zeros, also in the part
+   * that `resize` adds. Other disks need not be zeroed.
+   */
   create(pool: PoolRef, name: string, sizeBytes: number, signal: AbortSignal): Promise<Disk>;
   /** Creates a point-in-time clone, even while `from` is being written to. */
   clone(pool: PoolRef, from: Disk, name: string, signal: AbortSignal): Promise<Disk>;
@@ -54,4 +59,6 @@ export interface Disk {
   readonly id: string;
   /** The disk is mapped, but its client has exited. `map` creates a new device once the old one is closed. */
   readonly isSevered?: true;
+  /** The raw disk of a VM or block volume, which belongs to this file system. Backends neither set nor read it. */
+  readonly raw?: Disk;
 }

@@ -30,7 +30,7 @@ const mountOptions = 'discard,noinit_itable,errors=remount-ro';
 // With 1, e2fsck says that it has put something right.
 const resizeScript = 'e2fsck -f -p -- "$1" >&2 || [ $? = 1 ] && exec resize2fs -- "$1" "$2"';
 
-/** A driver of disks that each hold an ext4. Only hosts write those: a guest's disk is a file in one. */
+/** A driver of disks that each hold an ext4. Only hosts write those: a guest gets a raw disk beside one, or a file in it. */
 export function createBlockDriver({
   devices,
   ...deps
@@ -41,6 +41,17 @@ export function createBlockDriver({
   const fileSystems: FileSystems = {
     ...devices,
     capacity: createSizes(files, devices),
+    raw: {
+      ...devices,
+      async create(pool, name, sizeBytes, signal) {
+        await requireModest(devices, pool, sizeBytes, signal);
+        return devices.create(pool, name, sizeBytes, signal);
+      },
+      async resize(pool, disk, sizeBytes, signal) {
+        await requireModest(devices, pool, sizeBytes, signal);
+        await devices.resize(pool, disk, sizeBytes, signal);
+      },
+    },
     async create(pool, name, sizeBytes, signal) {
       const bytes = chooseSize(pool, sizeBytes);
       await requireModest(devices, pool, bytes, signal);

@@ -7,6 +7,7 @@ import type { PoolRef, StorageDriver } from '../driver.ts';
 import { nameDraft, nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
 import type { MountedTools } from '../mounted/pool-work.ts';
 import { doomedPrefix, draftPrefix } from '../content/tree-entries.ts';
+import { isRawDisk } from '../raw/raw-device.ts';
 import { createCephTools, type CephTools } from './ceph-tools.ts';
 import { createPool, deletePool, listImages } from './osd-pool.ts';
 import { measurePool } from './measure-pool.ts';
@@ -83,7 +84,8 @@ async function apply(work: RbdWork, { action }: PoolStep): Promise<void> {
 async function rename(work: RbdWork, disk: Disk, image: string): Promise<void> {
   if (!disk.name.startsWith(draftPrefix)) await vacate(work, disk, { isTakeover: false });
   // From here on it counts as the volume: the holder of that would write on in vain.
-  if (image === nameSuccessor(subjectOf(image)))
+  // The lock of a file system covers its raw disk, which the volume may not have had so far.
+  if (image === nameSuccessor(subjectOf(image)) && !isRawDisk(image))
     await vacate(work, describeDisk(subjectOf(image)), { isTakeover: false });
   await renameImage(work, disk.id, image);
 }

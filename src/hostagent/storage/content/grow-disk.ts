@@ -4,6 +4,7 @@ import { HostError } from '../../exec/host-error.ts';
 import { diskProgram } from '../disk-program.ts';
 import type { PoolRef, StorageStep } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
+import { roundRawBytes } from '../raw/raw-device.ts';
 import { findEntry, lookInto } from './tree-entries.ts';
 import { machineDiskFile } from './unpack-disk.ts';
 
@@ -28,7 +29,12 @@ export async function growDiskIn(
 ): Promise<void> {
   const disk = join(directory, 'rootfs', machineDiskFile);
   const had = Number(await files.run(diskProgram, ['grow', disk, `${sizeBytes}`], signal, growMs));
-  if (had > sizeBytes)
+  refuseShrinking(had, sizeBytes);
+}
+
+/** A disk that has been in a pool of block devices is rounded up. */
+export function refuseShrinking(had: number, sizeBytes: number): void {
+  if (had > roundRawBytes(sizeBytes))
     throw new HostError(
       'NotSupported',
       `resizing a block volume: it has ${humanizeBytes(had)} and cannot shrink; set at least that size`,

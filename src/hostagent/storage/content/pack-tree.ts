@@ -29,12 +29,14 @@ export async function packTree(
   tree: OwnedTree,
   signal: AbortSignal,
   packing: Packing = 'gzip',
+  excluded?: string,
 ): Promise<Readable> {
   // Before the first byte: an error in the middle of a download reaches the client without its message.
   const flags = await readFlags(sessions, tree, signal);
+  const exclusion = excluded === undefined ? [] : ['--anchored', `--exclude=./${excluded}`];
   async function* read(): AsyncGenerator<Buffer> {
     if (flags !== undefined) yield packing === 'gzip' ? gzipSync(flags) : flags;
-    yield* readCommand(sessions, describePacking(tree, tarPrograms[packing]), signal);
+    yield* readCommand(sessions, describePacking(tree, [...tarPrograms[packing], ...exclusion]), signal);
   }
   return Readable.from(read(), { objectMode: false });
 }

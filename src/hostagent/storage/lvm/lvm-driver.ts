@@ -16,8 +16,8 @@ import {
   deactivate,
   removeVolume,
   renameVolume,
-  resizeVolume,
 } from './lvm-volumes.ts';
+import { finishZeroing, needsZeroing, resizeZeroed, zeroesNewBlocks, zeroVolume } from './zero-volumes.ts';
 
 const listed = 'vg_tags,lv_name,lv_tags,lv_suspended';
 
@@ -31,15 +31,26 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
     list: (pool, signal) => list(at(pool, signal), scratchInUse).catch(withoutLvm({ disks: [] })),
     measure: (pool, signal) => measure(at(pool, signal)),
     apply: (pool, step, signal) => apply(at(pool, signal), step, scratchInUse),
-    create: (pool, name, sizeBytes, signal) => createVolume(at(pool, signal), name, sizeBytes),
+    canHoldRawDisks: (pool, signal) => zeroesNewBlocks(at(pool, signal)),
+    async create(pool, name, sizeBytes, signal) {
+      const group = at(pool, signal);
+      const disk = await createVolume(group, name, sizeBytes);
+      if (needsZeroing(group, disk)) await zeroVolume(group, disk);
+      return disk;
+    },
     clone: (pool, from, name, signal) =>
       isThin(pool)
         ? cloneThin(at(pool, signal), from, name)
-        : cloneThick(at(pool, signal), from, name, scratchInUse),
+        : finishZeroing(at(pool, signal), from).then(() =>
+            cloneThick(at(pool, signal), from, name, scratchInUse),
+          ),
     rename: (pool, disk, name, signal) => renameVolume(at(pool, signal), disk, name),
-    resize: (pool, disk, sizeBytes, signal) => resizeVolume(at(pool, signal), disk, sizeBytes),
+    resize: (pool, disk, sizeBytes, signal) => resizeZeroed(at(pool, signal), disk, sizeBytes),
     remove: (pool, { id }, signal) => removeVolume(at(pool, signal), id),
-    map: (pool, disk, _how, signal) => activate(at(pool, signal), disk),
+    async map(pool, disk, _how, signal) {
+      await finishZeroing(at(pool, signal), disk);
+      return activate(at(pool, signal), disk);
+    },
     unmap: (pool, disk, signal) => deactivate(at(pool, signal), disk),
   };
   const driver = createBlockDriver({

@@ -79,7 +79,7 @@ async function ensureThinPool(group: Group, thinPool: string): Promise<boolean> 
   const metadataSize = pool.settings?.lvm?.metadataSize;
   await change(
     group,
-    ...['lvcreate', '--yes', '--type=thin-pool', '--extents=100%FREE', '--name', thinPool, name],
+    ...['lvcreate', '--yes', '--type=thin-pool', '--zero=y', '--extents=100%FREE', '--name', thinPool, name],
     ...['--addtag', madeTag + pool.uid],
     ...(metadataSize === undefined
       ? []

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { HostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { requireIdle } from '../block/require-idle.ts';
+import { isRawDisk } from '../raw/raw-device.ts';
 import { change, report, type Group } from './lvm-commands.ts';
 import { scratchTag, tagDisk } from './lvm-report.ts';
 
@@ -18,6 +19,10 @@ said=$(e2image -ra -- "$1" "$2" 2>&1) && ! printf %s "$said" | grep -qi error ||
 dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct status=none && exec sync -- "$2"
 `;
 
+// A guest may use any block, and the target holds old data wherever nothing is written.
+const rawCopyScript = 'exec dd if="$1" of="$2" bs=4M iflag=direct oflag=direct conv=fsync status=none';
+const slowestBytesPerMs = 10_000;
+
 export async function createVolume(group: Group, name: string, sizeBytes: number): Promise<Disk> {
   const place =
     group.thinPool === undefined
@@ -32,7 +37,9 @@ export function cloneThin(group: Group, from: Disk, name: string): Promise<Disk>
 
 /** A snapshot of LVM's own would slow each write down for as long as it is kept, and go with its origin. */
 export async function cloneThick(group: Group, from: Disk, name: string, inUse: Set<string>): Promise<Disk> {
-  const disk = await createVolume(group, name, (await readSize(group, from)).bytes);
+  const { bytes } = await readSize(group, from);
+  const isRaw = isRawDisk(name);
+  const disk = await createVolume(group, name, bytes);
   const scratch = chooseId();
   const wasActive = existsSync(deviceOf(group, from.id));
   const regardless = { ...group, signal: new AbortController().signal };
@@ -57,9 +64,9 @@ export async function cloneThick(group: Group, from: Disk, name: string, inUse: 
   undo.defer(() => removeVolume(regardless, scratch));
   await group.files.run(
     'sh',
-    ['-c', copyScript, 'copy', deviceOf(group, scratch), deviceOf(group, disk.id)],
+    ['-c', isRaw ? rawCopyScript : copyScript, 'copy', deviceOf(group, scratch), deviceOf(group, disk.id)],
     group.signal,
-    copyMs,
+    copyMs + (isRaw ? Math.ceil(bytes / slowestBytesPerMs) : 0),
   );
   return disk;
 }
@@ -104,7 +111,8 @@ export async function deactivate(group: Group, { id, name }: Disk): Promise<void
 }
 
 async function add(group: Group, name: string, args: readonly string[]): Promise<Disk> {
-  const id = chooseId();
+  // The package's udev rule recognizes a raw disk by this name.
+  const id = chooseId() + (isRawDisk(name) ? '_raw' : '');
   await change(
     group,
     'lvcreate',
@@ -119,7 +127,7 @@ async function add(group: Group, name: string, args: readonly string[]): Promise
   return { name, id };
 }
 
-async function readSize(
+export async function readSize(
   group: Group,
   { id, name }: Disk,
 ): Promise<{ readonly bytes: number; readonly extentBytes: number }> {
@@ -133,7 +141,7 @@ function chooseId(): string {
   return `muster_${randomBytes(8).toString('hex')}`;
 }
 
-function pathOf({ name }: Group, id: string): string {
+export function pathOf({ name }: Group, id: string): string {
   return `${name}/${id}`;
 }
 

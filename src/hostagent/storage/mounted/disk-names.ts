@@ -7,6 +7,11 @@ export function nameDraft({ member = '' }: PoolRef, subject: string): string {
   return `${draftPrefix}${tagReceiver(member)}-${subject}`;
 }
 
+/** A second draft, in which an image is unpacked before its disk is copied to a raw one. */
+export function nameScratch(pool: PoolRef, subject: string): string {
+  return nameDraft(pool, `${subject}${subject.startsWith(imagePrefix) ? '.' : '@'}scratch`);
+}
+
 /** It is whole and counts as the volume, whose name it has yet to take: no backend exchanges two names in one step. */
 export function nameSuccessor(volume: string): string {
   return `.next-${volume}`;
@@ -15,5 +20,5 @@ export function nameSuccessor(volume: string): string {
 /** The volume or image that a disk goes with. */
 export function subjectOf(name: string): string {
   const plain = name.replace(/^\.(new-[0-9a-f]+|next|in|out)-/, '');
-  return plain.startsWith(imagePrefix) ? plain : plain.replace(/@.*/, '');
+  return plain.replace(plain.startsWith(imagePrefix) ? /\.scratch$/ : /@.*/, '');
 }

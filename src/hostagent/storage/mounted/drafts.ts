@@ -1,5 +1,6 @@
 import { withRevert } from '../../exec/revert.ts';
 import type { Disk } from '../block/block-devices.ts';
+import { nameRawDisk } from '../raw/raw-device.ts';
 import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
 import { flush, unmount } from './mounts.ts';
 import { findDisk, directoryOf, look, regardless, type PoolWork, type Turn } from './pool-work.ts';
@@ -41,14 +42,13 @@ export async function place(turn: Turn, draft: Disk, name: string): Promise<void
   const isTaken = findDisk(turn, name) !== undefined;
   await unmount(turn, draft.name, draft);
   await unmount(turn, name);
+  const next = isTaken ? nameSuccessor(name) : name;
+  // An earlier attempt may have renamed only its raw disk.
+  const stale = findDisk(turn, nameRawDisk(next));
+  if (stale !== undefined) await turn.fileSystems.remove(turn.pool, stale, turn.signal);
   turn.signal.throwIfAborted();
   // Not called off halfway: the answer and the pool have to agree.
-  await turn.fileSystems.rename(
-    turn.pool,
-    draft,
-    isTaken ? nameSuccessor(name) : name,
-    regardless(turn).signal,
-  );
+  await turn.fileSystems.rename(turn.pool, draft, next, regardless(turn).signal);
   if (isTaken) await succeed(await look(turn), name);
 }
 

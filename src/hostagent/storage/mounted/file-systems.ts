@@ -3,7 +3,7 @@ import type { PoolRef } from '../driver.ts';
 import type { DiskStreams } from './disk-streams.ts';
 
 /** The interface of a backend that gives each volume its own file system. The rules of `BlockDevices` apply. */
-export interface FileSystems extends Omit<BlockDevices, 'create' | 'map' | 'resize'> {
+export interface FileSystems extends Omit<BlockDevices, 'canHoldRawDisks' | 'create' | 'map' | 'resize'> {
   /** Creates an empty file system. The size applies only to backends that need one. */
   create(pool: PoolRef, name: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<Disk>;
   /** Mounts on an existing directory that has no mount. `unmap` is called after the unmount. */
@@ -16,7 +16,12 @@ export interface FileSystems extends Omit<BlockDevices, 'create' | 'map' | 'resi
   readonly capacity: FixedSizes | Quotas;
   /** Absent if the backend can send only files. */
   readonly streams?: DiskStreams;
+  /** Absent if the disk of a VM can only be a file. */
+  readonly raw?: RawDevices;
 }
+
+/** Raw disks are listed, cloned, renamed and removed like the file systems. */
+export type RawDevices = Pick<BlockDevices, 'canHoldRawDisks' | 'create' | 'map' | 'resize' | 'unmap'>;
 
 interface Quotas {
   readonly kind: 'quotas';

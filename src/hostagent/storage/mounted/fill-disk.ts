@@ -7,23 +7,37 @@ import { exceedsUsual, type Allowance } from '../content/tree-rights.ts';
 import { unpackImage } from '../content/unpack-image.ts';
 import { findExcess, unpackWithinLimit } from '../content/unpack-limit.ts';
 import type { VolumeImage, VolumeOrigin } from '../driver.ts';
-import { nameSuccessor } from './disk-names.ts';
-import { clone, inTurn, withDraft } from './drafts.ts';
+import { copyToRawDisk, measureDiskFile } from '../raw/convert-disk.ts';
+import { roundRawBytes } from '../raw/raw-device.ts';
+import { addRawDisk, canHoldRawDisks, exceedsRawLimit, growRawDisk, readRawBytes } from '../raw/raw-disks.ts';
+import { spaceBesideDisk, type DiskSpace } from '../space-for-disk.ts';
+import { nameScratch, nameSuccessor, subjectOf } from './disk-names.ts';
+import { clone, discard, inTurn, withDraft } from './drafts.ts';
 import { flushMs, mount } from './mounts.ts';
-import { findDisk, directoryOf, look, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import {
+  findDisk,
+  directoryOf,
+  look,
+  regardless,
+  requireDisk,
+  type PoolWork,
+  type Turn,
+} from './pool-work.ts';
 
 /** See `VolumeSpec`. */
 export interface Shape {
   readonly isShared?: boolean;
   readonly idCount?: number | undefined;
   readonly sizeBytes?: number | undefined;
+  readonly disk?: DiskSpace | undefined;
 }
 
 type ImageOrigin = Extract<VolumeOrigin, { kind: 'image' }>;
 
 const beginScript = 'cd -- "$1" && chmod 700 . && rm -df lost+found';
 
-export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, shape: Shape): Promise<Disk> {
+export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, wanted: Shape): Promise<Disk> {
+  const shape = { ...wanted, disk: wanted.disk && ((await canHoldRawDisks(turn)) ? wanted.disk : undefined) };
   if (from.kind === 'nothing') return unpack(turn, name, undefined, shape);
   if (from.kind === 'image') {
     const kept = await findKept(turn, from, shape);
@@ -32,6 +46,9 @@ export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, sha
     if (from.image.mostBytes !== undefined) {
       const excess = await findExcess(turn.files, await mount(turn, disk), from.image, turn.signal);
       if (excess !== undefined) throw excess;
+    } else if (disk.raw !== undefined) {
+      await mount(turn, disk);
+      requireCounted(turn, await readRawBytes(turn, disk.raw), shape);
     }
     return shape.isShared === true || shape.idCount !== undefined ? markOwner(turn, disk, shape) : disk;
   }
@@ -59,6 +76,11 @@ export async function createEmpty(
   return disk;
 }
 
+/** Like `createEmpty`, with a blank raw disk. */
+export async function createRaw(work: PoolWork, name: string, space: DiskSpace): Promise<Disk> {
+  return addRawDisk(work, await createEmpty(work, name, spaceBesideDisk(space)), space.diskBytes);
+}
+
 /** Any owner but root says that it gets ids of its own where it is attached. */
 export async function markOwner(work: PoolWork, disk: Disk, shape: Shape): Promise<Disk> {
   const directory = await mount(work, disk);
@@ -82,7 +104,50 @@ export function allowanceOfShape({ isShared, idCount }: Shape, isPrivileged: boo
   return { idCount: isShared === true ? mostIds : roundIdCount(idCount), isPrivileged };
 }
 
-async function unpack(
+/** An image must not bring a larger disk than the volume could hold as a file: no quota has counted that. */
+function requireCounted(
+  { fileSystems: { capacity }, pool }: PoolWork,
+  diskBytes: number,
+  shape: Shape,
+): void {
+  if (capacity.kind === 'quotas' || shape.sizeBytes === undefined) return;
+  const mostBytes = Math.max(capacity.choose(pool, shape.sizeBytes), capacity.choose(pool));
+  if (diskBytes > roundRawBytes(mostBytes)) throw exceedsRawLimit(diskBytes);
+}
+
+async function unpack(turn: Turn, name: string, image: VolumeImage | undefined, shape: Shape): Promise<Disk> {
+  const { disk: space } = shape;
+  if (space === undefined) return unpackFiles(turn, name, image, shape);
+  if (image === undefined) return markOwner(turn, await createRaw(turn, name, space), shape);
+  // The programs that read a tenant's image are confined to a file system, and never get a device.
+  const scratch = nameScratch(turn.pool, subjectOf(name));
+  await discard(turn, scratch);
+  let disk: Disk;
+  try {
+    await unpackFiles(turn, scratch, image, shape);
+    const { diskBytes, spareBytes } = await measureDiskFile(turn, directoryOf(turn, scratch));
+    requireCounted(turn, diskBytes, shape);
+    disk = await createRaw(turn, name, {
+      diskBytes,
+      spareBytes: Math.max(spareBytes, space.spareBytes ?? 0),
+    });
+    turn.report('copying the disk of its image');
+    await copyToRawDisk(turn, directoryOf(turn, scratch), directoryOf(turn, name));
+  } catch (error) {
+    // What stays is removed as a leftover.
+    await look(regardless(turn))
+      .then((now) => discard(now, scratch))
+      .catch(() => undefined);
+    throw error;
+  }
+  await discard(await look(turn), scratch);
+  // Zeroing a thick volume takes long, so it is done in this job and not at the first start.
+  if (disk.raw !== undefined && !turn.fileSystems.areClonedAtOnce(turn.pool))
+    await growRawDisk(turn, disk.raw, space.diskBytes);
+  return markOwner(turn, disk, shape);
+}
+
+async function unpackFiles(
   work: PoolWork,
   name: string,
   image: VolumeImage | undefined,
@@ -107,6 +172,7 @@ async function unpack(
 /** The disk of an image that volumes are clones of; undefined where this one is better unpacked by itself. */
 async function findKept(turn: Turn, from: ImageOrigin, shape: Shape): Promise<Disk | undefined> {
   const { sizeBytes } = shape;
+  const isRaw = shape.disk !== undefined;
   const { fileSystems, pool } = turn;
   const { capacity } = fileSystems;
   const moreBytes = capacity.kind === 'sizes' ? capacity.choose(pool, sizeBytes) - capacity.choose(pool) : 0;
@@ -114,24 +180,33 @@ async function findKept(turn: Turn, from: ImageOrigin, shape: Shape): Promise<Di
     !fileSystems.areClonedAtOnce(pool) ||
     from.image.isData === true ||
     from.image.isOfOneHost === true ||
-    moreBytes < 0
+    (moreBytes < 0 && !isRaw)
   )
     return undefined;
   const name = nameImage(from.digest);
+  const found = findDisk(turn, name);
+  if (found !== undefined && (found.raw !== undefined) === isRaw) return found;
+  // A volume that keeps the earlier layout is the exception, and does not evict the cached raw disk.
+  if (found?.raw !== undefined) return undefined;
   try {
-    return findDisk(turn, name) ?? (await inTurn(turn, name, (own) => keep(own, name, from.image)));
+    return await inTurn(turn, name, (own) => keep(own, name, from.image, isRaw));
   } catch (error) {
     // Another member may have been first.
     const other = findDisk(await look(turn), name);
-    if (other !== undefined || (moreBytes > 0 && isHostError(error, 'NoSpace'))) return other;
+    if (other !== undefined) return (other.raw !== undefined) === isRaw ? other : undefined;
+    if (moreBytes > 0 && isHostError(error, 'NoSpace')) return undefined;
     // Every tenant gets clones of a kept image, so one that needs more rights is unpacked for each volume.
     if (isHostError(error, 'NotSupported') && exceedsUsual(allowanceOfShape(shape, false))) return undefined;
     throw error;
   }
 }
 
-async function keep(turn: Turn, name: string, image: VolumeImage): Promise<Disk> {
-  if (findDisk(turn, name) === undefined)
-    await withDraft(turn, name, (draft) => unpack(turn, draft, image, {}));
-  return requireDisk(await look(turn), name);
+async function keep(turn: Turn, name: string, image: VolumeImage, isRaw: boolean): Promise<Disk | undefined> {
+  const found = findDisk(turn, name);
+  if (found === undefined || (isRaw && found.raw === undefined)) {
+    const shape = isRaw ? { disk: { diskBytes: 0 } } : {};
+    await withDraft(turn, name, (draft) => unpack(turn, draft, image, shape));
+  }
+  const kept = requireDisk(await look(turn), name);
+  return (kept.raw !== undefined) === isRaw ? kept : undefined;
 }

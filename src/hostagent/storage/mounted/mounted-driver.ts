@@ -3,6 +3,7 @@ import { Turns } from '../../../base/turns.ts';
 import type { ReportProgress } from '../../jobs.ts';
 import { nameSnapshot } from '../content/tree-entries.ts';
 import type { PoolRef, StorageDriver, StorageStep } from '../driver.ts';
+import { withRawDisks } from '../raw/pair-disks.ts';
 import { inTurn } from './drafts.ts';
 import { closePool, deletePool, observePool, removeLeftovers } from './pool-steps.ts';
 import { directoryOf, look, requireDisk, type MountedTools, type PoolWork } from './pool-work.ts';
@@ -15,7 +16,8 @@ export type MountedDriverDeps = MountedTools & Pick<StorageDriver, 'defaultSourc
 export type MountedDriver = Required<Pick<StorageDriver, 'ensureSpace' | 'pack'>> & StorageDriver;
 
 /** Each volume and each snapshot is a file system. Mounted, it looks as the directory of a volume on btrfs does. */
-export function createMountedDriver({ name, defaultSource, ...tools }: MountedDriverDeps): MountedDriver {
+export function createMountedDriver({ name, defaultSource, ...given }: MountedDriverDeps): MountedDriver {
+  const tools = { ...given, fileSystems: withRawDisks(given.fileSystems) };
   const known: Pick<PoolWork, 'attached' | 'readers' | 'turns'> = {
     attached: new Map(),
     readers: new Map(),

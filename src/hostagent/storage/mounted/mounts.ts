@@ -5,6 +5,8 @@ import { HostError, isHostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { giveTo, readMark, sharedIds } from '../content/tree-owners.ts';
+import { findRawDevice, hideRawDevice } from '../raw/raw-device.ts';
+import { mapRawDisk, requireComplete, requireRawIdle, unmapRawDisk } from '../raw/raw-disks.ts';
 import { readMounts } from '../read-mounts.ts';
 import { subjectOf } from './disk-names.ts';
 import { findDisk, directoryOf, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
@@ -26,13 +28,22 @@ export function listHeld(work: PoolWork): Promise<readonly string[]> {
 /** Answers its directory. */
 export async function mount(work: PoolWork, disk: Disk, { isTakeover = false } = {}): Promise<string> {
   const directory = directoryOf(work, disk.name);
-  if (disk.isSevered === true) await dropMount(work, disk.name);
-  if ((await listMounted(work)).has(disk.name)) return directory;
+  if (disk.isSevered === true) {
+    await dropMount(work, disk.name);
+    work.attached.delete(directory);
+  }
+  if (!(await listMounted(work)).has(disk.name)) await mountFileSystem(work, disk, isTakeover);
+  if (disk.raw !== undefined) await mapRawDisk(work, disk.name, disk.raw, { isTakeover });
+  return directory;
+}
+
+async function mountFileSystem(work: PoolWork, disk: Disk, isTakeover: boolean): Promise<void> {
+  const directory = directoryOf(work, disk.name);
+  await hideRawDevice(directory);
   await mkdir(directory, { recursive: true, mode: 0o700 });
   // The root of each container has to pass.
   for (const parent of [directoryOf(work), dirname(directoryOf(work))]) await chmod(parent, 0o711);
   await work.fileSystems.mount(work.pool, disk, { directory, isTakeover }, work.signal);
-  return directory;
 }
 
 /** Ids are each host's own, and a clone comes with those of its origin. Only the directory has them: files are stored as they are inside. */
@@ -43,7 +54,10 @@ export async function mountAsOwn(
 ): Promise<string> {
   const { files, ids, signal } = work;
   const directory = await mount(work, disk, how);
-  const { base, count } = await readMark(files, directory, signal);
+  const [{ base, count }] = await Promise.all([
+    readMark(files, directory, signal),
+    requireComplete(work, disk),
+  ]);
   const own = base === sharedIds.base ? sharedIds : await ids.take(subjectOf(disk.name), count);
   if (own.base !== base) await giveTo(files, own, directory, signal);
   return directory;
@@ -69,8 +83,13 @@ export async function flush(work: PoolWork, name: string): Promise<void> {
 export async function unmount(turn: Turn, name: string, disk = findDisk(turn, name)): Promise<void> {
   const { attached, fileSystems, pool, signal } = turn;
   const directory = directoryOf(turn, name);
+  const device = await findRawDevice(join(directory, 'rootfs'));
+  if (device !== undefined) await requireRawIdle(turn, name, device);
   await dropMount(turn, name);
   attached.delete(directory);
+  await hideRawDevice(directory);
+  // The file system's lock is taken first and released last, so it covers both.
+  if (disk?.raw !== undefined) await unmapRawDisk(turn, disk.raw);
   if (disk !== undefined) await fileSystems.unmap(pool, disk, signal);
   await removeDirectory(directory);
 }

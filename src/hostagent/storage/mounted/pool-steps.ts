@@ -1,8 +1,10 @@
 import { dirname, join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
+import { nameArriving } from '../../transfer/transfer-entries.ts';
 import { describeEntries, draftPrefix, imagePrefix } from '../content/tree-entries.ts';
 import type { PoolObservation } from '../driver.ts';
-import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
+import { ownerOfRawDisk } from '../raw/raw-device.ts';
+import { nameDraft, nameScratch, nameSuccessor, subjectOf } from './disk-names.ts';
 import { discard, inTurnAsFound } from './drafts.ts';
 import { listHeld, listMounted, removeDirectory, unmount } from './mounts.ts';
 import { directoryOf, type PoolWork, type Turn } from './pool-work.ts';
@@ -14,7 +16,7 @@ export async function observePool(work: PoolWork): Promise<PoolObservation> {
     const nothing = { volumes: [], snapshots: [], images: [], hasLeftovers: false };
     return { exists: false, ...nothing, ...(mark === undefined ? {} : { occupant: mark }) };
   }
-  const names = disks.map(({ name }) => (name === nameSuccessor(subjectOf(name)) ? subjectOf(name) : name));
+  const names = disks.map(({ name }) => countAs(name));
   const { volumes, ...others } = describeEntries([...new Set(names)].toSorted());
   const mounted = await listMounted(work);
   const severed = disks.filter(({ isSevered }) => isSevered === true).map(({ name }) => name);
@@ -31,6 +33,14 @@ export async function observePool(work: PoolWork): Promise<PoolObservation> {
   };
 }
 
+/** A raw disk without a file system counts as an unfinished part of its volume or image, so that it is deleted with that. */
+function countAs(name: string): string {
+  const owner = ownerOfRawDisk(name);
+  const subject = subjectOf(owner ?? name);
+  if (owner !== undefined) return subject.startsWith(imagePrefix) ? subject : nameArriving(subject);
+  return name === nameSuccessor(subject) ? subject : name;
+}
+
 export async function removeLeftovers(work: PoolWork): Promise<void> {
   const { fileSystems, pool, signal } = work;
   const { mark, disks } = await fileSystems.list(pool, signal);
@@ -39,6 +49,7 @@ export async function removeLeftovers(work: PoolWork): Promise<void> {
     await inTurnAsFound(work, subject, async (turn) => {
       for (const name of await listUnread(turn)) if (subjectOf(name) === subject) await unmount(turn, name);
       await discard(turn, nameDraft(pool, subject));
+      await discard(turn, nameScratch(pool, subject));
     });
   }
   await fileSystems.apply(pool, { action: 'removeLeftovers' }, signal);

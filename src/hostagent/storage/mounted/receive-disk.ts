@@ -1,22 +1,35 @@
+import { join } from 'node:path';
 import { isHostError } from '../../exec/host-error.ts';
 import { receiveForeign } from '../../transfer/foreign-snapshot.ts';
 import { counted, dropIndexScript } from '../../transfer/receive-tree.ts';
+import { isTooLarge } from '../../transfer/sync-blocks.ts';
 import { receiveFiles, receiveState } from '../../transfer/sync-files.ts';
 import { nameArriving, volumeOfTransfer } from '../../transfer/transfer-entries.ts';
 import type { ForeignOrigin, Reception } from '../../transfer/volume-transfer.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
 import { giveTo, sharedIds, workerOf } from '../content/tree-owners.ts';
+import { machineDiskFile } from '../content/unpack-disk.ts';
+import { roundRawBytes } from '../raw/raw-device.ts';
+import {
+  addRawDisk,
+  canHoldRawDisks,
+  exceedsRawLimit,
+  readRawBytes,
+  resizeRawDisk,
+} from '../raw/raw-disks.ts';
+import type { DiskSpace } from '../space-for-disk.ts';
 import type { DiskStreams, StreamPart } from './disk-streams.ts';
 import { clone, discard, place, withDraft } from './drafts.ts';
-import { allowanceOfShape, createEmpty, markOwner } from './fill-disk.ts';
+import { allowanceOfShape, createEmpty, createRaw, markOwner } from './fill-disk.ts';
 import { attach, mount, unmount } from './mounts.ts';
-import { findDisk, look, requireDisk, type Turn } from './pool-work.ts';
+import { directoryOf, findDisk, look, requireDisk, type Turn } from './pool-work.ts';
 import { readShape } from './sizes.ts';
 
 /** The snapshots that are not here yet, and then the volume. Each gets its name only when it is whole. */
-export async function receiveDisk(turn: Turn, reception: Reception): Promise<void> {
-  const { volume, offer, isChanging } = reception;
+export async function receiveDisk(turn: Turn, asked: Reception): Promise<void> {
+  const reception = { ...asked, disk: await chooseRawSpace(turn, asked) };
+  const { volume, offer, isChanging, disk: space } = reception;
   for (const [index, snapshot] of offer.snapshots.entries()) {
     if (findDisk(turn, nameSnapshot({ volume, snapshot })) !== undefined) continue;
     const report = (progress: string): void =>
@@ -24,6 +37,11 @@ export async function receiveDisk(turn: Turn, reception: Reception): Promise<voi
     await receivePart(await look({ ...turn, report }), { ...reception, isChanging: false }, snapshot);
   }
   if (reception.isLeftOut !== true) await receivePart(await look(turn), reception, undefined);
+  else if (!isChanging && space !== undefined) {
+    // A live move writes into this disk, and cannot resize it.
+    const now = await look(turn);
+    await withDraft(now, volume, async (draft) => markOwner(now, await createRaw(now, draft, space), offer));
+  }
   if (isChanging || reception.isRepeated === true) return;
   const now = await look(turn);
   for (const { name } of now.disks) {
@@ -33,28 +51,44 @@ export async function receiveDisk(turn: Turn, reception: Reception): Promise<voi
   }
 }
 
+/** Returns undefined if the volume is not to have a raw disk here. */
+async function chooseRawSpace(turn: Turn, { disk, offer }: Reception): Promise<DiskSpace | undefined> {
+  if (disk === undefined || offer.hasDisk !== true || !(await canHoldRawDisks(turn))) return undefined;
+  return { ...disk, diskBytes: offer.rawBytes ?? offer.fileBytes ?? disk.diskBytes };
+}
+
 async function receivePart(turn: Turn, reception: Reception, snapshot: string | undefined): Promise<void> {
   const { files, idMap, sessions, signal } = turn;
   const { volume, offer, isChanging, sizeBytes = offer.sizeBytes } = reception;
   const name = snapshot === undefined ? volume : nameSnapshot({ volume, snapshot });
   const { streams } = turn.fileSystems;
-  if (streams !== undefined && streams.format === offer.format)
+  if (streams !== undefined && streams.format === offer.format && reception.disk === undefined)
     return receiveByStream(turn, streams, name, { ...reception, snapshot });
-  const begun = findDisk(turn, nameArriving(name));
-  const disk = begun ?? (await begin(turn, name, sizeBytes));
+  const findAlike = (entry: string): Disk | undefined => {
+    const found = findDisk(turn, entry);
+    return (found?.raw === undefined) === (reception.disk === undefined) ? found : undefined;
+  };
+  const create = (work: Turn, draft: string): Promise<Disk> =>
+    reception.disk === undefined
+      ? createEmpty(work, draft, sizeBytes)
+      : createRaw(work, draft, reception.disk);
+  const [begun, earlier] = [findAlike(nameArriving(name)), findAlike(name)];
+  const disk = begun ?? (await begin(turn, name, earlier, create));
   const directory = await mount(turn, disk);
   await giveTo(files, sharedIds, directory, signal);
   const pass = {
     draft: { directory, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) },
     source: counted(turn, reception.source, turn.report),
-    isFirst: (begun ?? findDisk(turn, name)) === undefined,
+    isFirst: (begun ?? earlier) === undefined,
     allowance: allowanceOfShape(offer, true),
     offer,
     snapshot,
     isChanging,
   };
   try {
-    await receiveFiles(turn, pass, signal);
+    await receiveFitting(turn, disk, (isRepeated) =>
+      receiveFiles(turn, { ...pass, isFirst: pass.isFirst && !isRepeated }, signal),
+    );
   } catch (error) {
     if (!isHostError(error, 'NoSpace') || !(await enlarge(turn, disk))) throw error;
     return receivePart(await look(turn), reception, snapshot);
@@ -63,6 +97,29 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
   if (offer.hasState) await receiveState(sessions, pass, signal);
   await files.run('sh', ['-c', dropIndexScript, 'tidy', directory], signal);
   await place(turn, await markOwner(turn, disk, offer), name);
+}
+
+/** Only the end of a transfer gives the length of a disk. A raw disk then gets that size, and what did not fit is fetched again. */
+async function receiveFitting(
+  turn: Turn,
+  { name, raw }: Disk,
+  receive: (isRepeated: boolean) => Promise<void>,
+  mostBytes = Infinity,
+): Promise<void> {
+  if (raw === undefined) return receive(false);
+  const hadBytes = await readRawBytes(turn, raw);
+  const fit = async (): Promise<boolean> => {
+    const file = join(directoryOf(turn, name), 'rootfs', machineDiskFile);
+    const diskBytes = Number(await turn.files.run('stat', ['--format=%s', '--', file], turn.signal));
+    if (diskBytes > Math.max(hadBytes, mostBytes)) throw exceedsRawLimit(diskBytes);
+    if (roundRawBytes(diskBytes) !== hadBytes) await resizeRawDisk(turn, raw, diskBytes);
+    return diskBytes > hadBytes;
+  };
+  await receive(false).catch(async (error: unknown) => {
+    if (!isTooLarge(error) || !(await fit())) throw error;
+    await receive(true);
+  });
+  await fit();
 }
 
 /** A snapshot that begins as a clone of its volume, and so has no more room than that. */
@@ -87,7 +144,13 @@ export async function receiveForeignDisk(
       draft: tree,
       allowance: allowanceOfShape(shape, shape.isShared && from.isTrusted === true),
     };
-    await receiveForeign(turn, target, { ...from, source: counted(turn, from.source, turn.report) }, signal);
+    const foreign = { ...from, source: counted(turn, from.source, turn.report) };
+    await receiveFitting(
+      turn,
+      disk,
+      () => receiveForeign(turn, target, foreign, signal),
+      from.sizeBytes ?? 0,
+    );
     return markOwner(turn, disk, shape);
   });
 }
@@ -117,10 +180,18 @@ async function receiveByStream(
 }
 
 /** Of a volume that is here, most is still right. */
-async function begin(turn: Turn, name: string, sizeBytes: number | undefined): Promise<Disk> {
-  const earlier = findDisk(turn, name);
-  await withDraft(turn, nameArriving(name), (draft) =>
-    earlier === undefined ? createEmpty(turn, draft, sizeBytes) : clone(turn, earlier, draft),
+async function begin(
+  turn: Turn,
+  name: string,
+  earlier: Disk | undefined,
+  create: (turn: Turn, draft: string) => Promise<Disk>,
+): Promise<Disk> {
+  const arriving = nameArriving(name);
+  // What has arrived so far has the other layout.
+  await discard(turn, arriving);
+  const now = { ...turn, disks: turn.disks.filter((disk) => disk.name !== arriving) };
+  await withDraft(now, arriving, (draft) =>
+    earlier === undefined ? create(now, draft) : clone(now, earlier, draft),
   );
   return requireDisk(await look(turn), nameArriving(name));
 }
@@ -134,7 +205,11 @@ async function enlarge(turn: Turn, disk: Disk): Promise<boolean> {
   const { totalBytes, usedBytes } = await fileSystems.measure(pool, signal);
   if (had > totalBytes - usedBytes) return false;
   if (await capacity.grow(pool, disk, capacity.choose(pool, 2 * had), signal)) return true;
+  const diskBytes = disk.raw && (await readRawBytes(turn, disk.raw));
   await discard(await look(turn), disk.name);
-  await withDraft(await look(turn), disk.name, (draft) => createEmpty(turn, draft, 2 * had));
+  await withDraft(await look(turn), disk.name, async (draft) => {
+    const larger = await createEmpty(turn, draft, 2 * had);
+    return diskBytes === undefined ? larger : addRawDisk(turn, larger, diskBytes);
+  });
   return true;
 }

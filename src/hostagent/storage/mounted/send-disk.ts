@@ -1,7 +1,8 @@
+import { join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
 import { readCommand, type StreamedCommand } from '../../exec/stream-command.ts';
 import { answerFilesCall } from '../../transfer/send-tree.ts';
-import { findDiskScript } from '../../transfer/sync-blocks.ts';
+import { findDiskScript, readFoundDisk } from '../../transfer/sync-blocks.ts';
 import { nameSent } from '../../transfer/transfer-entries.ts';
 import type { VolumeOffer } from '../../transfer/volume-transfer.ts';
 import { auditTree } from '../content/audit-tree.ts';
@@ -10,7 +11,10 @@ import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
 import { readOwned } from '../content/tree-owners.ts';
 import type { Rights } from '../content/tree-needs.ts';
 import { equipReader, rightsFor } from '../content/tree-rights.ts';
+import { machineDiskFile } from '../content/unpack-disk.ts';
 import type { Packing, Sending, SnapshotRef } from '../driver.ts';
+import { packRawDisk } from '../raw/pack-raw-disk.ts';
+import { findRawDevice } from '../raw/raw-device.ts';
 import { subjectOf } from './disk-names.ts';
 import type { StreamCall } from './disk-streams.ts';
 import { discard, inTurn, inTurnAsFound } from './drafts.ts';
@@ -49,7 +53,10 @@ export async function* packDisk(
 ): AsyncGenerator<Buffer> {
   await using read = await borrow(work, nameSnapshot(snapshot));
   const tree = equipReader(await readOwned(work, read.directory, work.signal), rights);
-  yield* await packTree(work.sessions, tree, work.signal, packing);
+  const device = await findRawDevice(join(read.directory, 'rootfs'));
+  const files = await packTree(work.sessions, tree, work.signal, packing, device && machineDiskFile);
+  if (device !== undefined) yield* packRawDisk(work.sessions, device, packing ?? 'gzip', work.signal);
+  yield* files;
 }
 
 function describeStream(work: PoolWork, name: string, call: StreamCall): Promise<StreamedCommand> {
@@ -75,18 +82,18 @@ async function makeOffer(turn: Turn, volume: string): Promise<VolumeOffer> {
   const snapshots = turn.disks
     .flatMap(({ name }) => parseSnapshot(name) ?? [])
     .filter((one) => one.volume === volume);
-  const shape = await readShape(turn, requireDisk(turn, volume));
+  const { disk, ...shape } = await readShape(turn, requireDisk(turn, volume));
+  const common = { ...shape, snapshots: snapshots.map(({ snapshot }) => snapshot), hasState: true };
+  // A stream would carry only the file system.
+  if (disk !== undefined) return { ...common, hasDisk: true, rawBytes: disk.diskBytes };
   return {
-    ...shape,
-    snapshots: snapshots.map(({ snapshot }) => snapshot),
-    hasState: true,
-    hasDisk:
-      (await turn.files.run(
-        'sh',
-        ['-c', findDiskScript, 'offer', directoryOf(turn, volume)],
-        turn.signal,
-      )) !== '',
-    format: turn.fileSystems.streams?.format,
+    ...common,
+    ...readFoundDisk(
+      await turn.files.run('sh', ['-c', findDiskScript, 'offer', directoryOf(turn, volume)], turn.signal),
+    ),
+    format: turn.disks.some(({ name, raw }) => raw !== undefined && subjectOf(name) === volume)
+      ? undefined
+      : turn.fileSystems.streams?.format,
   };
 }
 

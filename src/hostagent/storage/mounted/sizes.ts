@@ -2,7 +2,8 @@ import { join } from 'node:path';
 import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
-import { spaceForDisk, type DiskSpace } from '../space-for-disk.ts';
+import { growRawDisk, readRawBytes } from '../raw/raw-disks.ts';
+import { spaceBesideDisk, spaceForDisk, type DiskSpace } from '../space-for-disk.ts';
 import { readMark, sharedIds } from '../content/tree-owners.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
 import { clone, withDraft } from './drafts.ts';
@@ -20,11 +21,15 @@ export async function readShape(work: PoolWork, disk: Disk): Promise<Required<Sh
     signal,
   } = work;
   const { base, count } = await readMark(work.files, directoryOf(work, disk.name), signal);
-  const sizeBytes = capacity.kind === 'sizes' ? await capacity.read(pool, disk, signal) : undefined;
+  const ownBytes = capacity.kind === 'sizes' ? await capacity.read(pool, disk, signal) : undefined;
+  const diskBytes = disk.raw && (await readRawBytes(work, disk.raw));
   return {
     isShared: base === sharedIds.base,
     idCount: count > sharedIds.count ? count : undefined,
-    sizeBytes,
+    // The size that it needs with its disk as a file.
+    sizeBytes:
+      ownBytes === undefined || diskBytes === undefined ? ownBytes : ownBytes + spaceForDisk({ diskBytes }),
+    disk: diskBytes === undefined ? undefined : { diskBytes },
   };
 }
 
@@ -84,10 +89,18 @@ export async function ensureSpace(turn: Turn, name: string, wanted: DiskSpace): 
     signal,
   } = turn;
   const directory = await attach(turn, name);
+  const disk = requireDisk(turn, name);
+  if (disk.raw !== undefined) await growRawDisk(turn, disk.raw, wanted.diskBytes);
   if (capacity.kind === 'quotas') return directory;
+  if (disk.raw !== undefined) {
+    await resize(turn, capacity, disk, (had) =>
+      Math.max(had, capacity.choose(pool, spaceBesideDisk(wanted))),
+    );
+    return directory;
+  }
   const search = [join(directory, 'rootfs'), '-maxdepth', '1', '-name', machineDiskFile, '-printf', '%s'];
   const diskBytes = Number(await files.run('find', search, signal));
-  await resize(turn, capacity, requireDisk(turn, name), (had) => {
+  await resize(turn, capacity, disk, (had) => {
     const sizeBytes = Math.max(had, capacity.choose(pool, spaceForDisk(wanted)));
     if (spaceForDisk({ diskBytes }) <= sizeBytes) return sizeBytes;
     throw new HostError(

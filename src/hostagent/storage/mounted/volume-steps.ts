@@ -1,12 +1,14 @@
 import { HostError } from '../../exec/host-error.ts';
 import type { PoolStep } from '../block/block-devices.ts';
-import { growDiskIn } from '../content/grow-disk.ts';
+import { growDiskIn, refuseShrinking } from '../content/grow-disk.ts';
 import { nameImage, nameSnapshot, parseSnapshot, requireRenameFits } from '../content/tree-entries.ts';
 import type { StorageStep, VolumeOrigin } from '../driver.ts';
+import { nameRawDisk, ownerOfRawDisk } from '../raw/raw-device.ts';
+import { growRawDisk } from '../raw/raw-disks.ts';
 import { subjectOf } from './disk-names.ts';
 import { clone, discard, inTurn, inTurnAsFound, withDraft } from './drafts.ts';
 import { fillDisk } from './fill-disk.ts';
-import { attach, listHeld, unmount } from './mounts.ts';
+import { attach, listHeld, mountAsOwn, unmount } from './mounts.ts';
 import { findDisk, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 import { receiveForeignDisk } from './receive-disk.ts';
 import { limitVolume, ensureSpace, readShape } from './sizes.ts';
@@ -50,23 +52,44 @@ async function apply(turn: Turn, name: string, step: VolumeStep): Promise<void> 
     case 'limitVolume':
       return limitVolume(turn, name, step.sizeBytes);
     case 'growDisk':
-      return growDiskIn(
-        turn.files,
-        await ensureSpace(turn, name, { diskBytes: step.sizeBytes }),
-        step.sizeBytes,
-        turn.signal,
-      );
+      return growDisk(turn, name, step.sizeBytes);
     case 'deleteVolume':
       return deleteVolume(turn, name);
     case 'createSnapshot':
       return createSnapshot(turn, step);
     case 'deleteSnapshot':
-      return discard(turn, nameSnapshot(step));
+      return discardAll(turn, nameSnapshot(step));
     case 'restoreSnapshot':
-      return copy(turn, nameSnapshot(step), name);
+      return restore(turn, nameSnapshot(step), name);
     case 'deleteImage':
-      return discard(turn, name);
+      return discardAll(turn, name);
   }
+}
+
+async function growDisk(turn: Turn, name: string, sizeBytes: number): Promise<void> {
+  const { raw } = requireDisk(turn, name);
+  if (raw === undefined) {
+    const directory = await ensureSpace(turn, name, { diskBytes: sizeBytes });
+    return growDiskIn(turn.files, directory, sizeBytes, turn.signal);
+  }
+  await attach(turn, name);
+  refuseShrinking(await growRawDisk(turn, raw, sizeBytes), sizeBytes);
+}
+
+/** Also removes a raw disk that an interrupted rename has left under this name. */
+async function discardAll(turn: Turn, name: string): Promise<void> {
+  await discard(turn, name);
+  if (findDisk(turn, nameRawDisk(name)) !== undefined) await discard(turn, nameRawDisk(name));
+}
+
+async function restore(turn: Turn, snapshot: string, volume: string): Promise<void> {
+  const origin = requireDisk(turn, snapshot);
+  await withDraft(turn, volume, async (draft) => {
+    const disk = await clone(turn, origin, draft);
+    // A half-deleted snapshot must not replace a complete volume.
+    if (findDisk(turn, volume)?.raw !== undefined && disk.raw === undefined) await mountAsOwn(turn, disk);
+    return disk;
+  });
 }
 
 async function createSnapshot(
@@ -119,7 +142,9 @@ async function rename(turn: Turn, volume: string, to: string): Promise<void> {
 
 /** The volume first: while anybody uses it, it refuses, and nothing else is lost. Snapshots that stay are seen without it. */
 async function deleteVolume(turn: Turn, volume: string): Promise<void> {
-  const names = turn.disks.map(({ name }) => name).filter((name) => subjectOf(name) === volume);
+  const names = turn.disks
+    .map(({ name }) => name)
+    .filter((name) => subjectOf(ownerOfRawDisk(name) ?? name) === volume);
   for (const name of new Set([volume, ...names])) await discard(turn, name);
   await turn.ids.release(volume);
 }

@@ -4,6 +4,7 @@ import type { Turns } from '../../../base/turns.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { Disk, DiskListing } from '../block/block-devices.ts';
 import { subjectOf } from '../mounted/disk-names.ts';
+import { isRawDisk } from '../raw/raw-device.ts';
 import { doomedName, drawId, isSnapshot, listDatasets, nameProperty, snapshotKinds } from './datasets.ts';
 import { planSweep } from './plan-sweep.ts';
 import { change, hasSaid, runScript, topOf, zpoolOf, type ZfsWork } from './zfs-tools.ts';
@@ -35,7 +36,7 @@ export async function listDisks(work: DiskWork): Promise<DiskListing> {
 
 export async function createDisk(work: ZfsWork, name: string, how: readonly string[] = []): Promise<Disk> {
   const id = `${topOf(work.pool)}/${drawId()}`;
-  await change(work, 'create', ...how, '-o', `${nameProperty}=${name}`, id);
+  await change(work, 'create', ...how, ...listProperties(name), id);
   return { name, id };
 }
 
@@ -62,8 +63,13 @@ export async function cloneSnapshot(
   own = drawId(),
 ): Promise<Disk> {
   const id = `${topOf(work.pool)}/${own}`;
-  await change(work, 'clone', '-o', `${nameProperty}=${name}`, origin, id);
+  await change(work, 'clone', ...listProperties(name), origin, id);
   return { name, id };
+}
+
+/** With `volmode=dev` the kernel ignores a guest's partition table. Only pools in block mode pass it on. */
+function listProperties(name: string): readonly string[] {
+  return ['-o', `${nameProperty}=${name}`, ...(isRawDisk(name) ? ['-o', 'volmode=dev'] : [])];
 }
 
 export function renameDisk(work: ZfsWork, { id }: Disk, name: string): Promise<void> {

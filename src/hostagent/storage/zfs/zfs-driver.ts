@@ -67,6 +67,7 @@ function createDatasets(deps: ZfsDriverDeps): FileSystems {
       );
     },
     unmap: (pool, disk, signal) => requireUnused({ files, pool, signal }, disk),
+    raw: createZvols(deps),
     capacity: {
       kind: 'quotas',
       limit: (pool, disk, sizeBytes, signal) => limitDisk({ files, pool, signal }, disk, sizeBytes),

@@ -11,8 +11,9 @@ const appearSeconds = 30;
 
 /** It reserves nothing, as its clones cannot either. */
 export function createZvol(work: ZfsWork, name: string, sizeBytes: number): Promise<Disk> {
-  const recordSize = work.pool.settings?.zfs?.recordSize;
-  const blocks = recordSize === undefined ? [] : ['-b', `${parseBytes(recordSize)}`];
+  const { blockMode, recordSize } = work.pool.settings?.zfs ?? {};
+  // A record size that suits files would make each small write of a guest a large one.
+  const blocks = recordSize === undefined || blockMode !== true ? [] : ['-b', `${parseBytes(recordSize)}`];
   return createDisk(work, name, ['-s', '-V', `${sizeBytes}`, ...blocks]);
 }
 

@@ -1,12 +1,11 @@
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
 import type { DeviceSpec, NicSpec, NodeSpec, TpmSpec } from '../../../device/driver.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { createRecordStore } from '../../../record-store.ts';
-import { machineDiskFile } from '../../../storage/content/unpack-disk.ts';
 import type { MachineStart } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { assignBays, portOf, usbController, type Bays } from './bays.ts';
-import { plugDrive, unplugDrive } from './plug-drive.ts';
+import { plugDrive, plugVolume, unplugDrive } from './plug-drive.ts';
 import { plugDirectory, unplugDirectory } from './plug-directory.ts';
 import { endHelper, isPlugged, removeDevice, startHelper, toQemuId, type Plugging } from './plugging.ts';
 
@@ -67,7 +66,7 @@ function plug(tools: Plugging, device: MemberDevice, signal: AbortSignal): Promi
   const { id } = device;
   switch (device.type) {
     case 'drive':
-      return plugDrive(tools, { ...device, file: join(device.base, machineDiskFile) }, signal);
+      return plugVolume(tools, device, signal);
     case 'directory':
       return plugDirectory(tools, device, signal);
     case 'node':

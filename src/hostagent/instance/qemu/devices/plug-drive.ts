@@ -1,8 +1,11 @@
 import { constants } from 'node:os';
+import { join } from 'node:path';
 import { isJsonObject } from '../../../../base/json-object.ts';
 import type { DriveSpec } from '../../../device/driver.ts';
 import { formatFlags } from '../../../exec/format-flags.ts';
 import { HostError } from '../../../exec/host-error.ts';
+import { machineDiskFile } from '../../../storage/content/unpack-disk.ts';
+import { findRawDevice } from '../../../storage/raw/raw-device.ts';
 import { canUseDirectIo } from '../can-use-direct-io.ts';
 import { ignoreRefusal } from '../change-machine.ts';
 import { isVersion1 } from '../hardware/version.ts';
@@ -17,9 +20,20 @@ interface Drive extends Partial<DriveSpec> {
   readonly name: string;
   readonly file: string;
   readonly isDevice?: boolean;
+  /** The device is a volume's raw disk, which the host never mounts. */
+  readonly isRaw?: boolean;
 }
 
 const longestSerial = 36;
+
+export async function plugVolume(tools: Plugging, volume: DriveSpec, signal: AbortSignal): Promise<void> {
+  const device = await findRawDevice(volume.base);
+  const place =
+    device === undefined
+      ? { file: join(volume.base, machineDiskFile) }
+      : { file: device, isDevice: true, isRaw: true };
+  await plugDrive(tools, { ...volume, ...place }, signal);
+}
 
 /** Of one that is there, the guest is told the new size. */
 export async function plugDrive(tools: Plugging, drive: Drive, signal: AbortSignal): Promise<void> {
@@ -56,11 +70,11 @@ export async function unplugDrive(tools: MachineTools, id: string, signal: Abort
 
 async function openDrive(
   { commands, monitor }: MachineTools,
-  { id, name, file, isDevice = false, isReadOnly = false, isShared }: Drive,
+  { id, name, file, isDevice = false, isRaw, isReadOnly = false, isShared }: Drive,
   signal: AbortSignal,
 ): Promise<void> {
   const isDirect = isDevice || (await canUseDirectIo(commands, file, signal));
-  const flags = formatFlags({ b: isDevice, d: isDirect, r: isReadOnly, s: isShared });
+  const flags = formatFlags({ b: isDevice, d: isDirect, n: isRaw, r: isReadOnly, s: isShared });
   const node = {
     'node-name': toQemuId(id),
     driver: isDevice ? 'host_device' : 'file',

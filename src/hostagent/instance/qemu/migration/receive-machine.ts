@@ -5,6 +5,7 @@ import { HostError } from '../../../exec/host-error.ts';
 import { inJail } from '../../../exec/jail.ts';
 import { machineDiskFile } from '../../../storage/content/unpack-disk.ts';
 import type { InstanceSpec, LiveSource } from '../../driver.ts';
+import { ignoreRefusal, readDiskBytes } from '../change-machine.ts';
 import { findMisfitHere } from '../choose-platform.ts';
 import { connectIn } from '../connect-in.ts';
 import { findJail, launchMachine } from '../launch-machine.ts';
@@ -15,6 +16,7 @@ import { readFrames, type Frame } from './live-frames.ts';
 import { awaitMigration, beginReceiving } from './migration.ts';
 
 const lastMs = 30_000;
+const windowNode = 'root-window';
 
 /** The target of a live move. It ends with a paused QEMU that has the disk and the memory, and is on no network. */
 export async function receiveMachine(
@@ -36,7 +38,10 @@ export async function receiveMachine(
   await commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal);
   const state = { spec, slots: layout.slots };
   const start = await launchMachine(tools, state, signal, layout);
-  const streams = { disk: await serveDisk(tools, signal), memory: await beginReceiving(tools, signal) };
+  const streams = {
+    disk: await serveDisk(tools, layout, signal),
+    memory: await beginReceiving(tools, signal),
+  };
   streams.disk.pipe(answers);
   for await (const { kind, bytes } of frames) {
     if (kind === 'disk' || kind === 'memory') await write(streams[kind], kind, bytes);
@@ -46,6 +51,7 @@ export async function receiveMachine(
   using deadline = createDeadline(clock, lastMs, 'loading the memory', signal);
   await awaitMigration(tools, deadline.signal);
   await monitor.ask('nbd-server-stop', {}, signal);
+  await monitor.ask('blockdev-del', { 'node-name': windowNode }, signal).catch(ignoreRefusal);
   const unconnected = spec.devices
     .filter(({ type }) => type === 'nic' || type === 'proxy')
     .map(({ id }) => id);
@@ -72,12 +78,32 @@ async function checkLayout(
   );
 }
 
-async function serveDisk({ home, monitor }: MachineTools, signal: AbortSignal): Promise<Socket> {
+async function serveDisk(
+  { home, monitor }: MachineTools,
+  { diskBytes }: Layout,
+  signal: AbortSignal,
+): Promise<Socket> {
+  // A mirror needs equal sizes, and a raw disk is rounded up.
+  const isLarger = (await readDiskBytes(monitor, signal)) > diskBytes;
+  const window = {
+    driver: 'raw',
+    'node-name': windowNode,
+    file: 'root-disk',
+    size: diskBytes,
+    discard: 'unmap',
+  };
+  if (isLarger) await monitor.ask('blockdev-add', window, signal);
   await monitor.hand('socket', 'disk', signal);
   await monitor.ask('nbd-server-start', { addr: { type: 'fd', data: { str: 'disk' } } }, signal);
   await monitor.ask(
     'block-export-add',
-    { type: 'nbd', id: 'disk', name: 'root', 'node-name': 'root-disk', writable: true },
+    {
+      type: 'nbd',
+      id: 'disk',
+      name: 'root',
+      'node-name': isLarger ? windowNode : 'root-disk',
+      writable: true,
+    },
     signal,
   );
   return addAbortSignal(signal, await connectIn(home, 'disk'));

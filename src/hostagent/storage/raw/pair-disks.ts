@@ -1,0 +1,49 @@
+import type { Disk } from '../block/block-devices.ts';
+import { nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
+import type { FileSystems } from '../mounted/file-systems.ts';
+import { nameRawDisk } from './raw-device.ts';
+
+/**
+ * Makes a backend treat a file system and its raw disk as one `Disk`. The file system is created first, and renamed and removed
+ * last. So a pair is complete when it gets its name, and only an interrupted rename leaves a raw disk without a file system.
+ */
+export function withRawDisks(backend: FileSystems): FileSystems {
+  return {
+    ...backend,
+    async list(pool, signal) {
+      const listing = await backend.list(pool, signal);
+      return { ...listing, disks: pairDisks(listing.disks) };
+    },
+    async clone(pool, from, name, signal) {
+      const disk = await backend.clone(pool, from, name, signal);
+      if (from.raw === undefined) return disk;
+      return { ...disk, raw: await backend.clone(pool, from.raw, nameRawDisk(name), signal) };
+    },
+    async rename(pool, disk, name, signal) {
+      const { raw } = disk;
+      if (raw !== undefined && raw.name !== nameRawDisk(name))
+        await backend.rename(pool, raw, nameRawDisk(name), signal);
+      await backend.rename(pool, disk, name, signal);
+    },
+    async remove(pool, disk, signal) {
+      if (disk.raw !== undefined) await backend.remove(pool, disk.raw, signal);
+      await backend.remove(pool, disk, signal);
+    },
+  };
+}
+
+/** A raw disk without a file system stays in the list under its own name. */
+export function pairDisks(disks: readonly Disk[]): readonly Disk[] {
+  const byName = new Map(disks.map((disk) => [disk.name, disk]));
+  const pairs = disks.map((disk): Disk => {
+    const volume = subjectOf(disk.name);
+    // The replaced volume is gone, so a raw disk with its name has been renamed ahead of the successor.
+    const isSucceeding = disk.name === nameSuccessor(volume) && !byName.has(volume);
+    const raw =
+      byName.get(nameRawDisk(disk.name)) ?? (isSucceeding ? byName.get(nameRawDisk(volume)) : undefined);
+    if (raw === undefined) return disk;
+    return { ...disk, raw, ...(raw.isSevered === true ? { isSevered: true } : {}) };
+  });
+  const paired = new Set(pairs.map(({ raw }) => raw?.name));
+  return pairs.filter(({ name }) => !paired.has(name));
+}

@@ -1,0 +1,71 @@
+import { randomUUID } from 'node:crypto';
+import { mkdir, readlink, rename, rm, symlink } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { sha256Hex } from '../../../base/sha256-hex.ts';
+import { systemCodeOf } from '../../../base/system-code-of.ts';
+import { imagePrefix } from '../content/tree-entries.ts';
+
+// A volume's name ends with a hash, so none ends with this.
+const suffix = '.raw';
+// Outside every pool: tenants cannot write here, a hung disk cannot block a lookup, and no link outlives a boot.
+const linksDirectory = '/run/muster-raw-disks';
+
+/** The cluster's feature level from which raw disks are created. An earlier release would take one for a blank disk and a stray volume. */
+export const rawDisksLevel = 4;
+
+/** An empty directory beside `rootfs/`. It distinguishes a volume that has lost its raw disk from one whose disk is a file. */
+export const rawMarker = 'raw-disk';
+
+/** Raw disks are created in multiples of this size. */
+const rawStepBytes = 4 * 1024 ** 2;
+
+export function roundRawBytes(bytes: number): number {
+  return Math.max(1, Math.ceil(bytes / rawStepBytes)) * rawStepBytes;
+}
+
+/**
+ * The name of the raw disk that belongs to a volume, snapshot, draft or image. To a backend it looks like the same kind of entry of
+ * another volume, so the rules for locks and drafts apply to it unchanged.
+ */
+export function nameRawDisk(volume: string): string {
+  return volume.replace(/^\.(new-[0-9a-f]+|next)-/, '').startsWith(imagePrefix)
+    ? volume + suffix
+    : volume.replace(/@|$/, `${suffix}$&`);
+}
+
+/** The inverse of `nameRawDisk`. Returns undefined for any other name. */
+export function ownerOfRawDisk(name: string): string | undefined {
+  const owner = name.replace(/\.raw(?=@|$)/, '');
+  return nameRawDisk(owner) === name ? owner : undefined;
+}
+
+export function isRawDisk(name: string): boolean {
+  return ownerOfRawDisk(name) !== undefined;
+}
+
+/** Makes `findRawDevice` return the device for `<directory>/rootfs`. The directory itself is not accessed. */
+export async function exposeRawDevice(directory: string, device: string): Promise<void> {
+  const draft = join(linksDirectory, `.${randomUUID()}`);
+  await mkdir(linksDirectory, { recursive: true, mode: 0o700 });
+  await symlink(device, draft);
+  await rename(draft, linkOf(directory));
+}
+
+/** Call it before the device is unmapped, because its path may then be reused for another disk. */
+export async function hideRawDevice(directory: string): Promise<void> {
+  await rm(linkOf(directory), { force: true });
+}
+
+/** Returns the block device of an attached volume, or undefined if its disk is a file or it has none. */
+export async function findRawDevice(rootfs: string): Promise<string | undefined> {
+  try {
+    return await readlink(linkOf(dirname(rootfs)));
+  } catch (error) {
+    if (systemCodeOf(error) === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+function linkOf(directory: string): string {
+  return join(linksDirectory, sha256Hex(resolve(directory)));
+}

@@ -1,0 +1,87 @@
+import { humanizeBytes } from '../../../api/formats/quantity.ts';
+import { HostError } from '../../exec/host-error.ts';
+import type { Disk } from '../block/block-devices.ts';
+import { machineDiskFile } from '../content/unpack-disk.ts';
+import { diskProgram } from '../disk-program.ts';
+import type { RawDevices } from '../mounted/file-systems.ts';
+import { directoryOf, type PoolWork } from '../mounted/pool-work.ts';
+import { exposeRawDevice, nameRawDisk, rawMarker, roundRawBytes } from './raw-device.ts';
+
+const gently = { isTakeover: false };
+// The file has the length of the disk and no data. Transfers need it, because rsync deletes what the sender does not list.
+const beginScript = `cd -- "$1" && mkdir -p ${rawMarker} rootfs && umask 077 && exec truncate --size="$2" rootfs/${machineDiskFile}`;
+
+function devicesOf({ fileSystems, pool }: PoolWork): RawDevices {
+  if (fileSystems.raw !== undefined) return fileSystems.raw;
+  throw new HostError('NotSupported', `using a raw disk: pool ${pool.name} has no block devices`);
+}
+
+export async function canHoldRawDisks({ fileSystems: { raw }, pool, signal }: PoolWork): Promise<boolean> {
+  return raw !== undefined && ((await raw.canHoldRawDisks?.(pool, signal)) ?? true);
+}
+
+/** Gives a mounted draft an empty raw disk, and returns the pair. */
+export async function addRawDisk(work: PoolWork, draft: Disk, diskBytes: number): Promise<Disk> {
+  const { files, pool, signal } = work;
+  const sizeBytes = roundRawBytes(diskBytes);
+  await files.run('sh', ['-c', beginScript, 'begin', directoryOf(work, draft.name), `${sizeBytes}`], signal);
+  const raw = await devicesOf(work).create(pool, nameRawDisk(draft.name), sizeBytes, signal);
+  await mapRawDisk(work, draft.name, raw);
+  return { ...draft, raw };
+}
+
+/** `name` is that of the mounted file system. Returns the device. */
+export async function mapRawDisk(work: PoolWork, name: string, raw: Disk, how = gently): Promise<string> {
+  const device = await devicesOf(work).map(work.pool, raw, how, work.signal);
+  await exposeRawDevice(directoryOf(work, name), device);
+  return device;
+}
+
+export function unmapRawDisk(work: PoolWork, raw: Disk): Promise<void> {
+  return devicesOf(work).unmap(work.pool, raw, work.signal);
+}
+
+/** Throws for a mounted file system whose raw disk is gone, which would otherwise pass for a blank disk. */
+export async function requireComplete(work: PoolWork, { name, raw }: Disk): Promise<void> {
+  if (raw !== undefined) return;
+  const search = [directoryOf(work, name), '-maxdepth', '1', '-name', rawMarker, '-type', 'd'];
+  if ((await work.files.run('find', search, work.signal)) === '') return;
+  throw new HostError(
+    'NotFound',
+    `opening ${name} in pool ${work.pool.name}: its raw disk is missing; an interrupted rename or deletion must be finished first`,
+  );
+}
+
+export async function readRawBytes(work: PoolWork, raw: Disk): Promise<number> {
+  const device = await devicesOf(work).map(work.pool, raw, gently, work.signal);
+  return readDeviceBytes(work, device);
+}
+
+async function readDeviceBytes({ files, signal }: PoolWork, device: string): Promise<number> {
+  return Number(await files.run('blockdev', ['--getsize64', device], signal));
+}
+
+/** Grows or shrinks it. */
+export function resizeRawDisk(work: PoolWork, raw: Disk, diskBytes: number): Promise<void> {
+  return devicesOf(work).resize(work.pool, raw, roundRawBytes(diskBytes), work.signal);
+}
+
+/** Also while it is in use. Returns the size that it had. */
+export async function growRawDisk(work: PoolWork, raw: Disk, diskBytes: number): Promise<number> {
+  const hadBytes = await readRawBytes(work, raw);
+  if (hadBytes < diskBytes) await resizeRawDisk(work, raw, diskBytes);
+  return hadBytes;
+}
+
+/** The mount of a block volume is not busy while QEMU has its device open. */
+export async function requireRawIdle(work: PoolWork, name: string, device: string): Promise<void> {
+  if ((await work.files.run(diskProgram, ['locked', device], work.signal)) !== '')
+    throw new HostError('Busy', `releasing ${name} in pool ${work.pool.name}: a VM is using its disk`);
+}
+
+export function exceedsRawLimit(diskBytes: number): HostError {
+  return new HostError(
+    'NoSpace',
+    `creating a disk: its source has ${humanizeBytes(diskBytes)} and cannot shrink; set at least that size`,
+  );
+}
