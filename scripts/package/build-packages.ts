@@ -105,6 +105,8 @@ export async function stageSystem(stage: string): Promise<void> {
     await cp(path.join(packaging, unit), path.join(stage, 'usr/lib/systemd/system', unit));
   const lxcfsDropIn = 'usr/lib/systemd/system/lxcfs.service.d/10-muster.conf';
   await cp(path.join(packaging, 'lxcfs.conf'), path.join(stage, lxcfsDropIn));
+  // After the rules that name a device of the device mapper, and before those that probe it.
+  await cp(path.join(packaging, 'udev.rules'), path.join(stage, 'usr/lib/udev/rules.d/59-muster.rules'));
   // Not in /usr/lib/sysctl.d: there a trigger of Debian 13's systemd applies all files again, which lowers values raised by hand.
   const sysctls = '/etc/sysctl.d/40-muster.conf';
   await cp(path.join(packaging, 'sysctl.conf'), path.join(stage, sysctls));
