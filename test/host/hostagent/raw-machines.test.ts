@@ -94,6 +94,17 @@ describe('host: a virtual machine with raw disks', () => {
     assert.equal(run(diskProgram, 'locked', disk.device), '');
   });
 
+  it('uses io_uring under its sandbox for a disk that is a file, where the kernel allows that', async () => {
+    const rootfs = join(here.host.dataDir, 'ext4', 'rootfs');
+    const script = 'truncate -s 16M $0.img && mkfs.ext4 -q $0.img && mount -m -o loop $0.img $0 && mkdir $1';
+    here.host.run('sh', '-c', script, dirname(rootfs), rootfs);
+    await here.desired({ rootfs });
+    await use('root', 'write -P 68 0 1M');
+    const words = readFileSync(`/proc/${(await here.observe())?.pid}/cmdline`, 'latin1');
+    assert.equal(words.includes('aio=io_uring'), run('sysctl', '-en', 'kernel.io_uring_disabled') < '1');
+    assert.equal(here.host.run('head', '-c', '4', join(rootfs, 'root.img')), 'DDDD');
+  });
+
   for (const [title, isSourceRaw] of [
     ['from a smaller file', false],
     ['from a device', true],

@@ -1,7 +1,8 @@
 import { dirname } from 'node:path';
 import type { CommandRunner } from '../../exec/command.ts';
 
-// btrfs reports checksum errors if a guest changes a page that is being written, and ZFS and FUSE cache the data themselves.
+// ZFS and FUSE cache the data themselves. btrfs reports checksum errors if a guest changes a page that is being written, so only
+// its NOCOW files qualify, which have no checksums.
 const directFileSystems = ['ext2/ext3', 'xfs'];
 // QEMU cannot write a file whose end is not aligned for direct I/O.
 const largestSectorBytes = 4_096;
@@ -15,11 +16,13 @@ export async function canUseDirectIo(
   file: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const script = 'stat --file-system --format=%T -- "$0" && stat --format=%s -- "$1"';
+  const script =
+    'stat --file-system --format=%T -- "$0" && stat --format=%s -- "$1" && { lsattr -d -- "$1" 2>&- || :; }';
   // Opening a missing file reports that better.
   const output = await commands
     .run({ program: 'sh', args: ['-c', script, dirname(file), file] }, signal)
     .catch(() => '');
-  const [type = '', size] = output.split('\n');
-  return directFileSystems.includes(type) && Number(size) % largestSectorBytes === 0;
+  const [type = '', size, flags = ''] = output.split('\n');
+  const isFit = directFileSystems.includes(type) || (type === 'btrfs' && /^\S*C/.test(flags));
+  return isFit && Number(size) % largestSectorBytes === 0;
 }

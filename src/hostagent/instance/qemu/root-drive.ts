@@ -3,6 +3,7 @@ import type { CommandRunner } from '../../exec/command.ts';
 import { machineDiskFile } from '../../storage/content/unpack-disk.ts';
 import { findRawDevice } from '../../storage/raw/raw-device.ts';
 import { canUseDirectIo } from './can-use-direct-io.ts';
+import { canUseIoUring } from './can-use-io-uring.ts';
 
 /** How QEMU reaches the root disk on this member. The guest sees none of it. */
 export interface RootDrive {
@@ -10,6 +11,8 @@ export interface RootDrive {
   readonly device?: string;
   /** The root disk's file system cannot use direct I/O. */
   readonly isBuffered?: boolean;
+  /** Only for a file with direct I/O. Native AIO would block QEMU's main thread while a sparse file allocates. */
+  readonly hasIoUring?: boolean;
 }
 
 /** As muster-vm passes it on. */
@@ -22,7 +25,8 @@ export async function findRootDrive(
 ): Promise<RootDrive> {
   const device = await findRawDevice(rootfs);
   if (device !== undefined) return { device };
-  return { isBuffered: !(await canUseDirectIo(commands, join(rootfs, machineDiskFile), signal)) };
+  if (!(await canUseDirectIo(commands, join(rootfs, machineDiskFile), signal))) return { isBuffered: true };
+  return { hasIoUring: await canUseIoUring(commands, signal) };
 }
 
 /** The options of muster-vm. The device is not opened exclusively, because both sides of a live move may have it. */
@@ -31,10 +35,14 @@ export function listRootDriveOptions({ device }: RootDrive): readonly string[] {
 }
 
 /** Always raw: a guest could write the header of another format to its own disk. */
-export function describeRootDrive({ device, isBuffered = false }: RootDrive): readonly string[] {
+export function describeRootDrive({
+  device,
+  isBuffered = false,
+  hasIoUring = false,
+}: RootDrive): readonly string[] {
   const drive = 'if=none,id=root,node-name=root-disk,format=raw,discard=unmap';
-  if (device === undefined)
-    return ['-drive', `${drive},cache=${isBuffered ? 'writeback' : 'none'},file=${machineDiskFile}`];
+  const access = `cache=${isBuffered ? 'writeback' : 'none'}${hasIoUring ? ',aio=io_uring' : ''}`;
+  if (device === undefined) return ['-drive', `${drive},${access},file=${machineDiskFile}`];
   // With auto-read-only, QEMU would first look for a read-only descriptor in the set.
   const file = 'auto-read-only=off,file.driver=host_device,file.filename=/dev/fdset/0,file.locking=off';
   return [

@@ -7,6 +7,7 @@ import { HostError } from '../../../exec/host-error.ts';
 import { machineDiskFile } from '../../../storage/content/unpack-disk.ts';
 import { findRawDevice } from '../../../storage/raw/raw-device.ts';
 import { canUseDirectIo } from '../can-use-direct-io.ts';
+import { canUseIoUring } from '../can-use-io-uring.ts';
 import { ignoreRefusal } from '../change-machine.ts';
 import { isVersion1 } from '../hardware/version.ts';
 import type { MachineTools } from '../machine-tools.ts';
@@ -74,6 +75,8 @@ async function openDrive(
   signal: AbortSignal,
 ): Promise<void> {
   const isDirect = isDevice || (await canUseDirectIo(commands, file, signal));
+  // For a sparse file, the kernel's AIO would block QEMU's main thread while it allocates.
+  const fileAio = !isDevice && isDirect && (await canUseIoUring(commands, signal)) ? 'io_uring' : 'threads';
   const flags = formatFlags({ b: isDevice, d: isDirect, n: isRaw, r: isReadOnly, s: isShared });
   const node = {
     'node-name': toQemuId(id),
@@ -82,8 +85,7 @@ async function openDrive(
     discard: 'unmap',
     locking: 'off',
     cache: { direct: isDirect },
-    // For a sparse file, the kernel's AIO would block QEMU's main thread while it allocates.
-    aio: isDirect && isDevice ? 'native' : 'threads',
+    aio: isDevice ? 'native' : fileAio,
   };
   await monitor
     .lend({ file, flags }, 'blockdev-add', (filename) => ({ ...node, filename }), signal)
