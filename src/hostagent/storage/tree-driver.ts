@@ -182,7 +182,7 @@ async function measure({ files }: TreeDriver, { source }: PoolRef, signal: Abort
 async function createVolume(
   deps: TreeDriver,
   pool: PoolRef,
-  { name, from, isShared, idCount = 0 }: VolumeSpec,
+  { name, from, disk, isShared, idCount = 0 }: VolumeSpec,
   report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
@@ -197,7 +197,7 @@ async function createVolume(
     const own = isShared === true ? sharedIds : await ids.take(name, Math.max(idCount, count));
     revert.add(() => ids.release(name));
     await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
-      await fill(deps, pool, { from, draft, own, entries }, report, signal);
+      await fill(deps, pool, { from, draft, own, entries, isForDisk: disk !== undefined }, report, signal);
       signal.throwIfAborted();
       // Only its deadline ends the last step: called off halfway, it could leave a volume whose ids were released.
       const { signal: unstoppable } = new AbortController();

@@ -46,7 +46,8 @@ const shareDiskScript = `
 cd -- "$1"
 share() { cp --reflink=always ${borrowedRootfs}/${machineDiskFile} next.img; }
 rm -f next.img
-{ share || { : >next.img; chattr +C next.img && share; }; } 2>&- && mv next.img ${machineDiskFile} && echo shared
+again() { rm -f next.img; : >next.img; chattr $1 next.img && share; }
+{ share || again +C || again -C; } 2>&- && mv next.img ${machineDiskFile} && echo shared
 rm -f next.img
 `;
 

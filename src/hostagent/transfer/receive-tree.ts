@@ -115,7 +115,7 @@ async function fillByFiles(
   const { files, trees } = deps;
   const { pool, entries, entry, own } = part;
   const isFirst = !entries.includes(entry) && !entries.includes(nameArriving(entry));
-  if (isFirst) await trees.make(directory, signal);
+  if (isFirst) await trees.make(directory, signal, part.disk !== undefined);
   else if (entries.includes(entry)) {
     // Most of it is still right.
     await trees.remove(directory, signal);

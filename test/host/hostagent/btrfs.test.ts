@@ -17,6 +17,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
+import { canUseDirectIo } from '../../../src/hostagent/instance/qemu/can-use-direct-io.ts';
 import { createBtrfsDisks } from '../../../src/hostagent/storage/btrfs/btrfs-disks.ts';
 import type { PoolRef, StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
@@ -80,6 +81,27 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     );
     await apply(pool, { action: 'deleteVolume', name: 'default_web_1' }, remove);
     assert(!existsSync(pool.source));
+  });
+
+  it('gives disks no copy-on-write, so that QEMU can bypass the page cache, unless it compresses', async () => {
+    const pool = build('nocow');
+    const isDirect = async (name: string, disk?: { diskBytes: number }): Promise<boolean> => {
+      const grow = { action: 'growDisk', name, sizeBytes: 4096 } as const;
+      await apply(pool, { action: 'createVolume', volume: { name, from: { kind: 'nothing' }, disk } }, grow);
+      const answer = await canUseDirectIo(
+        broker,
+        join(pools, 'nocow/instances', name, 'rootfs/root.img'),
+        signal,
+      );
+      await apply(pool, { action: 'deleteVolume', name });
+      return answer;
+    };
+    await apply(pool, create);
+    assert.equal(await isDirect('default_new_1', { diskBytes: 4096 }), true);
+    assert.equal(await isDirect('default_old_1'), false);
+    run('mount', '-o', 'remount,compress=zstd', join(pools, 'nocow'));
+    assert.equal(await isDirect('default_packed_1', { diskBytes: 4096 }), false);
+    await apply(pool, remove);
   });
 
   it('is made in a file beside a mounted disk whose server has died, as that of a disk of Ceph may', async () => {

@@ -36,6 +36,11 @@ find "$1" -depth -inum 256 -type d ! -exec sh -c "$2" delete {} ';' -execdir rm 
 exec rm -rf --one-file-system -- "$1"
 `;
 
+// Random writes fragment a file, and the replaced parts of its extents keep counting towards quotas. The flag works only on empty
+// files, so they inherit it from the directory. It also turns off compression, so a pool that is mounted with that keeps COW.
+const noCowScript =
+  'findmnt --noheadings --output OPTIONS --target "$1" | grep -q compress || exec chattr +C -- "$1"';
+
 // Counting costs a little with each write, so it begins with the first limit.
 const limitScript = `
 btrfs qgroup show -- "$1" >/dev/null 2>&1 || {
@@ -104,9 +109,10 @@ function createSubvolumes(files: PoolFiles): Trees {
   return {
     areCopiedAtOnce: true,
     rootOf: () => 0,
-    async make(directory, signal) {
+    async make(directory, signal, isForDisk = false) {
       await files.run('btrfs', ['subvolume', 'create', '--', directory], signal);
       await files.run('chmod', ['700', '--', directory], signal);
+      if (isForDisk) await files.run('sh', ['-c', noCowScript, 'nocow', directory], signal);
     },
     async copy(from, directory, _own, signal) {
       await files.run(diskProgram, ['snapshot', from, dirname(directory), basename(directory)], signal);

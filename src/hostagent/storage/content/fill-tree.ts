@@ -18,23 +18,25 @@ interface Filling {
   readonly draft: string;
   readonly own: IdMap;
   readonly entries: readonly string[];
+  /** See `Trees.make`. */
+  readonly isForDisk?: boolean;
 }
 
 export async function fill(
   deps: TreeDriver,
   pool: PoolRef,
-  { from, draft, own, entries }: Filling,
+  { from, draft, own, entries, isForDisk = false }: Filling,
   report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
   const { files, trees } = deps;
   switch (from.kind) {
     case 'image':
-      await fillFromImage(deps, pool, { from, draft, own, entries }, report, signal);
+      await fillFromImage(deps, pool, { from, draft, own, entries, isForDisk }, report, signal);
       return;
     case 'nothing': {
       const rootfs = join(draft, 'rootfs');
-      await trees.make(draft, signal);
+      await trees.make(draft, signal, isForDisk);
       await files.run('mkdir', ['--', rootfs], signal);
       await files.run('chown', [`${trees.rootOf(own)}:${trees.rootOf(own)}`, '--', rootfs], signal);
       return;
@@ -50,7 +52,7 @@ export async function fill(
 async function fillFromImage(
   deps: TreeDriver,
   pool: PoolRef,
-  { from, draft, own, entries }: Filling & Pick<KeptImage, 'from'>,
+  { from, draft, own, entries, isForDisk = false }: Filling & Pick<KeptImage, 'from'>,
   report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
@@ -60,18 +62,22 @@ async function fillFromImage(
     const name = nameImage(from.digest);
     const kept = entries.includes(name)
       ? findEntry(pool, entries, name)
-      : await cacheImage(deps, pool, { from, ids: { ...own, count: fewestIds } }, report, signal).catch(
-          (error: unknown) => {
-            // Every tenant gets copies of a kept image, so one that needs more rights is unpacked for each volume.
-            if (isHostError(error, 'NotSupported') && exceedsUsual(allowance)) return undefined;
-            throw error;
-          },
-        );
+      : await cacheImage(
+          deps,
+          pool,
+          { from, isForDisk, ids: { ...own, count: fewestIds } },
+          report,
+          signal,
+        ).catch((error: unknown) => {
+          // Every tenant gets copies of a kept image, so one that needs more rights is unpacked for each volume.
+          if (isHostError(error, 'NotSupported') && exceedsUsual(allowance)) return undefined;
+          throw error;
+        });
     // For one that looks too large the pool's quota decides, as without a cache: compressed, it may fit.
     if (kept !== undefined && (await findExcess(deps.files, kept, image, signal)) === undefined)
       return deps.trees.copy(kept, draft, own, signal);
   }
-  await unpack(deps, { image, directory: draft, ids: own, allowance }, report, signal);
+  await unpack(deps, { image, directory: draft, ids: own, allowance, isForDisk }, report, signal);
 }
 
 interface Unpacking {
@@ -80,15 +86,16 @@ interface Unpacking {
   /** Whose files they are to be. */
   readonly ids: IdMap;
   readonly allowance: Allowance;
+  readonly isForDisk: boolean;
 }
 
 async function unpack(
   deps: TreeDriver,
-  { image, directory, ids, allowance }: Unpacking,
+  { image, directory, ids, allowance, isForDisk }: Unpacking,
   report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
-  await deps.trees.make(directory, signal);
+  await deps.trees.make(directory, signal, isForDisk || image.compression === 'disk');
   const target = { directory, ids: workerOf(ids, deps.idMap), storedAs: deps.trees.rootOf(ids), allowance };
   await unpackWithinLimit(
     image,
@@ -102,13 +109,14 @@ async function unpack(
 interface KeptImage {
   readonly from: Extract<VolumeOrigin, { kind: 'image' }>;
   readonly ids: IdMap;
+  readonly isForDisk: boolean;
 }
 
 /** The directory of an image that volumes are copies of; unpacked by whoever needs it first. */
 async function cacheImage(
   deps: TreeDriver,
   pool: PoolRef,
-  { from: { digest, image }, ids }: KeptImage,
+  { from: { digest, image }, ids, isForDisk }: KeptImage,
   report: ReportProgress,
   signal: AbortSignal,
 ): Promise<string> {
@@ -126,7 +134,12 @@ async function cacheImage(
     const { entries } = await lookInto(files, pool, signal);
     if (entries.includes(name)) return;
     await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
-      await unpack(deps, { image, directory: draft, ids, allowance: usualAllowance }, report, signal);
+      await unpack(
+        deps,
+        { image, directory: draft, ids, allowance: usualAllowance, isForDisk },
+        report,
+        signal,
+      );
       await giveTo(files, { base: 0 }, draft, signal);
       await files.run('mv', ['-T', '--', draft, path], signal);
     });

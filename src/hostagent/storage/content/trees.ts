@@ -10,8 +10,8 @@ export interface Trees {
   readonly areShared?: true;
   /** Returns the on-disk owner of a container's root's files. */
   rootOf(ids: IdMap): number;
-  /** Creates an empty, private directory. */
-  make(directory: string, signal: AbortSignal): Promise<void>;
+  /** Creates an empty, private directory. With `isForDisk`, it will hold the disk of a VM or block volume. */
+  make(directory: string, signal: AbortSignal, isForDisk?: boolean): Promise<void>;
   /**
    * Copies a directory, which may be in use, for the container with these IDs. The copy may share files with
    * `replaced`, the unused tree that it will replace.
