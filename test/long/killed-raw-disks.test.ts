@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../src/base/clock.ts';
 import { silentLogger } from '../../src/base/logger.ts';
@@ -7,6 +7,7 @@ import { createCommandBroker, type CommandBroker } from '../../src/hostagent/exe
 import type { CommandRunner } from '../../src/hostagent/exec/command.ts';
 import { createHost, type Host } from '../../src/hostagent/host.ts';
 import type { StorageStep } from '../../src/hostagent/storage/driver.ts';
+import { findRawDevice } from '../../src/hostagent/storage/raw/raw-device.ts';
 import { useDisk } from '../support/contracts/raw-disk-contract.ts';
 import { runInVolume, type TransferEnd } from '../support/contracts/transfer-contract.ts';
 import { createLoopDriver } from '../support/host/loop-driver.ts';
@@ -79,6 +80,23 @@ describe('long: a volume with a raw disk, when musterd dies at each change of th
   after(() => {
     broker.close();
     test.dispose();
+  });
+
+  it('offers no disk while only its file system is attached', async () => {
+    const end = await start();
+    const volume = { name: vm, from: { kind: 'nothing' }, disk: { diskBytes: 1024 ** 2 } } as const;
+    await apply(end, { action: 'createVolume', volume });
+    const commands: CommandRunner = {
+      run: (command, until) =>
+        command.args.includes(`${vm}.raw`)
+          ? Promise.reject(new Error('not mapped'))
+          : broker.run(command, until),
+    };
+    const failing = { ...end, driver: await createLoopDriver({ commands, places: host.places }) };
+    await assert.rejects(apply(failing, { action: 'attachVolume', name: vm }), /not mapped/);
+    const { rootfs } = (await end.driver.observe(end.pool, signal)).volumes[0] ?? assert.fail();
+    assert(existsSync(rootfs) && !existsSync((await findRawDevice(rootfs)) ?? rootfs));
+    await apply(end, { action: 'deleteVolume', name: vm });
   });
 
   for (const [title, [step, names, volume, content]] of Object.entries(cases)) {

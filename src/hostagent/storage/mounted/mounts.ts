@@ -5,7 +5,7 @@ import { HostError, isHostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { giveTo, readMark, sharedIds } from '../content/tree-owners.ts';
-import { findRawDevice, hideRawDevice } from '../raw/raw-device.ts';
+import { findRawDevice, hideRawDevice, withholdRawDevice } from '../raw/raw-device.ts';
 import { mapRawDisk, requireComplete, requireRawIdle, unmapRawDisk } from '../raw/raw-disks.ts';
 import { readMounts } from '../read-mounts.ts';
 import { subjectOf } from './disk-names.ts';
@@ -39,7 +39,7 @@ export async function mount(work: PoolWork, disk: Disk, { isTakeover = false } =
 
 async function mountFileSystem(work: PoolWork, disk: Disk, isTakeover: boolean): Promise<void> {
   const directory = directoryOf(work, disk.name);
-  await hideRawDevice(directory);
+  await (disk.raw === undefined ? hideRawDevice : withholdRawDevice)(directory);
   await mkdir(directory, { recursive: true, mode: 0o700 });
   // The root of each container has to pass.
   for (const parent of [directoryOf(work), dirname(directoryOf(work))]) await chmod(parent, 0o711);
@@ -84,7 +84,8 @@ export async function unmount(turn: Turn, name: string, disk = findDisk(turn, na
   const { attached, fileSystems, pool, signal } = turn;
   const directory = directoryOf(turn, name);
   const device = await findRawDevice(join(directory, 'rootfs'));
-  if (device !== undefined) await requireRawIdle(turn, name, device);
+  // The device of a disk that another member has deleted may be that of another disk by now.
+  if (device !== undefined && disk?.raw !== undefined) await requireRawIdle(turn, name, device);
   await dropMount(turn, name);
   attached.delete(directory);
   await hideRawDevice(directory);

@@ -51,6 +51,11 @@ export async function exposeRawDevice(directory: string, device: string): Promis
   await rename(draft, linkOf(directory));
 }
 
+/** Makes every open of the volume's disk fail until its device is exposed. Otherwise a VM would get the empty file that stands in for it. */
+export function withholdRawDevice(directory: string): Promise<void> {
+  return exposeRawDevice(directory, join(linksDirectory, 'not-attached'));
+}
+
 /** Call it before the device is unmapped, because its path may then be reused for another disk. */
 export async function hideRawDevice(directory: string): Promise<void> {
   await rm(linkOf(directory), { force: true });

@@ -5,7 +5,7 @@ import { machineDiskFile } from '../content/unpack-disk.ts';
 import { diskProgram } from '../disk-program.ts';
 import type { RawDevices } from '../mounted/file-systems.ts';
 import { directoryOf, type PoolWork } from '../mounted/pool-work.ts';
-import { exposeRawDevice, nameRawDisk, rawMarker, roundRawBytes } from './raw-device.ts';
+import { exposeRawDevice, nameRawDisk, rawMarker, roundRawBytes, withholdRawDevice } from './raw-device.ts';
 
 const gently = { isTakeover: false };
 // The file has the length of the disk and no data. Transfers need it, because rsync deletes what the sender does not list.
@@ -46,6 +46,7 @@ export async function requireComplete(work: PoolWork, { name, raw }: Disk): Prom
   if (raw !== undefined) return;
   const search = [directoryOf(work, name), '-maxdepth', '1', '-name', rawMarker, '-type', 'd'];
   if ((await work.files.run('find', search, work.signal)) === '') return;
+  await withholdRawDevice(directoryOf(work, name));
   throw new HostError(
     'NotFound',
     `opening ${name} in pool ${work.pool.name}: its raw disk is missing; an interrupted rename or deletion must be finished first`,
