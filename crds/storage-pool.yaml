@@ -79,9 +79,9 @@ spec:
                 - rule: self.driver in ['btrfs', 'lvm', 'zfs'] || !has(self.size)
                   fieldPath: .size
                   message: only a pool with the driver btrfs, lvm or zfs can be created in a loop file of a given size
-                - rule: self.driver in ['lvm', 'ceph'] || !has(self.volumeSize) || (has(self.zfs) && has(self.zfs.blockMode) && self.zfs.blockMode)
+                - rule: self.driver in ['lvm', 'ceph', 'nfs'] || !has(self.volumeSize) || (has(self.zfs) && has(self.zfs.blockMode) && self.zfs.blockMode)
                   fieldPath: .volumeSize
-                  message: volumes have a default size only with the drivers lvm and ceph, and with zfs.blockMode
+                  message: volumes have a default size only with the drivers lvm, ceph and nfs, and with zfs.blockMode
                 - rule: has(self.volumeSize) == has(oldSelf.volumeSize) && (!has(self.volumeSize) || self.volumeSize == oldSelf.volumeSize)
                   fieldPath: .volumeSize
                   message: cannot be changed; set a size on the root disk of a profile
@@ -127,10 +127,22 @@ spec:
                 - rule: has(self.cephfs) == has(oldSelf.cephfs) && (!has(self.cephfs) || self.cephfs == oldSelf.cephfs)
                   fieldPath: .cephfs
                   message: cannot be changed; create a new pool and move the volumes
+                - rule: self.driver != 'nfs' || has(self.nfs)
+                  fieldPath: .nfs
+                  message: a pool with the driver nfs needs nfs.server and nfs.path
+                - rule: self.driver == 'nfs' || !has(self.nfs)
+                  fieldPath: .nfs
+                  message: only for a pool with the driver nfs
+                - rule: self.driver != 'nfs' || !has(self.members) || self.members.all(m, !has(m.source))
+                  fieldPath: .members
+                  message: a shared pool has one location for all members; set it in nfs.server and nfs.path
+                - rule: has(self.nfs) == has(oldSelf.nfs) && (!has(self.nfs) || self.nfs == oldSelf.nfs)
+                  fieldPath: .nfs
+                  message: cannot be changed; create a new pool and move the volumes
               properties:
                 driver:
                   description: >-
-                    The storage driver. Local to each member: dir, btrfs, lvm, zfs. Shared by all members: ceph, cephfs. LXD's
+                    The storage driver. Local to each member: dir, btrfs, lvm, zfs. Shared by all members: ceph, cephfs, nfs. LXD's
                     other drivers are recognized and refused. Cannot be changed.
                   type: string
                   enum:
@@ -148,8 +160,9 @@ spec:
                       pure,
                       alletra,
                       truenas,
+                      nfs,
                     ]
-                  x-muster-served: [dir, btrfs, lvm, zfs, ceph, cephfs]
+                  x-muster-served: [dir, btrfs, lvm, zfs, ceph, cephfs, nfs]
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: the driver of a pool cannot be changed; create a new pool and move the volumes
@@ -163,7 +176,7 @@ spec:
                   pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                 volumeSize:
                   description: >-
-                    For lvm, ceph and zfs.blockMode, where each volume is a block device: the default volume size. Default: 10GiB.
+                    For lvm, ceph, nfs and zfs.blockMode, where each volume is a block device: the default volume size. Default: 10GiB.
                     Cannot be changed. LXD: volume.size.
                   type: string
                   maxLength: 32
@@ -316,6 +329,39 @@ spec:
                       type: string
                       maxLength: 1024
                       pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$
+                nfs:
+                  description: For the driver nfs. Cannot be changed.
+                  type: object
+                  required: [server, path]
+                  properties:
+                    server:
+                      description: The host name or IP address of a server with NFS 4.1 or later.
+                      type: string
+                      maxLength: 253
+                      pattern: ^([A-Za-z0-9][A-Za-z0-9_.-]*|[0-9A-Fa-f]*:[0-9A-Fa-f:.]+)$
+                    path:
+                      description: >-
+                        The export, or an existing directory in it. The pool is a new subdirectory, and other content is never
+                        changed.
+                      type: string
+                      maxLength: 1024
+                      pattern: ^(/|(/[A-Za-z0-9_][A-Za-z0-9_.@+-]*)+)$
+                    mountOptions:
+                      description: >-
+                        Mount options as in nfs(5), from this list: vers=4.1, vers=4.2, port=N, nconnect=N, rsize=N, wsize=N,
+                        timeo=N, retrans=N and noresvport. The mount is always hard, with locks on the server.
+                      type: array
+                      maxItems: 8
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: One option.
+                        type: string
+                        maxLength: 32
+                        x-kubernetes-validations:
+                          - rule: self.matches('^(vers=4[.][12]|(port|nconnect|rsize|wsize|timeo|retrans)=[1-9][0-9]{0,6}|noresvport)$')
+                            message: >-
+                              exclusive access needs a hard NFS 4.1 or 4.2 mount with locks on the server; the allowed options are
+                              vers=4.1, vers=4.2, port=N, nconnect=N, rsize=N, wsize=N, timeo=N, retrans=N and noresvport
                 description:
                   description: A free-form description.
                   type: string

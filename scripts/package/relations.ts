@@ -19,12 +19,13 @@ export const memberPrograms = [
   ...['ca-certificates', 'passwd', 'restic'],
 ];
 
-/** What a member does without, until somebody asks for it: lxcfs, btrfs, Git, images of registries, VMs. */
+/** What a member does without, until somebody asks for it: lxcfs, btrfs, NFS, Git, images of registries, VMs. */
 export function listRecommended(suite: string, architecture: string): readonly string[] {
   const general = [
     'apparmor',
     'lxcfs',
     'btrfs-progs',
+    'nfs-common',
     'git',
     'skopeo',
     'umoci',

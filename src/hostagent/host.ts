@@ -30,6 +30,7 @@ import { createCephDriver } from './storage/ceph/ceph-driver.ts';
 import { createCephfsDriver } from './storage/ceph/fs/cephfs-driver.ts';
 import { createDirDriver } from './storage/dir/dir-driver.ts';
 import { createLvmDriver } from './storage/lvm/lvm-driver.ts';
+import { createNfsDriver } from './storage/nfs/nfs-driver.ts';
 import { createPoolFiles } from './storage/pool-files.ts';
 import { guardStorageDriver } from './storage/guard-driver.ts';
 import type { StorageDrivers } from './storage/locate-pool.ts';
@@ -141,6 +142,14 @@ export async function createHost(deps: HostDeps): Promise<Host> {
       cephfs: guardStorageDriver(createCephfsDriver({ ...trees, directory: places.pools }), clock),
       dir: guardStorageDriver(createDirDriver({ ...trees, directory: places.pools }), clock),
       lvm: guardStorageDriver(createLvmDriver({ ...trees, directory: places.pools }), clock),
+      nfs: guardStorageDriver(
+        createNfsDriver({
+          ...trees,
+          directory: places.pools,
+          mappingsDirectory: join(places.records, 'nfs'),
+        }),
+        clock,
+      ),
       zfs: guardStorageDriver(createZfsDriver({ ...trees, directory: places.pools }), clock),
     },
     ceph: new CephHost({ commands, clock, directory: places.ceph }),

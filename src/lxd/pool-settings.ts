@@ -22,6 +22,8 @@ const keys: ReadonlyMap<string, Key> = new Map<string, Key>([
   ['lvm.thinpool_name', ['lvm.thinPool']],
   ['lvm.thinpool_metadata_size', ['lvm.metadataSize']],
   ['lvm.vg.force_reuse', ['takeOver', readSwitch]],
+  ['nfs.export', ['nfs', readNfsExport]],
+  ['nfs.mount_options', ['nfs', (value) => ({ mountOptions: value.split(',') })]],
   ['zfs.pool_name', ['zfs.poolName']],
   ['volume.zfs.block_mode', ['zfs.blockMode', readSwitch]],
   ['volume.zfs.blocksize', ['zfs.recordSize']],
@@ -56,6 +58,13 @@ function locateCephConfig(cluster: string): string {
 function readCephfsPath(value: string): object {
   const [fileSystem, ...directories] = value.split('/');
   return directories.length === 0 ? { fileSystem } : { fileSystem, path: `/${directories.join('/')}` };
+}
+
+function readNfsExport(value: string): object {
+  const [, bracketed, plain, path] = /^(?:\[(.+)\]|([^:/]+)):(\/.*?)\/?$/.exec(value) ?? [];
+  if (path === undefined)
+    throw new UsageError(`an NFS export must be SERVER:/PATH or [IPV6]:/PATH, not "${value}"`);
+  return { server: bracketed ?? plain, path };
 }
 
 function readCount(value: string, key: string): number {

@@ -16,7 +16,7 @@ export interface StoragePool {
  */
 export interface StoragePoolSpec {
   /**
-   * The storage driver. Local to each member: dir, btrfs, lvm, zfs. Shared by all members: ceph, cephfs. LXD's other drivers are recognized and refused. Cannot be changed.
+   * The storage driver. Local to each member: dir, btrfs, lvm, zfs. Shared by all members: ceph, cephfs, nfs. LXD's other drivers are recognized and refused. Cannot be changed.
    */
   driver:
     | 'dir'
@@ -31,13 +31,14 @@ export interface StoragePoolSpec {
     | 'powerstore'
     | 'pure'
     | 'alletra'
-    | 'truenas';
+    | 'truenas'
+    | 'nfs';
   /**
    * For btrfs, lvm and zfs in a loop file: the size of the file, such as 20GiB. Default: a fifth of the free space, at least 5 and at most 30 GiB. A larger size grows the file and the pool, even while in use; a pool never shrinks. LXD: size.
    */
   size?: string | undefined;
   /**
-   * For lvm, ceph and zfs.blockMode, where each volume is a block device: the default volume size. Default: 10GiB. Cannot be changed. LXD: volume.size.
+   * For lvm, ceph, nfs and zfs.blockMode, where each volume is a block device: the default volume size. Default: 10GiB. Cannot be changed. LXD: volume.size.
    */
   volumeSize?: string | undefined;
   /**
@@ -49,6 +50,7 @@ export interface StoragePoolSpec {
   zfs?: StoragePoolZfs | undefined;
   ceph?: StoragePoolCeph | undefined;
   cephfs?: StoragePoolCephfs | undefined;
+  nfs?: StoragePoolNfs | undefined;
   /**
    * A free-form description.
    */
@@ -177,6 +179,25 @@ export interface StoragePoolCephfs {
    * An empty or new directory in the file system, whose parent exists. Default: / followed by the name of this object. LXD: the rest of cephfs.path.
    */
   path?: string | undefined;
+}
+/**
+ * For the driver nfs. Cannot be changed.
+ */
+export interface StoragePoolNfs {
+  /**
+   * The host name or IP address of a server with NFS 4.1 or later.
+   */
+  server: string;
+  /**
+   * The export, or an existing directory in it. The pool is a new subdirectory, and other content is never changed.
+   */
+  path: string;
+  /**
+   * Mount options as in nfs(5), from this list: vers=4.1, vers=4.2, port=N, nconnect=N, rsize=N, wsize=N, timeo=N, retrans=N and noresvport. The mount is always hard, with locks on the server.
+   *
+   * @maxItems 8
+   */
+  mountOptions?: string[] | undefined;
 }
 /**
  * The state on one member.

@@ -143,6 +143,7 @@ const novelties: readonly Novelty[] = [
   ...instanceSettings.map((path): Novelty => [4, instanceSets, 'spec', 'template', 'spec', ...path]),
   ...[...settings, ['snapshots']].map((path): Novelty => [4, profiles, 'spec', ...path]),
   ...grants.map((field): Novelty => [4, clusters, 'spec', 'hostAccess', '*', field]),
+  [4, storagePools, 'spec', 'nfs'],
   [4, networks, 'spec', 'raw'],
   [4, networkForwards, 'spec', 'drainSeconds'],
   [4, restrictions, 'spec', 'interception'],

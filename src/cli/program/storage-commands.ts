@@ -16,6 +16,7 @@ import { takesInput } from './input-hooks.ts';
 
 const examples = `
   muster storage create fast btrfs size=50GiB
+  muster storage create nas nfs source=nas.example.com:/tank/muster
   muster storage volume create fast data size=20GiB
   muster storage volume attach fast data web /srv
   muster storage volume snapshot fast data before
@@ -42,7 +43,7 @@ export function addStorageCommands(program: Command): void {
     .description('edit a pool in an editor, or from standard input')
     .action(doesInCluster(async () => (await load()).editPool, longestMs));
   takesInput('StoragePool', storage.command('create <pool> <driver> [settings...]'))
-    .description('create a pool on every member, with the driver dir, btrfs, lvm, zfs, ceph or cephfs')
+    .description('create a pool on every member, with the driver dir, btrfs, lvm, zfs, ceph, cephfs or nfs')
     .option('--target <member>', 'the member that source=... applies to')
     .action(doesInCluster(async () => (await load()).createPool, instanceCommandMs));
   storage

@@ -9,7 +9,7 @@ import type { DiskSpace } from './space-for-disk.ts';
  * command with a timeout, so a hung disk never blocks a thread of musterd.
  */
 export interface StorageDriver {
-  readonly name: 'btrfs' | 'ceph' | 'cephfs' | 'dir' | 'lvm' | 'zfs';
+  readonly name: 'btrfs' | 'ceph' | 'cephfs' | 'dir' | 'lvm' | 'nfs' | 'zfs';
 
   /** Returns the default location of a pool. `directory` is the member's directory for pools. */
   defaultSource(directory: string, pool: string): string;
@@ -70,7 +70,7 @@ export interface PoolRef {
 
 /** What the pool's object says to its driver. */
 export type PoolSettings = { readonly [Key in SettingKey]?: StoragePoolSpec[Key] };
-type SettingKey = 'btrfs' | 'ceph' | 'cephfs' | 'lvm' | 'takeOver' | 'volumeSize' | 'zfs';
+type SettingKey = 'btrfs' | 'ceph' | 'cephfs' | 'lvm' | 'nfs' | 'takeOver' | 'volumeSize' | 'zfs';
 
 export type StorageStep =
   /**

@@ -259,10 +259,10 @@ function roundUsage(usage: PoolUsage, told: StoragePoolStatusMember | undefined)
 }
 
 function settingsOf({ spec }: StoragePool, { ceph: { configFile } }: PoolAgentDeps): PoolSettings {
-  const { btrfs, lvm, takeOver, volumeSize, zfs } = spec;
+  const { btrfs, lvm, nfs, takeOver, volumeSize, zfs } = spec;
   const ceph = spec.ceph?.managed === true ? { ...spec.ceph, configFile } : spec.ceph;
   const cephfs = spec.cephfs?.managed === true ? { ...spec.cephfs, configFile } : spec.cephfs;
-  return { btrfs, ceph, cephfs, lvm, takeOver, volumeSize, zfs };
+  return { btrfs, ceph, cephfs, lvm, nfs, takeOver, volumeSize, zfs };
 }
 
 function findDriver(drivers: StorageDrivers, { metadata, spec }: StoragePool): StorageDriver {

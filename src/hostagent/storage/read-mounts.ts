@@ -4,6 +4,7 @@ interface Mount {
   readonly source: string;
   readonly directory: string;
   readonly type: string;
+  readonly options: readonly string[];
   readonly isReadOnly: boolean;
 }
 
@@ -13,8 +14,9 @@ export async function readMounts(): Promise<readonly Mount[]> {
     .trim()
     .split('\n')
     .map((line) => {
-      const [source = '', directory = '', type = '', options = ''] = line.split(' ', 4).map(unescapeWord);
-      return { source, directory, type, isReadOnly: options.split(',').includes('ro') };
+      const [source = '', directory = '', type = '', list = ''] = line.split(' ', 4).map(unescapeWord);
+      const options = list.split(',');
+      return { source, directory, type, options, isReadOnly: options.includes('ro') };
     });
 }
 

@@ -12,6 +12,7 @@ import { fitName } from './site-naming.ts';
 const sharedSources: ReadonlyMap<string, string> = new Map([
   ['ceph', 'ceph.osd.pool_name'],
   ['cephfs', 'cephfs.path'],
+  ['nfs', 'nfs.export'],
 ]);
 /** Where LXD and Incus put a pool that names no source. */
 const defaultSource =

@@ -11,7 +11,7 @@ import {
   startLinkedCluster,
   startSecondCluster,
 } from './host-needs.ts';
-import { serveCeph, serveGit, servePebble, serveWebhook } from './service-needs.ts';
+import { serveCeph, serveGit, serveNfs, servePebble, serveWebhook } from './service-needs.ts';
 import type { Stage } from './stage.ts';
 import { findCondaTool } from '../clients/conda-tools.ts';
 import type { TestCluster } from '../cluster.ts';
@@ -33,6 +33,7 @@ export const pageNeeds: ReadonlyMap<string, (stage: Stage) => Promise<void>> = n
   ['second cluster', startSecondCluster],
   ['link', startLinkedCluster],
   ['Ceph', serveCeph],
+  ['NFS', serveNfs],
   ['Git server', serveGit],
   ['webhook', serveWebhook],
   ['Pebble', servePebble],

@@ -1,10 +1,13 @@
 import path from 'node:path';
 
 import { startMember, stopMember } from '../../../scripts/lab/member-process.ts';
+import type { Lab } from '../../../scripts/lab/lab.ts';
 import { describeNetwork } from '../../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../../scripts/lab/wait-until-serving.ts';
 import { startCeph } from '../ceph/ceph.ts';
 import { changeAcme } from '../clusters/acme-cluster.ts';
+import { startGanesha } from '../nfs/ganesha.ts';
+import { installNfsClient } from '../nfs/nfs-cluster.ts';
 import { startGitServer } from '../servers/git-server.ts';
 import { startPebble } from '../servers/pebble.ts';
 import { WebhookServer } from '../servers/webhook-server.ts';
@@ -18,6 +21,21 @@ export async function serveCeph({ cluster: { lab }, lasting, variables }: Stage)
   variables['CEPH_CONF'] = ceph.configFile;
   const script = 'mount --bind "$0" /etc/ceph && exec "$@"';
   const launcher = ['unshare', '--mount', 'sh', '-c', script, path.dirname(ceph.configFile)];
+  await restartMembers(lab, launcher);
+}
+
+/** The server NAS exports /export. */
+export async function serveNfs({ cluster: { lab }, lasting, variables }: Stage): Promise<void> {
+  const address = `${describeNetwork(lab.spec)}.1`;
+  const { directory, launcher } = await installNfsClient(lasting, lab.spec.name);
+  lasting.adopt(await startGanesha({ directory, address, port: 2049, leaseSeconds: 60 }), (one) =>
+    one.stop(),
+  );
+  variables['NAS'] = address;
+  await restartMembers(lab, launcher);
+}
+
+async function restartMembers(lab: Lab, launcher: readonly string[]): Promise<void> {
   const members = await lab.listMembers();
   for (const member of members) await stopMember(member);
   for (const member of members) await startMember(member, [], { launcher });

@@ -304,7 +304,7 @@ describe('crds: values', () => {
       {
         reason: 'FieldValueNotSupported',
         message:
-          'Unsupported value: "linstor": not supported by this release; supported: "dir", "btrfs", "lvm", "zfs", "ceph", "cephfs"',
+          'Unsupported value: "linstor": not supported by this release; supported: "dir", "btrfs", "lvm", "zfs", "ceph", "cephfs", "nfs"',
         field: 'spec.driver',
       },
       {
@@ -316,9 +316,35 @@ describe('crds: values', () => {
     ]);
   });
 
+  it('accepts an NFS pool only with its export, and with options that keep its locks', () => {
+    const { kind } = readDefinitions().find((one) => one.kind.kind === 'StoragePool') ?? assert.fail();
+    const schema = compileKindSchema(kind);
+    const listRefused = (spec: object) =>
+      schema
+        .validate({ metadata: { name: 'nas' }, spec: { driver: 'nfs', ...spec } })
+        .map(({ field }) => field);
+    const nfs = { server: 'fd00::1', path: '/tank/muster' };
+    assert.deepEqual(
+      listRefused({ nfs: { ...nfs, mountOptions: ['vers=4.1', 'nconnect=4'] }, volumeSize: '1GiB' }),
+      [],
+    );
+    for (const [field, spec] of [
+      ['nfs', {}],
+      ['nfs', { driver: 'dir', nfs }],
+      ['nfs.server', { nfs: { ...nfs, server: '-o' } }],
+      ['nfs.path', { nfs: { ...nfs, path: '/tank/../etc' } }],
+      ['members', { nfs, members: [{ name: 'n1', source: '/srv' }] }],
+    ] as const)
+      assert.deepEqual(listRefused(spec), [`spec.${field}`]);
+    for (const option of ['vers=3', 'vers=4.0', 'nolock', 'local_lock=all', 'soft', 'port=1,soft'])
+      assert.deepEqual(listRefused({ nfs: { ...nfs, mountOptions: [option] } }), [
+        'spec.nfs.mountOptions[0]',
+      ]);
+  });
+
   it('offers only what is served for a value that was mistyped', () => {
     const { kind } = readDefinitions().find((one) => one.kind.kind === 'StoragePool') ?? assert.fail();
     const [cause] = compileKindSchema(kind).validate({ metadata: { name: 'tank' }, spec: { driver: 'zsf' } });
-    assert.match(cause?.message ?? '', /supported values: "dir", .*"cephfs"$/);
+    assert.match(cause?.message ?? '', /supported values: "dir", .*"nfs"$/);
   });
 });

@@ -28,6 +28,21 @@ describe('lxd/pool-settings', () => {
     );
   });
 
+  it('splits an NFS export into its server and its path', () => {
+    for (const [given, server, path] of [
+      ['nas:/tank/muster/', 'nas', '/tank/muster'],
+      ['[fd00::1]:/', 'fd00::1', '/'],
+    ] as const)
+      assert.deepEqual(
+        readPoolSettings({ 'nfs.export': given, 'nfs.mount_options': 'vers=4.1,nconnect=4' }),
+        {
+          nfs: { server, path, mountOptions: ['vers=4.1', 'nconnect=4'] },
+        },
+      );
+    for (const given of ['nas', '/tank', 'nas:tank', 'fd00::1:/tank'])
+      assert.throws(() => readPoolSettings({ 'nfs.export': given }), /must be SERVER:\/PATH/);
+  });
+
   it('refuses by name what it does not know', () => {
     assert.throws(() => readPoolSettings({ 'source.wipe': 'true' }), /no setting "source.wipe"/);
     assert.throws(

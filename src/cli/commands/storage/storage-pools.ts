@@ -67,7 +67,11 @@ export async function createPool(
   words: readonly string[],
   { input, target }: InputFlags & { readonly target?: string },
 ): Promise<void> {
-  const { source, ...others } = Object.fromEntries(readKeyValues(words));
+  // The source of an NFS pool is the same for all members.
+  const pairs = [...readKeyValues(words)].map(
+    ([key, value]) => [driver === 'nfs' && key === 'source' ? 'nfs.export' : key, value] as const,
+  );
+  const { source, ...others } = Object.fromEntries(pairs);
   const settings = readPoolSettings(others);
   const stored: StoragePool['spec'] = { driver: driver as StoragePool['spec']['driver'] }; // the API refuses others
   const given = await readInput(connection, storagePools, {

@@ -1,0 +1,25 @@
+const mostBytes = 255;
+const packedPrefix = '=';
+const plainDigits = 'abcdefghijklmnopqrstuvwxyz0123456789._-@';
+const packedDigits = `${plainDigits}ABCDEFGHIJKLMNOPQRSTUVWXYZ!#$%&'()+,;=[]^{}~`;
+
+/** Returns the directory entry of a disk. A name of up to 300 characters that is too long for one is rewritten in a larger base. */
+export function encodeName(name: string): string {
+  return name.length <= mostBytes ? name : packedPrefix + convert(name, plainDigits, packedDigits);
+}
+
+/** Returns undefined for an entry that is no disk, such as the `.nfs` file of an open deleted file, or a NAS's `@eaDir`. */
+export function decodeName(entry: string): string | undefined {
+  if (entry.startsWith(packedPrefix)) return convert(entry.slice(1), packedDigits, plainDigits);
+  return /^(?!\.nfs|\.snapshots?$|@)[a-z0-9._@-]+$/.test(entry) ? entry : undefined;
+}
+
+/** Bijective numeration has no zero, so leading digits survive. */
+function convert(text: string, from: string, to: string): string {
+  let value = 0n;
+  for (const digit of text) value = value * BigInt(from.length) + BigInt(from.indexOf(digit) + 1);
+  let result = '';
+  for (const base = BigInt(to.length); value > 0n; value = (value - 1n) / base)
+    result = to.charAt(Number((value - 1n) % base)) + result;
+  return result;
+}
