@@ -11,6 +11,8 @@ export const machineDefaults = { cpus: 1, memoryBytes: 1024 ** 3, diskBytes: 10 
 export const mostMachineNics = 8;
 export const mostSataDrives = 4;
 export const newestHardwareVersion = 2;
+/** The UEFI variables, with Microsoft's certificates, that a VM with Secure Boot starts from. */
+export const secureBootTemplate = '/usr/share/OVMF/OVMF_VARS_4M.ms.fd';
 const mostCpus = 255;
 
 /** For a VM that is recreated from an export or a backup. Without a version it would get the newest, like a new VM. */

@@ -1,12 +1,12 @@
 import { isApiError } from '../../api/api-error.ts';
-import type { Member } from '../../api/generated/member.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { checkHostSettings } from '../../base/host-checks/check-host-settings.ts';
 import { withCluster } from '../cluster-connection.ts';
 import { bad, exitCodeOf, formatFindings, type Finding } from '../doctor/finding.ts';
-import { evaluateCluster, quorumHelp } from '../doctor/evaluate-cluster.ts';
+import { evaluateCluster, quorumHelp, type ClusterReading } from '../doctor/evaluate-cluster.ts';
 import { evaluateHostChecks } from '../doctor/evaluate-host-checks.ts';
 import { evaluateHost } from '../doctor/evaluate-host.ts';
+import { evaluateSecureBoot, readSecureBootTemplate } from '../doctor/evaluate-secure-boot.ts';
 import { isNoQuorum, readCluster } from '../doctor/read-cluster.ts';
 import { readHost, readLocalSettings } from '../doctor/read-host.ts';
 import { NoClusterNamed } from '../kubeconfig-files.ts';
@@ -30,24 +30,31 @@ export async function examine(flags: DoctorFlags): Promise<void> {
 
 export async function listFindings(flags: Omit<DoctorFlags, 'output'>): Promise<readonly Finding[]> {
   const host = await readHost(flags.dataDir);
-  const [settings, { findings, members }] = await Promise.all([
+  const [settings, { findings, instances, members }] = await Promise.all([
     readLocalSettings(flags.dataDir),
     examineCluster(flags),
   ]);
   const ownName = host.member?.name;
   const instanceCount = members.find(({ metadata }) => metadata.name === ownName)?.status?.instanceCount ?? 0;
   const local = checkHostSettings(settings, instanceCount);
-  return [...evaluateHost(host), ...findings, ...evaluateHostChecks({ local, ownName, members })];
+  return [
+    ...evaluateHost(host),
+    ...findings,
+    ...evaluateHostChecks({ local, ownName, members }),
+    ...evaluateSecureBoot(await readSecureBootTemplate(), instances),
+  ];
 }
 
 async function examineCluster({
   kubeconfig,
-}: GlobalFlags): Promise<{ readonly findings: readonly Finding[]; readonly members: readonly Member[] }> {
+}: GlobalFlags): Promise<
+  Pick<ClusterReading, 'instances' | 'members'> & { readonly findings: readonly Finding[] }
+> {
   try {
     const reading = await withCluster(kubeconfig, readCluster, patienceMs);
-    return { findings: evaluateCluster(reading), members: reading.members };
+    return { findings: evaluateCluster(reading), instances: reading.instances, members: reading.members };
   } catch (error) {
-    return { findings: [evaluateFailure(error)], members: [] };
+    return { findings: [evaluateFailure(error)], instances: [], members: [] };
   }
 }
 

@@ -1,3 +1,4 @@
+import { secureBootTemplate } from '../../../../api/instance/machines.ts';
 import { hotplugLimits } from '../../backend/machine-changes.ts';
 import type { InstanceSpec } from '../../driver.ts';
 import type { Accelerator } from '../cpu/cpu-model.ts';
@@ -12,7 +13,7 @@ export const firmware = {
   },
   secure: {
     code: '/usr/share/OVMF/OVMF_CODE_4M.secboot.fd',
-    template: '/usr/share/OVMF/OVMF_VARS_4M.ms.fd',
+    template: secureBootTemplate,
     variables: 'uefi-secure.vars',
   },
 } as const;
