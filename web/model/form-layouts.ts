@@ -114,6 +114,16 @@ export const instanceLayout: Layout = {
     spec('boot.autostart', 'Start with the host', 'If it was running', ''),
     spec('boot.restartPolicy', 'Restart policy', 'Always', 'Whether it is restarted after it exits.'),
     spec('ephemeral', 'Ephemeral', false, 'Deletes the instance when it stops.'),
+    vm(spec('boot.firmware', 'Firmware', 'UEFI', '')),
+    vm(spec('guestOS', 'Guest OS', 'From the image', 'Windows gets SATA CD drives and a local-time clock.')),
+    vm(
+      spec(
+        'hardwareVersion',
+        'Hardware version',
+        undefined,
+        'The root disk is /dev/vda in 1, and /dev/sda in 2.',
+      ),
+    ),
     spec('boot.priority', 'Boot priority', boot.priority, 'Higher priorities start first and stop last.'),
     spec(
       'boot.delaySeconds',

@@ -26,19 +26,25 @@ export const admitHardwareVersion: AdmissionRule = ({ kind, place, object, store
     : { object: { ...object, spec: { ...spec, hardwareVersion } } };
 };
 
-function chooseVersion(
+function chooseVersion(view: StoreView, namespace: string, spec: InstanceSpec): number | undefined {
+  const name = findOriginal(view, namespace, spec);
+  if (name !== undefined) return view.get(instances, { namespace, name })?.spec.hardwareVersion;
+  // A transfer and an export bring the spec of their original.
+  const { annotations = {} } = view.get(images, { namespace, name: spec.image ?? '' })?.metadata ?? {};
+  return spec.from?.kind === 'Transfer' || exportedAnnotation in annotations ? undefined : findNewest(view);
+}
+
+/** Returns the name of the instance whose disk a new one copies or takes over; empty if its snapshot is missing. */
+function findOriginal(
   view: StoreView,
   namespace: string,
-  { from, image = '', renamedFrom }: InstanceSpec,
-): number | undefined {
-  const readVersion = (name = ''): number | undefined =>
-    view.get(instances, { namespace, name })?.spec.hardwareVersion;
-  if (renamedFrom !== undefined) return readVersion(renamedFrom);
-  if (from?.kind === 'Snapshot')
-    return readVersion(view.get(snapshots, { namespace, name: from.name })?.spec.of.name);
-  // A transfer and an export bring the spec of their original.
-  const { annotations = {} } = view.get(images, { namespace, name: image })?.metadata ?? {};
-  if (from?.kind === 'Transfer' || exportedAnnotation in annotations) return undefined;
+  { from, renamedFrom }: InstanceSpec,
+): string | undefined {
+  if (from?.kind !== 'Snapshot') return renamedFrom;
+  return view.get(snapshots, { namespace, name: from.name })?.spec.of.name ?? '';
+}
+
+function findNewest(view: StoreView): number | undefined {
   const level = view.get(clusters, { name: clusterName })?.status?.featureLevel ?? leastFeatureLevel;
   return level < leastFeatureLevel ? undefined : newestHardwareVersion;
 }
