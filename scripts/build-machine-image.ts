@@ -7,7 +7,7 @@ import { writeGuestKernel } from './lab/guest-kernel.ts';
 import { runCommand } from './lab/run-command.ts';
 import { root } from './root.ts';
 
-const modules = [
+export const guestModules = [
   'virtio_pci',
   'virtio_blk',
   'virtio_net',
@@ -21,16 +21,17 @@ const modules = [
   'button',
   'evdev',
 ];
-const bootScript = `
+export const bootScript = `
 until mount -t ext4 /dev/vda2 /root || mount -t ext4 /dev/sda2 /root; do sleep 0.1; done 2>/dev/null
 mount --move /dev /root/dev
 mount --move /proc /root/proc
 exec switch_root /root /sbin/init
 `;
 // The kernel's checks of its timers and ciphers take long, or fail, on an emulated CPU.
+export const kernelOptions = 'console=ttyS0 quiet no_timer_check cryptomgr.notests';
 const bootEntry = `linux /vmlinuz
 initrd /initrd
-options console=ttyS0 quiet no_timer_check cryptomgr.notests
+options ${kernelOptions}
 `;
 // Without a mount or a loop device.
 const packScript = `
@@ -52,7 +53,7 @@ export async function packMachineImage(rootfs: string, sizeMib: number, target: 
     await cp('/usr/lib/systemd/boot/efi/systemd-bootx64.efi', path.join(boot, 'EFI/BOOT/BOOTX64.EFI'));
     await mkdir(path.join(boot, 'loader/entries'), { recursive: true });
     await writeFile(path.join(boot, 'loader/entries/linux.conf'), bootEntry);
-    await writeGuestKernel(boot, { flavour: 'cloud-amd64', modules, script: bootScript });
+    await writeGuestKernel(boot, { flavour: 'cloud-amd64', modules: guestModules, script: bootScript });
     await mkdir(path.dirname(target), { recursive: true });
     await runCommand('sh', ['-ec', packScript, 'pack', work, rootfs, `${sizeMib}`, unfinished], {
       timeoutMs: 600_000,

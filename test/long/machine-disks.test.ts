@@ -75,7 +75,8 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await writeGuestKernel(fileOf('boot'), {
       flavour: 'cloud-amd64',
       modules: ['virtio_pci', 'virtio_scsi', 'sd_mod'],
-      script: 'until [ -b /dev/sda ]; do sleep 0.1; done; echo installer sees $(grep sda$ /proc/partitions); sleep 9999',
+      script:
+        'until [ -b /dev/sda ]; do sleep 0.1; done; echo installer sees $(grep sda$ /proc/partitions); sleep 9999',
     });
     await runCommand('sh', ['-ec', isoScript, 'press', cluster().directory]);
     await muster(`volume import local ${fileOf('setup.iso')} --target n1`);
@@ -247,7 +248,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await untilGone(before);
     await vm.until('runs again', (status) => (status.pid ?? pid) !== pid);
     await vm.untilReady();
-    assert.equal(await vm.sh('ls /sys/class/scsi_disk; cat /srv/word'), '0:0:1:0\nshared');
+    assert.equal(await vm.sh('ls /sys/class/scsi_disk; cat /srv/word'), '0:0:0:0\n0:0:1:1\nshared');
   });
 
   it('lets a second machine write to a block volume only when it is shared', async () => {
@@ -265,6 +266,12 @@ describe('long: disks, folders and ports of virtual machines', function () {
 
   it('boots an empty machine from an ISO image', async () => {
     await untilLogs('blank', /installer sees \d+ 0 1048576 sda/);
+  });
+
+  it('boots it from a SATA drive as Windows', async () => {
+    await muster('config set blank hardware.os=Windows');
+    await muster('restart blank --force --no-wait');
+    await untilLogs('blank', /starting Boot.*Sata\(0x0[^]*installer sees/);
   });
 
   it('refuses to move live with a folder of its member', async () => {
