@@ -4,15 +4,22 @@ import { systemClock } from '../../src/base/clock.ts';
 import { isHostError, type HostErrorCode } from '../../src/hostagent/exec/host-error.ts';
 import type { PoolRef, StorageStep, VolumeOrigin } from '../../src/hostagent/storage/driver.ts';
 import { createSmartCheck } from '../../src/hostagent/storage/health/smart-check.ts';
-import { aboutSnapshot, readOffer, type VolumeSource } from '../../src/hostagent/transfer/volume-transfer.ts';
+import {
+  aboutSnapshot,
+  endTransfer,
+  readOffer,
+  type VolumeSource,
+} from '../../src/hostagent/transfer/volume-transfer.ts';
 import { describeBlockDriver } from '../support/contracts/block-driver-contract.ts';
 import { describeMachineDisk } from '../support/contracts/machine-disk-contract.ts';
+import { describeRawDisk, findDiskOf, useDisk } from '../support/contracts/raw-disk-contract.ts';
 import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
 import {
   describeTransfer,
   received,
   runInVolume,
   sent,
+  sourceOf,
   transferOnce,
 } from '../support/contracts/transfer-contract.ts';
 import { describeWholeDisk } from '../support/contracts/whole-disk-contract.ts';
@@ -78,13 +85,15 @@ describe('a host with zfs:', () => {
 function describeZvols(): void {
   const settings = { volumeSize: '64MiB', zfs: { blockMode: true, recordSize: '32KiB' } } as const;
   const [here, there] = [() => open('zvols', { settings }), () => open('more-zvols', { settings })];
+  const directory = () => open('files', {}, guest.host.storage.dir);
   describeStorageDriver('zfs', () => ({ ...here(), image: guest.smallImage }));
   describe('in use:', () => {
     before(async () => {
-      for (const end of [here(), there(), open('datasets')]) await end.apply(createPool);
+      for (const end of [here(), there(), open('datasets'), directory()]) await end.apply(createPool);
     });
     describeBlockDriver('zfs', here);
     describeMachineDisk('zfs', here);
+    describeRawDisk('zfs', here, directory);
     describeTransfer('zvols to zvols', here, there);
 
     it('finds them after an import, and sends them to datasets as files', async () => {
@@ -112,10 +121,43 @@ function describeTransfers(): void {
     for (const end of [here, there, directory]) await end().apply(createPool);
   });
   describeMachineDisk('zfs', here);
+  describeRawDisk('zfs', here, directory);
   describeTransfer('zfs to zfs', here, there);
   describeTransfer('zfs to dir', here, directory);
   describeTransfer('dir to zfs', directory, there);
   describeWholeDisk('zfs', here, there);
+
+  it('sends a raw disk as streams, each snapshot by what has changed', async () => {
+    const disk = { diskBytes: 16 * mib };
+    await here().apply({ action: 'createVolume', volume: { name: sent, from: { kind: 'nothing' }, disk } });
+    run(`head -c 4M /dev/urandom | dd of=${await findDiskOf(here(), sent)} bs=1M conv=fsync status=none`);
+    for (const [index, snapshot] of ['a', 'b'].entries()) {
+      await useDisk(here(), sent, `write -P ${index + 1} 8M 64k`);
+      await here().apply({ action: 'createSnapshot', volume: sent, snapshot });
+    }
+    await useDisk(here(), sent, 'write -P 3 8M 64k');
+    let bytes = 0;
+    const source: VolumeSource = async function* (...asked) {
+      for await (const chunk of sourceOf(here())(...asked)) {
+        bytes += chunk.length;
+        yield chunk;
+      }
+    };
+    const reception = { volume: received, source, offer: await readOffer(source, signal), tag: 'raw', disk };
+    for (const isChanging of [true, false])
+      await there().driver.receive(there().pool, { ...reception, isChanging }, signal, () => undefined);
+    await endTransfer(source, 'raw');
+    assert(bytes > 4 * mib && bytes < 6 * mib, `${bytes} bytes`);
+    assert.equal((await here().observe()).inTransfer, undefined);
+    const device = await findDiskOf(there(), received);
+    run(`cmp ${await findDiskOf(here(), sent)} ${device}; [ -b ${device} ]`);
+    assert.match(run('zfs list -H -t volume -o volmode'), /^(dev\n)+$/);
+    await there().apply({ action: 'restoreSnapshot', volume: received, snapshot: 'a' });
+    await useDisk(there(), received, 'read -P 1 8M 64k');
+    await here().apply(remove(sent));
+    await there().apply(remove(received));
+    assert.equal(run('zfs list -H -t volume'), '');
+  });
 
   it('renews a copy by what has changed since a snapshot that is gone', async () => {
     await here().apply(create(sent));

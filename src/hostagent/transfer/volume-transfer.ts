@@ -53,6 +53,8 @@ export type TransferCall =
       readonly snapshot: string | undefined;
       readonly tag: string;
       readonly parent: string | undefined;
+      /** Asks for the raw disk instead of the file system: see `formatWithRawDisk`. */
+      readonly isRaw?: true;
     }
   /** The sender drops what it kept under tags that begin with this one. */
   | { readonly kind: 'end'; readonly tag: string };
@@ -185,6 +187,7 @@ export function parseCall(text: string): TransferCall {
     isChanging,
     isInPlace,
     isCompared,
+    isRaw,
     rights: asked,
   } = isJsonObject(call) ? call : {};
   const rights = (['usual', 'wide', 'hostRoot'] as const).find((one) => one === asked);
@@ -210,7 +213,13 @@ export function parseCall(text: string): TransferCall {
     case 'survey':
       return { kind, snapshot: readOptional(snapshot) };
     case 'stream':
-      return { kind, snapshot: readOptional(snapshot), tag: readName(tag), parent: readOptional(parent) };
+      return {
+        kind,
+        snapshot: readOptional(snapshot),
+        tag: readName(tag),
+        parent: readOptional(parent),
+        ...(isRaw === true ? { isRaw } : {}),
+      };
     case 'end':
       return { kind, tag: readName(tag) };
     default:

@@ -11,13 +11,14 @@ import { createBlockDriver } from '../../../src/hostagent/storage/block/block-dr
 import { diskProgram } from '../../../src/hostagent/storage/disk-program.ts';
 import type { PoolRef, StorageDriver } from '../../../src/hostagent/storage/driver.ts';
 import { createIdBook } from '../../../src/hostagent/storage/id-book.ts';
+import type { DiskStreams } from '../../../src/hostagent/storage/mounted/disk-streams.ts';
 import { createPoolFiles, type PoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 
 /** The driver of block devices on loop files, in the place of `lvm`: all but LVM itself, on a kernel without device-mapper. */
-export async function createLoopDriver({
-  commands,
-  places,
-}: Pick<Host, 'commands' | 'places'>): Promise<StorageDriver> {
+export async function createLoopDriver(
+  { commands, places }: Pick<Host, 'commands' | 'places'>,
+  streams?: DiskStreams,
+): Promise<StorageDriver> {
   const { idMap } = await readInstanceHost();
   const files = createPoolFiles(commands);
   return createBlockDriver({
@@ -26,7 +27,7 @@ export async function createLoopDriver({
     ids: createIdBook(idMap, createRecordStore(join(places.records, 'ids'))),
     name: 'lvm',
     defaultSource: (own, name) => join(own, `${name}.disks`),
-    devices: createLoopDevices(files),
+    devices: { ...createLoopDevices(files), ...(streams && { streams }) },
   });
 }
 

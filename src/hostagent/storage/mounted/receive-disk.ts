@@ -5,12 +5,12 @@ import { counted, dropIndexScript } from '../../transfer/receive-tree.ts';
 import { isTooLarge } from '../../transfer/sync-blocks.ts';
 import { receiveFiles, receiveState } from '../../transfer/sync-files.ts';
 import { nameArriving, volumeOfTransfer } from '../../transfer/transfer-entries.ts';
-import type { ForeignOrigin, Reception } from '../../transfer/volume-transfer.ts';
+import type { ForeignOrigin, Reception, VolumeSource } from '../../transfer/volume-transfer.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
 import { giveTo, sharedIds, workerOf } from '../content/tree-owners.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
-import { roundRawBytes } from '../raw/raw-device.ts';
+import { nameRawDisk, roundRawBytes } from '../raw/raw-device.ts';
 import {
   addRawDisk,
   canHoldRawDisks,
@@ -19,7 +19,7 @@ import {
   resizeRawDisk,
 } from '../raw/raw-disks.ts';
 import type { DiskSpace } from '../space-for-disk.ts';
-import type { DiskStreams, StreamPart } from './disk-streams.ts';
+import { formatWithRawDisk, type DiskStreams, type StreamPart } from './disk-streams.ts';
 import { clone, discard, place, withDraft } from './drafts.ts';
 import { allowanceOfShape, createEmpty, createRaw, markOwner } from './fill-disk.ts';
 import { attach, mount, unmount } from './mounts.ts';
@@ -62,7 +62,10 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
   const { volume, offer, isChanging, sizeBytes = offer.sizeBytes } = reception;
   const name = snapshot === undefined ? volume : nameSnapshot({ volume, snapshot });
   const { streams } = turn.fileSystems;
-  if (streams !== undefined && streams.format === offer.format && reception.disk === undefined)
+  if (
+    streams !== undefined &&
+    offer.format === (reception.disk === undefined ? streams.format : formatWithRawDisk(streams))
+  )
     return receiveByStream(turn, streams, name, { ...reception, snapshot });
   const findAlike = (entry: string): Disk | undefined => {
     const found = findDisk(turn, entry);
@@ -167,7 +170,11 @@ async function receiveByStream(
   const disks = turn.disks.filter((disk) => disk.name !== arriving);
   const isKept = part.isChanging || part.isRepeated === true;
   await withDraft({ ...turn, disks }, isKept ? arriving : name, async (draft) => {
-    const disk = await streams.receive(turn.pool, draft, { ...part, source }, turn.signal);
+    const own = await streams.receive(turn.pool, draft, { ...part, source }, turn.signal);
+    const disk =
+      part.disk === undefined
+        ? own
+        : { ...own, raw: await receiveRawStream(turn, streams, draft, { ...part, source }) };
     await discard(turn, arriving);
     // A snapshot stays as it came, so that it can be sent on as a difference.
     return isKept || part.snapshot !== undefined ? disk : markOwner(turn, disk, part.offer);
@@ -176,6 +183,17 @@ async function receiveByStream(
   const now = await look(turn);
   await withDraft(now, name, async (draft) =>
     markOwner(now, await clone(now, requireDisk(now, arriving), draft), part.offer),
+  );
+}
+
+function receiveRawStream(turn: Turn, streams: DiskStreams, draft: string, part: StreamPart): Promise<Disk> {
+  const source: VolumeSource = (call, ...rest) =>
+    part.source(call.kind === 'stream' ? { ...call, isRaw: true } : call, ...rest);
+  return streams.receive(
+    turn.pool,
+    nameRawDisk(draft),
+    { ...part, volume: nameRawDisk(part.volume), source },
+    turn.signal,
   );
 }
 

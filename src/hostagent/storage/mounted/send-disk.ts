@@ -14,9 +14,9 @@ import { equipReader, rightsFor } from '../content/tree-rights.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
 import type { Packing, Sending, SnapshotRef } from '../driver.ts';
 import { packRawDisk } from '../raw/pack-raw-disk.ts';
-import { findRawDevice } from '../raw/raw-device.ts';
+import { findRawDevice, ownerOfRawDisk } from '../raw/raw-device.ts';
 import { subjectOf } from './disk-names.ts';
-import type { StreamCall } from './disk-streams.ts';
+import { formatWithRawDisk, type StreamCall } from './disk-streams.ts';
 import { discard, inTurn, inTurnAsFound } from './drafts.ts';
 import { flush, listMounted, mountAsOwn, unmount } from './mounts.ts';
 import { directoryOf, regardless, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
@@ -66,7 +66,10 @@ function describeStream(work: PoolWork, name: string, call: StreamCall): Promise
     throw new HostError('NotSupported', `sending ${name}: pool ${pool.name} does not support streams`);
   return inTurn(work, subjectOf(name), async (turn) => {
     await flush(turn, name);
-    return streams.describeSending(pool, requireDisk(turn, name), call, signal);
+    const disk = requireDisk(turn, name);
+    const sent = call.isRaw === true ? disk.raw : disk;
+    if (sent === undefined) throw new HostError('NotFound', `sending ${name}: it has no raw disk`);
+    return streams.describeSending(pool, sent, call, signal);
   });
 }
 
@@ -74,7 +77,8 @@ async function dropSent(work: PoolWork, volume: string, tag: string): Promise<vo
   if (work.fileSystems.streams === undefined) return;
   // The receiver does not wait for long, and what stays holds on to room for a day.
   await inTurn(regardless(work), volume, async (turn) => {
-    for (const { name } of turn.disks) if (name.startsWith(nameSent(volume, tag))) await discard(turn, name);
+    for (const { name } of turn.disks)
+      if ((ownerOfRawDisk(name) ?? name).startsWith(nameSent(volume, tag))) await discard(turn, name);
   });
 }
 
@@ -83,18 +87,24 @@ async function makeOffer(turn: Turn, volume: string): Promise<VolumeOffer> {
     .flatMap(({ name }) => parseSnapshot(name) ?? [])
     .filter((one) => one.volume === volume);
   const { disk, ...shape } = await readShape(turn, requireDisk(turn, volume));
-  const common = { ...shape, snapshots: snapshots.map(({ snapshot }) => snapshot), hasState: true };
-  // A stream would carry only the file system.
-  if (disk !== undefined) return { ...common, hasDisk: true, rawBytes: disk.diskBytes };
+  const search = ['-c', findDiskScript, 'offer', directoryOf(turn, volume)];
   return {
-    ...common,
-    ...readFoundDisk(
-      await turn.files.run('sh', ['-c', findDiskScript, 'offer', directoryOf(turn, volume)], turn.signal),
-    ),
-    format: turn.disks.some(({ name, raw }) => raw !== undefined && subjectOf(name) === volume)
-      ? undefined
-      : turn.fileSystems.streams?.format,
+    ...shape,
+    ...(disk === undefined
+      ? readFoundDisk(await turn.files.run('sh', search, turn.signal))
+      : { hasDisk: true, rawBytes: disk.diskBytes }),
+    snapshots: snapshots.map(({ snapshot }) => snapshot),
+    hasState: true,
+    format: chooseFormat(turn, [volume, ...snapshots.map(nameSnapshot)]),
   };
+}
+
+/** Streams keep the layout, so a volume whose snapshots have both is sent as files. */
+function chooseFormat(turn: Turn, names: readonly string[]): string | undefined {
+  const { streams } = turn.fileSystems;
+  const rawCount = names.filter((name) => requireDisk(turn, name).raw !== undefined).length;
+  if (streams === undefined || rawCount === 0) return streams?.format;
+  return rawCount === names.length ? formatWithRawDisk(streams) : undefined;
 }
 
 /** What was not mounted is so until its last reader is done. */

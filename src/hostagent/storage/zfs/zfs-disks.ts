@@ -68,7 +68,7 @@ export async function cloneSnapshot(
 }
 
 /** With `volmode=dev` the kernel ignores a guest's partition table. Only pools in block mode pass it on. */
-function listProperties(name: string): readonly string[] {
+export function listProperties(name: string): readonly string[] {
   return ['-o', `${nameProperty}=${name}`, ...(isRawDisk(name) ? ['-o', 'volmode=dev'] : [])];
 }
 

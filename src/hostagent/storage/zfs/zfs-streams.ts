@@ -5,8 +5,8 @@ import { nameSent, tagStream } from '../../transfer/transfer-entries.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { subjectOf } from '../mounted/disk-names.ts';
 import type { StreamCall, StreamPart } from '../mounted/disk-streams.ts';
-import { drawId, listAncestors, listDatasets, nameProperty, snapshotKinds } from './datasets.ts';
-import { cloneSnapshot, takeSnapshot, type DiskWork } from './zfs-disks.ts';
+import { drawId, listAncestors, listDatasets, snapshotKinds } from './datasets.ts';
+import { cloneSnapshot, listProperties, takeSnapshot, type DiskWork } from './zfs-disks.ts';
 import { topOf } from './zfs-tools.ts';
 
 /** The receiver names its parent by the guid. If the disk has not come from that one, as after a restore, all is sent. */
@@ -45,14 +45,7 @@ export async function receiveStream(
   const own = drawId();
   const id = `${topOf(work.pool)}/${own}`;
   const origin = base === undefined ? [] : ['-o', `origin=${base.path}`];
-  const args = [
-    'receive',
-    '-u',
-    ...origin,
-    '-o',
-    `${nameProperty}=${name}`,
-    id + snapshotKinds.received + own,
-  ];
+  const args = ['receive', '-u', ...origin, ...listProperties(name), id + snapshotKinds.received + own];
   const call = {
     kind: 'stream',
     snapshot,
