@@ -4,6 +4,7 @@ import { isHostError, type HostErrorCode } from '../../src/hostagent/exec/host-e
 import type { PoolSettings, StorageStep } from '../../src/hostagent/storage/driver.ts';
 import { describeBlockDriver } from '../support/contracts/block-driver-contract.ts';
 import { describeMachineDisk } from '../support/contracts/machine-disk-contract.ts';
+import { describeRawDisk, findDiskOf, useDisk } from '../support/contracts/raw-disk-contract.ts';
 import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
 import { describeTransfer, runInVolume } from '../support/contracts/transfer-contract.ts';
 import { describeWholeDisk } from '../support/contracts/whole-disk-contract.ts';
@@ -37,7 +38,19 @@ function open(name: string, settings: PoolSettings = {}, source = `/tmp/${name}.
   };
 }
 
-before(() => run('modprobe -a loop dm-mod'));
+const directories = () => ({
+  driver: guest.host.storage.dir,
+  pool: { name: 'files', uid: 'uid-files', source: '/tmp/files' },
+});
+const createRaw: StorageStep = {
+  action: 'createVolume',
+  volume: { name: web, from: { kind: 'nothing' }, disk: { diskBytes: 8 * mib } },
+};
+
+before(async () => {
+  run('modprobe -a loop dm-mod');
+  await directories().driver.apply(directories().pool, { action: 'createPool' }, signal);
+});
 
 for (const [name, settings, source] of [
   ['thin', {}, undefined],
@@ -50,6 +63,7 @@ for (const [name, settings, source] of [
       before(() => world().apply(createPool()));
       describeBlockDriver('lvm', world);
       describeMachineDisk('lvm', world);
+      describeRawDisk('lvm', world, directories);
       after(() => world().apply(deletePool));
     });
   });
@@ -156,6 +170,28 @@ describe('pools:', () => {
       used.apply({ action: 'limitVolume', name: web, sizeBytes: 64 * mib }),
       withCode('NoSpace'),
     );
+  });
+
+  it('shows nothing in a thick raw disk of what was there before, also after an interrupted growth', async () => {
+    const used = open('raw', thick);
+    await used.apply(createPool(192));
+    run(
+      'yes secret | dd of=$(losetup -nO NAME -j /tmp/raw.img) bs=1M seek=1 count=191 iflag=fullblock conv=fsync status=none',
+    );
+    await used.apply(createRaw, { action: 'growDisk', name: web, sizeBytes: 16 * mib });
+    assert.equal(await useDisk(used, web, 'read -P 0 0 16M', 'write -P 1 15M 1M'), 16);
+    const device = await findDiskOf(used, web);
+    run(`lvchange --addtag muster.dirty=${16 * mib} ${device}; lvresize -L 24M ${device}`);
+    await used.apply({ action: 'detachVolume', name: web });
+    assert.equal(await useDisk(used, web, 'read -P 1 15M 1M', 'read -P 0 16M 8M'), 24);
+  });
+
+  it('creates no raw disk in a thin pool that does not zero new blocks', async () => {
+    const lax = open('lax');
+    await lax.apply(createPool(128));
+    run('lvchange --zero n $(vgs --noheadings -o vg_name @muster.pool=uid-lax | xargs)/muster');
+    await lax.apply(createRaw);
+    assert.match(await findDiskOf(lax, web), /root\.img$/);
   });
 
   it('wakes a disk that a killed command has left suspended', async () => {
