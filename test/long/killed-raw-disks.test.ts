@@ -113,14 +113,14 @@ describe('long: a volume with a raw disk, when musterd dies at each change of th
         await write(before, 2);
         hasDied = await apply(await start(lastChange), step).then(
           () => false,
-          (error: Error) => error.message === 'musterd died' || assert.fail(error),
+          (error: unknown) => String(error).includes('musterd died') || assert.fail(String(error)),
         );
         assert(hasDied || lastChange > 1, 'the step was never interrupted');
         const after = await start();
         const mayBeIncomplete = step.action === 'renameVolume' || step.action === 'deleteVolume';
         for (const { name } of (await after.driver.observe(after.pool, signal)).volumes) {
-          await read(after, name).catch((error: Error) =>
-            assert(mayBeIncomplete && error.message.includes('its raw disk is missing'), error),
+          await read(after, name).catch((error: unknown) =>
+            assert(mayBeIncomplete && String(error).includes('its raw disk is missing'), String(error)),
           );
         }
         await apply(after, step);
