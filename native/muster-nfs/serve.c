@@ -94,7 +94,6 @@ static void protect_from_reclaim(void)
 	dprintf(score, "-1000");
 	close(score);
 	prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0);
-	mlockall(MCL_CURRENT | MCL_ONFAULT);
 }
 
 static void write_pid(const char *place)
@@ -143,6 +142,7 @@ void serve(const char *path, const char *place, bool is_joiner, int takeover_sec
 	export_disk(place);
 	if ((errno = pthread_create(&thread, NULL, watch, NULL)) != 0)
 		fail("starting", "a thread");
+	mlockall(MCL_CURRENT | MCL_ONFAULT);
 	/* Until here, it is killed with the command. */
 	nothing = open("/dev/null", O_RDWR);
 	for (int stream = 0; stream < 3; stream++)

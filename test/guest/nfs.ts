@@ -3,6 +3,7 @@ import { closeSync, constants, openSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { Disk } from '../../src/hostagent/storage/block/block-devices.ts';
 import { describeBlockDriver } from '../support/contracts/block-driver-contract.ts';
+import { describeRawDisk } from '../support/contracts/raw-disk-contract.ts';
 import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
 import { describeTransfer } from '../support/contracts/transfer-contract.ts';
 import { eventually } from '../support/eventually.ts';
@@ -47,14 +48,20 @@ describe('contract:', () => {
   const { nfs } = nfsExports['knfsd on ext4'];
   describeStorageDriver('nfs', describePool('contract', nfs));
 
-  describe('with two pools', () => {
+  describe('with several pools', () => {
     const from = describePool('from', nfsExports['knfsd on XFS'].nfs);
     const to = () => describePool('to', nfsExports['Ganesha with NFS 4.1'].nfs)('m2');
-    const applyToBoth = (action: 'createPool' | 'deletePool') =>
-      Promise.all([from(), to()].map(({ driver, pool }) => driver.apply(pool, { action }, signal)));
-    before(() => applyToBoth('createPool'));
-    after(() => applyToBoth('deletePool'));
+    const local = () => ({
+      ...from(),
+      driver: from().host.storage.dir,
+      pool: { name: 'plain', uid: 'plain', source: '/tmp/plain' },
+    });
+    const applyToAll = (action: 'createPool' | 'deletePool') =>
+      Promise.all([from(), to(), local()].map(({ driver, pool }) => driver.apply(pool, { action }, signal)));
+    before(() => applyToAll('createPool'));
+    after(() => applyToAll('deletePool'));
     describeBlockDriver('nfs', from);
+    describeRawDisk('nfs', from, local);
     describeTransfer('nfs to nfs', from, to);
   });
 });
@@ -204,7 +211,7 @@ for (const [title, { directory, nfs }] of Object.entries(nfsExports)) {
       assert.equal(await get(await map('m2', gently, twin), 5), 7);
       await on().devices.resize(on().pool, disk, 128 * mib, signal);
       await put(device, 127, 8);
-      if (!('mountOptions' in nfs)) {
+      if (!title.endsWith('4.1')) {
         guest.run(`blkdiscard -f ${device} 2>/dev/null`);
         assert.deepEqual([usedMib(disk) <= 1, await get(device, 127)], [true, 0]);
       }
@@ -246,6 +253,22 @@ describe('faults:', () => {
     await on().devices.unmap(on().pool, disk, signal);
   });
 
+  it('refuses to copy a disk that another member writes to, if the server cannot clone', async () => {
+    const on = describePool('busy', nfs);
+    await Promise.all([create(on('m1')), create(on('m2'))]);
+    const disk = await on().devices.create(on().pool, 'disk', 32 * mib, signal);
+    const device = await on().devices.map(on().pool, disk, gently, signal);
+    for (let index = 0; index < 32; index++) await put(device, index, 1);
+    const copy = { isDone: false };
+    const copying = on('m2')
+      .devices.clone(on('m2').pool, disk, 'twin', signal)
+      .finally(() => (copy.isDone = true));
+    const refusal = assert.rejects(copying, /Busy.*copy a snapshot/);
+    while (!copy.isDone) await put(device, 0, 2);
+    await refusal;
+    await on().devices.unmap(on().pool, disk, signal);
+  });
+
   it('times out on a server that hangs, leaves no command behind, and serves other pools meanwhile', async () => {
     const { driver, host, pool } = describePool('hung', nfs)('m3');
     await driver.apply(pool, { action: 'createPool' }, signal);
@@ -255,17 +278,18 @@ describe('faults:', () => {
       const looks = Array.from({ length: 40 }, () =>
         assert.rejects(driver.observe(pool, signal), /does not respond/),
       );
+      await eventually('a full gate', 10_000, async () => assert.equal(guest.run('pgrep -cx ls'), '32\n'));
       await host.storage.dir.apply(local, { action: 'createPool' }, signal);
       assert((await host.storage.dir.observe(local, signal)).exists);
       await Promise.all(looks);
       await assert.rejects(driver.measure(pool, signal), /does not respond/);
-      assert.doesNotMatch(guest.run('ps -eo args'), /hung|\.gate/);
+      assert.doesNotMatch(guest.run('ps -eo args'), /pools\/hung/);
     }
     await eventually('an answer', 300_000, async () => assert((await driver.observe(pool, signal)).exists));
   });
 
   it('refuses a mount that would not keep writes or locks, and a kernel that takes lost locks again', async () => {
-    const unsafe = { 'vers=4.0': /option vers=4\.0/, 'local_lock=all': /option local_lock/ };
+    const unsafe = { 'vers=4.0': /option vers=4\.0/, soft: /option soft/ };
     for (const [option, complaint] of Object.entries(unsafe))
       await assert.rejects(create(describePool('unsafe', { ...nfs, mountOptions: [option] })()), complaint);
     guest.run('echo Y >/sys/module/nfs/parameters/recover_lost_locks');

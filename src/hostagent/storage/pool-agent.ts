@@ -1,6 +1,7 @@
 import { usesManagedCeph } from '../../api/storage/ceph.ts';
 import { storagePools as resource } from '../../api/generated/resources.ts';
 import type { StoragePool, StoragePoolStatusMember } from '../../api/generated/storage-pool.ts';
+import { formatNfsExport } from '../../api/storage/format-nfs-export.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -98,7 +99,7 @@ async function reconcilePool(
   const { name } = stored.metadata;
   const uid = uidOf(stored);
   const driver = findDriver(drivers, stored);
-  const wanted = stored.spec.members?.find((member) => member.name === memberName)?.source;
+  const wanted = findWantedSource(stored, memberName);
   const isKnown = known !== undefined && known.isBeingMade !== true;
   const isMade = isKnown || stored.status?.made === true;
   const awaited = isMade ? undefined : findAwaited(deps, stored);
@@ -132,6 +133,10 @@ async function reconcilePool(
     ...ofSize,
     ...describeMoved(source, wanted),
   };
+}
+
+function findWantedSource({ spec: { members, nfs } }: StoragePool, memberName: string): string | undefined {
+  return nfs === undefined ? members?.find(({ name }) => name === memberName)?.source : formatNfsExport(nfs);
 }
 
 function findAwaited({ ceph, memberName }: PoolAgentDeps, stored: StoragePool): string | undefined {

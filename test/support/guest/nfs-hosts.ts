@@ -18,6 +18,10 @@ type Member = (typeof members)[number];
 export const nfsExports = {
   'knfsd on XFS': { directory: '/tmp/knfsd/xfs', nfs: { server, path: '/xfs' } },
   'knfsd on ext4': { directory: '/tmp/knfsd/ext4', nfs: { server, path: '/ext4' } },
+  'Ganesha with NFS 4.2': {
+    directory: '/tmp/ganesha/exported',
+    nfs: { server, path: '/export', mountOptions: ['port=12049', 'vers=4.2'] },
+  },
   'Ganesha with NFS 4.1': {
     directory: '/tmp/ganesha/exported',
     nfs: { server, path: '/export', mountOptions: ['port=12049', 'vers=4.1'] },

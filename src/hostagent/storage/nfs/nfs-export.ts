@@ -1,5 +1,6 @@
 import { mkdir, realpath, rmdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
+import { formatNfsExport } from '../../../api/storage/format-nfs-export.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
 import type { PoolUsage } from '../driver.ts';
@@ -51,8 +52,8 @@ export async function mountExport(tools: NfsTools): Promise<void> {
   const { files, mountPoint, pool, signal } = tools;
   if ((await findMount(tools)) !== undefined && !(await isStale(tools))) return;
   await unmountExport(tools);
-  const { server = '', path = '', mountOptions = [] } = pool.settings?.nfs ?? {};
-  const source = `${server.includes(':') ? `[${server}]` : server}:${path}`;
+  const { mountOptions = [], ...place } = pool.settings?.nfs ?? { server: '', path: '' };
+  const source = formatNfsExport(place);
   await mkdir(mountPoint, { recursive: true, mode: 0o711 });
   try {
     await files
