@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { closeSync, constants, openSync } from 'node:fs';
 import { open } from 'node:fs/promises';
+import { runCommand } from '../../scripts/lab/run-command.ts';
 import type { Disk } from '../../src/hostagent/storage/block/block-devices.ts';
 import { describeBlockDriver } from '../support/contracts/block-driver-contract.ts';
 import { describeRawDisk } from '../support/contracts/raw-disk-contract.ts';
@@ -46,7 +47,7 @@ function cutOff(member: Member): Disposable {
 
 describe('contract:', () => {
   const { nfs } = nfsExports['knfsd on ext4'];
-  describeStorageDriver('nfs', describePool('contract', nfs));
+  describeStorageDriver('nfs', () => ({ ...describePool('contract', nfs)(), sharesSources: true }));
 
   describe('with several pools', () => {
     const from = describePool('from', nfsExports['knfsd on XFS'].nfs);
@@ -278,7 +279,9 @@ describe('faults:', () => {
       const looks = Array.from({ length: 40 }, () =>
         assert.rejects(driver.observe(pool, signal), /does not respond/),
       );
-      await eventually('a full gate', 10_000, async () => assert.equal(guest.run('pgrep -cx ls'), '32\n'));
+      await eventually('a full gate', 10_000, async () =>
+        assert.equal(await runCommand('pgrep', ['-cx', 'ls']), '32\n'),
+      );
       await host.storage.dir.apply(local, { action: 'createPool' }, signal);
       assert((await host.storage.dir.observe(local, signal)).exists);
       await Promise.all(looks);

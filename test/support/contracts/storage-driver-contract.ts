@@ -17,6 +17,8 @@ export interface StorageWorld {
   readonly image: VolumeImage;
   /** A simulated volume is empty. */
   readonly isSimulated?: boolean;
+  /** Each pool has a directory named after its uid, so several can have one source. */
+  readonly sharesSources?: boolean;
 }
 
 const signal = new AbortController().signal;
@@ -66,11 +68,13 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
     });
 
     it('refuses the place of another pool', async () => {
-      const { driver, pool } = open();
-      await assert.rejects(
-        driver.apply({ ...pool, name: 'other', uid: 'other' }, { action: 'createPool' }, signal),
-        (error) => isHostError(error, 'InUse'),
-      );
+      const { driver, pool, sharesSources = false } = open();
+      const other = { ...pool, name: 'other', uid: 'other' };
+      const creation = driver.apply(other, { action: 'createPool' }, signal);
+      if (!sharesSources) return assert.rejects(creation, (error) => isHostError(error, 'InUse'));
+      await creation;
+      await driver.apply(other, { action: 'deletePool' }, signal);
+      assert.equal((await observe()).exists, true);
     });
 
     it('makes a volume from an image, and once only', async () => {
