@@ -203,6 +203,9 @@ export function describeRawDisk(title: string, open: () => TransferEnd, openFile
       assert.deepEqual(found, { volumes: [], snapshots: [], images: [], hasLeftovers: false });
     });
 
-    after(() => rmSync(directory, { recursive: true }));
+    after(async () => {
+      rmSync(directory, { recursive: true });
+      for (const volume of [name, other]) await remove(volume);
+    });
   });
 }
