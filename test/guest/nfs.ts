@@ -292,9 +292,12 @@ describe('faults:', () => {
   });
 
   it('refuses a mount that would not keep writes or locks, and a kernel that takes lost locks again', async () => {
-    const unsafe = { 'vers=4.0': /option vers=4\.0/, soft: /option soft/ };
-    for (const [option, complaint] of Object.entries(unsafe))
-      await assert.rejects(create(describePool('unsafe', { ...nfs, mountOptions: [option] })()), complaint);
+    const withOptions = (name: string, ...mountOptions: string[]) =>
+      create(describePool(name, { ...nfs, mountOptions })());
+    await assert.rejects(withOptions('unsafe', 'vers=4.0'), /option vers=4\.0/);
+    // The API refuses these, but /etc/nfsmount.conf can add them.
+    await withOptions('overridden', 'soft', 'local_lock=all');
+    assert.match(guest.run('grep overridden /proc/mounts'), /,hard,.*,local_lock=none,/);
     guest.run('echo Y >/sys/module/nfs/parameters/recover_lost_locks');
     await assert.rejects(create(describePool('unsafe', nfs)()), /recover_lost_locks is on/);
     const { driver, pool } = describePool('restart', nfs)();
