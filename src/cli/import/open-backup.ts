@@ -1,11 +1,12 @@
 import { basename } from 'node:path';
-import { detectDisk } from '../../api/image/disk-format.ts';
+import { detectDisk, type DiskFormat } from '../../api/image/disk-format.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Backup } from './backup.ts';
 import { lxdIndexEntry, openLxdBackup } from './lxd/open-lxd-backup.ts';
 import { mostYamlBytes } from './lxd/parse-index.ts';
 import { openContent, type Source } from './open-content.ts';
 import { openMachineDisk } from './open-machine-disk.ts';
+import { mostOvfBytes, openOva } from './open-ova.ts';
 import { openFiles, openRootFileSystem, openVzdump, pctConfigEntry } from './open-tarball.ts';
 import { readText, type Entry } from '../../base/tar/entry.ts';
 import { isTarHeader } from '../../base/tar/header.ts';
@@ -16,6 +17,10 @@ const refusals: readonly (readonly [RegExp, string])[] = [
   [
     /^# Disk DescriptorFile/,
     'it is a descriptor that refers to other files, which are not followed; import NAME-flat.vmdk, or convert a disk that you trust with "qemu-img convert -O qcow2"',
+  ],
+  [
+    /^(\xef\xbb\xbf)?<\?xml/,
+    'it is XML; pack an OVF descriptor with its disks: "tar -cf NAME.ova NAME.ovf *.vmdk"',
   ],
   [/^conectix/, 'the VHD format is not supported; convert it with "qemu-img convert -f vpc -O qcow2"'],
 ];
@@ -32,24 +37,39 @@ export async function openBackup(source: Source, wanted: 'instance' | 'volume'):
 
 async function recognise(source: Source, wanted: 'instance' | 'volume'): Promise<Backup | undefined> {
   const name = basename(source.file).replace(
-    /(\.(tar|t?[gx]z|bz2|lzma|lz4|lzo|zst|squashfs|qcow2|raw|img|vmdk|vhdx|vdi))+$/i,
+    /(\.(tar|t?[gx]z|bz2|lzma|lz4|lzo|zst|squashfs|qcow2|raw|img|vmdk|vhdx|vdi|ova))+$/i,
     '',
   );
   await using content = await openContent(source);
   const head = await content.reader.peek(512);
   if (!isTarHeader(head)) {
     const format = detectDisk(head);
-    if (format !== undefined) return openMachineDisk(source, name, format);
+    if (format !== undefined)
+      return openMachineDisk(
+        source,
+        name,
+        format,
+        format === 'raw' ? content.sizeBytes : readCapacity(format, head),
+      );
     const [, why] = refusals.find(([mark]) => mark.test(head.toString('latin1'))) ?? [];
     throw new Error(why ?? 'it is neither a tar archive nor a disk with a partition table, or it is damaged');
   }
   const first = await findTelling(readEntries(content.reader), content.compression === 'squashfs');
   if (first?.name === lxdIndexEntry) return await openLxdBackup(source, await readText(first, mostYamlBytes));
   if (first?.name === pctConfigEntry) return openVzdump(source, name, await readText(first, 1024 ** 2));
+  if (wanted === 'instance' && first !== undefined && /^[^/]+\.ovf$/i.test(first.name))
+    return openOva(source, name, await readText(first, mostOvfBytes));
   if (!/^backup\/(disk|index\.json|snapshots\/[^/]+)$/.test(first?.name ?? ''))
     return wanted === 'instance' ? openRootFileSystem(source, name) : openFiles(source, name);
   if (content.compression === undefined) return undefined;
   throw new Error(`it is a Muster export compressed with ${content.compression}; decompress it first`);
+}
+
+/** Undefined if the first sector does not have it. */
+function readCapacity(format: DiskFormat, head: Buffer): number | undefined {
+  if (format === 'qcow2') return Number(head.readBigUInt64BE(24));
+  if (format === 'vmdk') return Number(head.readBigUInt64LE(12)) * 512;
+  return format === 'vdi' ? Number(head.readBigUInt64LE(368)) : undefined;
 }
 
 /** All these programs begin with a file that says what the rest is. A squashfs is sorted by name, though. */

@@ -1,5 +1,6 @@
 import { createReadStream } from 'node:fs';
 import type { DiskFormat } from '../../api/image/disk-format.ts';
+import { mebibyte } from '../../base/sizes.ts';
 import { diskFile, packMetadata, spooledDisk, type Backup, type Disk, type Reading } from './backup.ts';
 import { openContent, type Source } from './open-content.ts';
 import { spoolAll } from './scratch-file.ts';
@@ -8,7 +9,12 @@ import { describeFile, type Piece } from '../../base/tar/entry.ts';
 import { createTreeWriter } from './tree-writer.ts';
 
 /** A raw disk is sent without its holes. Other formats go as they are: qemu-img reads them in the jail of a member, and never here. */
-export function openMachineDisk(source: Source, name: string, format: DiskFormat): Backup {
+export function openMachineDisk(
+  source: Source,
+  name: string,
+  format: DiskFormat,
+  capacityBytes?: number,
+): Backup {
   async function readDisk({ spool, leaveOut, report }: Reading): Promise<Disk> {
     await using content = await openContent({ ...source, report });
     if (format !== 'raw') {
@@ -24,6 +30,11 @@ export function openMachineDisk(source: Source, name: string, format: DiskFormat
   return {
     what: `a disk in the format ${format}`,
     instance: { name, type: 'virtual-machine', profiles: ['default'] },
+    volume: {
+      name,
+      content_type: 'block',
+      config: capacityBytes === undefined ? {} : { size: `${Math.ceil(capacityBytes / mebibyte)}MiB` },
+    },
     snapshots: [],
     left: [],
     read: async (reading) => new Map([['', await readDisk(reading)]]),

@@ -1,0 +1,65 @@
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { detectDisk, diskHeaderBytes } from '../../api/image/disk-format.ts';
+import type { Range } from '../../base/nameless-file.ts';
+import { createByteReader, readSome } from '../../base/tar/byte-reader.ts';
+import { readText, showName, showText, type Entry } from '../../base/tar/entry.ts';
+import { readEntries } from '../../base/tar/read-entries.ts';
+import type { Backup, Disk, Reading } from './backup.ts';
+import { openContent, type Source } from './open-content.ts';
+import { parseOvf, type Appliance } from './parse-ovf.ts';
+import { spoolAll } from './scratch-file.ts';
+
+export const mostOvfBytes = 4 * 1024 ** 2;
+const algorithms = ['sha1', 'sha256', 'sha512'];
+
+/** The disk is sent as it is: qemu-img reads it in the jail of a member, and never here. */
+export function openOva(source: Source, name: string, descriptor: string): Backup {
+  const { instance, disk, left } = parseOvf(descriptor, name);
+  const read = async (reading: Reading) => new Map([['', await readDisk(source, disk, reading)]]);
+  return { what: 'an OVA', instance, snapshots: [], left, read };
+}
+
+async function readDisk(source: Source, disk: Appliance['disk'], { spool, report }: Reading): Promise<Disk> {
+  await using content = await openContent({ ...source, report });
+  // The manifest may come after the disk, so its algorithm is not known yet.
+  const hashes = new Map(algorithms.map((name) => [name, createHash(name)]));
+  async function* readFile({ content: pieces, name }: Entry): AsyncGenerator<Buffer> {
+    let end = 0;
+    for await (const { at, bytes } of pieces) {
+      if (at !== end)
+        throw new Error(`${showName(name)} is stored as a sparse file, which an OVA cannot have`);
+      end += bytes.length;
+      for (const hash of hashes.values()) hash.update(bytes);
+      yield bytes;
+    }
+  }
+  let range: Range | undefined;
+  let manifest = '';
+  for await (const entry of readEntries(content.reader)) {
+    if (/\.mf$/i.test(entry.name)) manifest = await readText(entry, mostOvfBytes);
+    if (range !== undefined || !isNamed(entry, disk.name)) continue;
+    const stored = readFile(entry);
+    const reader = createByteReader(disk.isGzipped ? Readable.from(stored).compose(createGunzip()) : stored);
+    if (detectDisk(await reader.peek(diskHeaderBytes)) === undefined)
+      throw new Error(`its disk ${showText(disk.name)} is neither vmdk, qcow2, vhdx, vdi nor raw`);
+    range = await spoolAll(spool, readSome(reader));
+  }
+  if (range === undefined) throw new Error(`it lacks its disk ${showText(disk.name)}`);
+  for (const [, algorithm = '', name, digest = ''] of manifest.matchAll(
+    /^(\w+) ?\((.*)\) ?= ?([\da-f]+)/gim,
+  )) {
+    const actual = name === disk.name ? hashes.get(algorithm.toLowerCase())?.copy().digest('hex') : undefined;
+    if (actual !== undefined && actual !== digest.toLowerCase())
+      throw new Error(`its disk ${showText(disk.name)} does not match the checksum in its manifest`);
+  }
+  const ranges = [range];
+  return { open: () => spool.read(ranges) };
+}
+
+/** The descriptor has a URL reference, which some exporters escape. A tar name is bytes. */
+function isNamed({ name, type }: Entry, href: string): boolean {
+  const own = Buffer.from(name, 'latin1').toString();
+  return type === 'file' && [own, encodeURI(own), `./${own}`].includes(href);
+}
