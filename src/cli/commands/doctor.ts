@@ -9,14 +9,17 @@ import { evaluateHost } from '../doctor/evaluate-host.ts';
 import { evaluateSecureBoot, readSecureBootTemplate } from '../doctor/evaluate-secure-boot.ts';
 import { isNoQuorum, readCluster } from '../doctor/read-cluster.ts';
 import { readHost, readLocalSettings } from '../doctor/read-host.ts';
+import { chooseMembers, tryVm, vmTrialMs } from '../doctor/try-vm.ts';
 import { NoClusterNamed } from '../kubeconfig-files.ts';
 import { formatWhole } from '../output.ts';
 import type { GlobalFlags } from '../program/flags.ts';
+import { deferSignals, endingSignals } from '../run-operation.ts';
 
 const patienceMs = 20_000;
 
 interface DoctorFlags extends GlobalFlags {
   readonly dataDir: string;
+  readonly vm?: boolean;
   readonly output: 'json' | 'table' | 'yaml';
 }
 
@@ -42,6 +45,7 @@ export async function listFindings(flags: Omit<DoctorFlags, 'output'>): Promise<
     ...findings,
     ...evaluateHostChecks({ local, ownName, members }),
     ...evaluateSecureBoot(await readSecureBootTemplate(), instances),
+    ...(flags.vm === true ? await examineVm(flags, members, ownName) : []),
   ];
 }
 
@@ -56,6 +60,24 @@ async function examineCluster({
   } catch (error) {
     return { findings: [evaluateFailure(error)], instances: [], members: [] };
   }
+}
+
+async function examineVm(
+  { kubeconfig }: GlobalFlags,
+  members: ClusterReading['members'],
+  ownName: string | undefined,
+): Promise<readonly Finding[]> {
+  if (members.length === 0)
+    return [
+      bad('VM boot', 'not tried: the members cannot be listed', 'use the kubeconfig of an administrator'),
+    ];
+  using interrupt = deferSignals(endingSignals);
+  const chosen = chooseMembers(members, ownName);
+  return await withCluster(
+    kubeconfig,
+    (connection) => tryVm(connection, chosen, interrupt.signal),
+    vmTrialMs,
+  );
 }
 
 function evaluateFailure(error: unknown): Finding {

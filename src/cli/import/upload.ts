@@ -34,12 +34,19 @@ export interface LocalDisks {
 /** With the name and the spec that it is to have. */
 type Subject = Pick<ExportIndex, 'instance' | 'volume'>;
 
+interface UploadOptions {
+  readonly target?: string | undefined;
+  readonly isAtomic?: boolean;
+  /** Success is not announced. */
+  readonly isQuiet?: boolean;
+}
+
 /** Sends an instance or a volume in one request, and follows the import to its end. */
 export async function upload(
   connection: ClusterConnection,
   subject: Subject,
   disks: LocalDisks,
-  { target, isAtomic = false }: { readonly target?: string | undefined; readonly isAtomic?: boolean } = {},
+  { target, isAtomic = false, isQuiet = false }: UploadOptions = {},
 ): Promise<void> {
   const kind = subject.instance === undefined ? 'StorageVolume' : 'Instance';
   const { name = '' } = subject.instance ?? subject.volume ?? {};
@@ -69,6 +76,7 @@ export async function upload(
     throw new Error(
       `the member stopped responding after it accepted ${name}; the import continues in the cluster`,
     );
+  if (isQuiet) return;
   const count = `with ${disks.snapshots.length} snapshots`;
   console.error(
     kind === 'Instance'

@@ -1,0 +1,162 @@
+import { randomBytes } from 'node:crypto';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { instances } from '../../api/generated/resources.ts';
+import { resourcePath } from '../../api/resource.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { sendContent } from '../../runtime/send-content.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { measureDisk } from '../import/backup.ts';
+import { upload } from '../import/upload.ts';
+import { getInstance } from '../instances/instance-access.ts';
+import { openProgressLine } from '../progress-line.ts';
+import { bad, good, warning, type Finding } from './finding.ts';
+import { buildTestDisk, marks } from './test-guest.ts';
+
+const stepMs = 180_000;
+/** The import, the boot, the move and the deletion. */
+export const vmTrialMs = 4 * stepMs;
+const pollMs = 250;
+const leastRounds = 5;
+
+/** The member of this host if it is one, and a member to move to. Those with the same accelerator are preferred. */
+export function chooseMembers(members: readonly Member[], ownName?: string): readonly Member[] {
+  const able = members
+    .filter(({ spec, status }) => status?.virtualMachines && isTrue(status, 'Online') && !spec.evacuated)
+    .toSorted(
+      (a, b) => Number(b.status?.virtualMachines === 'kvm') - Number(a.status?.virtualMachines === 'kvm'),
+    );
+  const isOwn = ({ metadata }: Member): boolean => metadata.name === ownName;
+  const source = members.some(isOwn) ? able.find(isOwn) : able[0];
+  const target = able.find(
+    (one) => one !== source && one.status?.virtualMachines === source?.status?.virtualMachines,
+  );
+  return [source, source && target].filter((one) => one !== undefined);
+}
+
+/** Boots a tiny VM with the default profile, moves it live, and deletes it. `interrupt` ends all but the deletion. */
+export async function tryVm(
+  connection: ClusterConnection,
+  [source, target]: readonly Member[],
+  interrupt: AbortSignal,
+): Promise<readonly Finding[]> {
+  if (source === undefined) {
+    const help = 'install qemu-system-x86, qemu-utils and ovmf, and check that the member is not evacuated';
+    return [bad('VM boot', 'not tried: the member cannot run VMs', help)];
+  }
+  const name = `doctor-${randomBytes(3).toString('hex')}`;
+  const findings: Finding[] = [];
+  const attempt = async (subject: string, step: (trial: Trial) => Promise<Finding>): Promise<boolean> => {
+    using progress = openProgressLine();
+    progress.show(`Trying: ${subject}`);
+    const signal = AbortSignal.any([interrupt, AbortSignal.timeout(stepMs)]);
+    const help = `see the Events of ${name} in "kubectl get events", and the member's log`;
+    const finding = await step({ ...connection, name, signal }).catch((error: unknown) =>
+      bad(subject, describeError(error), help),
+    );
+    findings.push(finding);
+    return finding.state !== 'bad';
+  };
+  if (await attempt('VM boot', (trial) => boot(trial, source))) {
+    const message = `not tried: no other member runs VMs with ${source.status?.virtualMachines ?? ''}`;
+    if (target === undefined) findings.push({ subject: 'VM live move', state: 'unknown', message });
+    else await attempt('VM live move', (trial) => moveLive(trial, target.metadata.name));
+  }
+  await remove({ ...connection, name, signal: AbortSignal.timeout(stepMs) }).catch((error: unknown) =>
+    findings.push(warning('VM cleanup', describeError(error), `run "muster delete --force ${name}"`)),
+  );
+  return findings;
+}
+
+interface Trial extends ClusterConnection {
+  readonly name: string;
+}
+
+async function boot(trial: Trial, { metadata: { name: member }, status }: Member): Promise<Finding> {
+  const spec: InstanceSpec = {
+    type: 'virtual-machine',
+    image: 'import',
+    description: 'A test of "muster doctor --vm".',
+    resources: { cpus: 1, memory: '256MiB' },
+    // The application is not signed.
+    security: { secureBoot: false },
+    migration: { stateful: true },
+    placement: { member },
+  };
+  const disk = await measureDisk(() => Readable.from([buildTestDisk()]), 0, trial.signal);
+  const subject = { instance: { name: trial.name, spec } };
+  await upload(trial, subject, { disk, snapshots: [] }, { isAtomic: true, isQuiet: true });
+  const startMs = performance.now();
+  await patch(trial, { running: true });
+  await awaitRounds(trial);
+  const message = `a UEFI guest booted on ${member} and used its disk after ${secondsSince(startMs)} s`;
+  if (status?.virtualMachines === 'kvm') return good('VM boot', `${message}, under KVM`);
+  const help = 'enable virtualization in the firmware of the host, and load kvm_intel or kvm_amd';
+  return warning('VM boot', `${message}, but emulated: the member has no usable KVM`, help);
+}
+
+async function moveLive(trial: Trial, member: string): Promise<Finding> {
+  const startMs = performance.now();
+  await patch(trial, { placement: { member } });
+  await poll(trial, ({ status }) => {
+    const { message, result } = status?.lastMove ?? {};
+    const placed = findCondition(status, 'Placed');
+    if (placed?.reason === 'CannotMove') throw new Error(placed.message);
+    if (result !== undefined && result !== 'Moved') throw new Error(message);
+    return result === 'Moved';
+  });
+  const seconds = secondsSince(startMs);
+  // A guest that had booted again would find another number than its first on the disk.
+  await awaitRounds(trial);
+  return good('VM live move', `the guest moved to ${member} in ${seconds} s, and lost no write`);
+}
+
+/** The log is that of the VM's present member. */
+function awaitRounds(trial: Trial): Promise<void> {
+  const path = `${resourcePath(instances, trial)}/log`;
+  return poll(trial, async ({ status }) => {
+    if (!isTrue(status, 'Running')) return false;
+    const log = await text(await sendContent(trial.endpoint, { method: 'GET', path }, trial.signal));
+    if (log.includes(marks.bad))
+      throw new Error('the guest did not read back what it had written to its disk');
+    return log.split(marks.good).length > leastRounds;
+  });
+}
+
+async function poll(trial: Trial, isDone: (seen: Instance) => Promise<boolean> | boolean): Promise<void> {
+  let said = '';
+  try {
+    for (;;) {
+      const seen = await getInstance(trial, trial.name);
+      const ready = findCondition(seen.status, 'Ready');
+      said = isTrue(seen.status, 'Running')
+        ? 'the VM runs, but its guest does not respond'
+        : (ready?.message ?? '');
+      if (ready?.reason === 'Failed' || isTrue(seen.status, 'Stalled')) throw new Error(ready?.message);
+      if (await isDone(seen)) return;
+      await sleep(pollMs, undefined, { signal: trial.signal });
+    }
+  } catch (error) {
+    if (!trial.signal.aborted) throw error;
+    throw new Error(`interrupted, or not done after ${stepMs / 1_000} s: ${said}`, { cause: error });
+  }
+}
+
+function patch({ clusterApi, name, namespace, signal }: Trial, spec: object): Promise<unknown> {
+  return clusterApi.mergePatch(instances, { name, namespace }, { spec }, {}, signal);
+}
+
+async function remove({ clusterApi, name, namespace, signal }: Trial): Promise<void> {
+  const exists = async (): Promise<boolean> =>
+    (await clusterApi.get(instances, { name, namespace }, signal)) !== undefined;
+  if (await exists()) await clusterApi.delete(instances, { name, namespace }, {}, signal);
+  while (await exists()) await sleep(pollMs, undefined, { signal });
+}
+
+function secondsSince(startMs: number): string {
+  return ((performance.now() - startMs) / 1_000).toFixed(1);
+}

@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+
+import { musterProgram } from '../../scripts/lab/musterd-program.ts';
+import { runCommand, tryCommand } from '../../scripts/lab/run-command.ts';
+import { images, instances, storageVolumes } from '../../src/api/generated/resources.ts';
+import type { Finding } from '../../src/cli/doctor/finding.ts';
+import { buildTestDisk } from '../../src/cli/doctor/test-guest.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
+import { useTestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { describeOvf } from '../support/images/describe-ovf.ts';
+import { bootMs } from '../support/workloads/machines.ts';
+
+describe('long: the tiny guest', function () {
+  this.timeout(2 * bootMs);
+  const cluster = useTestCluster({ name: 'tiny', subnet: 248, members: 2 });
+  const muster = (line: string) => runMuster(cluster(), line.split(' '));
+  const file = (name: string) => path.join(cluster().directory, name);
+  const sh = (script: string) => runCommand('sh', ['-ec', `cd "$0"; ${script}`, cluster().directory]);
+
+  it('is booted, moved live and deleted by muster doctor --vm', async () => {
+    const [program, ...first] = musterProgram();
+    const words = ['doctor', '--vm', '-o', 'json', '--data-dir', cluster().lab.member(2).dataDirectory];
+    const { stdout } = await tryCommand(program, [...first, ...words], {
+      env: cluster().kubectlEnv,
+      timeoutMs: bootMs,
+    });
+    const { findings } = JSON.parse(stdout) as { findings: Finding[] };
+    const [boot, move, ...others] = findings.filter(({ subject }) => subject.startsWith('VM '));
+    assert.match(boot?.message ?? '', /^a UEFI guest booted on n2 and used its disk/);
+    assert.match(`${move?.state}: ${move?.message}`, /^good: the guest moved to n1/);
+    assert.deepEqual([others, await cluster().list(instances)], [[], []]);
+    await eventually('no image is left', 30_000, async () =>
+      assert.deepEqual(await cluster().list(images), []),
+    );
+  });
+
+  it('boots from an OVA with a compressed disk, unless that does not match its manifest', async () => {
+    await writeFile(file('disk.raw'), buildTestDisk());
+    const hardware = '<vmw:Config vmw:key="firmware" vmw:value="efi"/>';
+    const parts = {
+      file: 'ovf:href="disk.vmdk.gz" ovf:compression="gzip"',
+      capacity: 'ovf:capacity="11" ovf:capacityAllocationUnits="byte * 2^30"',
+    };
+    await writeFile(file('app.ovf'), describeOvf({ ...parts, hardware }));
+    await sh(`qemu-img convert -f raw -O vmdk -o subformat=streamOptimized disk.raw disk.vmdk; gzip -k disk.vmdk
+      echo "SHA1(disk.vmdk.gz)= $(sha1sum <app.ovf | cut -c 1-40)" >app.mf; tar -cf bad.ova app.ovf disk.vmdk.gz app.mf
+      echo "SHA256(disk.vmdk.gz)= $(sha256sum <disk.vmdk.gz | cut -c 1-64)" >app.mf; tar -cf app.ova app.ovf app.mf disk.vmdk.gz`);
+    await assert.rejects(muster(`import ${file('bad.ova')}`), /does not match the checksum/);
+    await muster(`import ${file('app.ova')} app`);
+    const { spec } = await cluster().get(instances, 'app');
+    assert.deepEqual([spec.resources?.cpus, spec.devices?.['root']?.disk?.size], [2, '11264MiB']);
+    await muster('start app --no-wait');
+    await eventually('the guest counts', bootMs, async () => assert.match(await muster('log app'), /~~~/));
+    await muster('delete --force app');
+  });
+
+  it('becomes a block volume from its vmdk', async () => {
+    await muster(`volume import local ${file('disk.vmdk')} data`);
+    const { spec, status } = await cluster().get(storageVolumes, 'data');
+    assert.deepEqual([spec.contentType, spec.size], ['block', '2MiB']);
+    await sh(`cmp disk.raw ${status?.path}/root.img`);
+  });
+});
