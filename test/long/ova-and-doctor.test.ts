@@ -57,8 +57,9 @@ describe('long: the tiny guest', function () {
     await muster('delete --force app');
   });
 
-  it('becomes a block volume from its vmdk', async () => {
-    await muster(`volume import local ${file('disk.vmdk')} data`);
+  it('becomes a block volume from its raw disk', async () => {
+    await assert.rejects(muster(`volume import local ${file('disk.vmdk')}`), /qemu-img convert -O raw/);
+    await muster(`volume import local ${file('disk.raw')} data`);
     const { spec, status } = await cluster().get(storageVolumes, 'data');
     assert.deepEqual([spec.contentType, spec.size], ['block', '2MiB']);
     await sh(`cmp disk.raw ${status?.path}/root.img`);

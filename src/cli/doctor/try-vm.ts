@@ -80,6 +80,7 @@ async function boot(trial: Trial, { metadata: { name: member }, status }: Member
   const spec: InstanceSpec = {
     type: 'virtual-machine',
     image: 'import',
+    running: false,
     description: 'A test of "muster doctor --vm".',
     resources: { cpus: 1, memory: '256MiB' },
     // The application is not signed.

@@ -34,6 +34,9 @@ export interface Disk {
   readonly open: () => AsyncIterable<Buffer>;
 }
 
+/** The pool of a root disk whose source names none: that of the profiles is used. */
+export const unnamedPool = 'pool-of-its-profiles';
+
 /** The one file in the tree of a machine or of a block volume. */
 export const diskFile = 'root.img';
 

@@ -6,6 +6,7 @@ import { translateInstance, isApplication } from '../../lxd/translate-instance.t
 import { UsageError } from '../usage-error.ts';
 import { readKeyValues } from '../../lxd/words/key-values.ts';
 import { showText } from '../../base/tar/entry.ts';
+import { unnamedPool } from './backup.ts';
 
 export interface FitFlags {
   readonly config: readonly string[];
@@ -156,11 +157,12 @@ function fitDisk(
       `import it with "muster volume import", or omit it with --device ${name},type=none`,
     );
   if (disk?.pool === undefined) return device;
-  const isHere = here.pools?.includes(disk.pool) !== false;
+  const isNamed = disk.pool !== unnamedPool;
+  const isHere = isNamed && here.pools?.includes(disk.pool) !== false;
   const standIn = isHere ? undefined : usual.values().find((one) => one.disk?.path === '/')?.disk?.pool;
   const pool = flags.storage ?? standIn ?? disk.pool;
   requireHere('storage pool', pool, here.pools, 'choose another with --storage');
-  if (pool !== disk.pool && flags.storage === undefined)
+  if (isNamed && pool !== disk.pool && flags.storage === undefined)
     notes.push(`Its root disk was in pool ${disk.pool}, and is now in ${pool}`);
   return { ...device, disk: { ...disk, pool } };
 }

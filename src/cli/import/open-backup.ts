@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { detectDisk, type DiskFormat } from '../../api/image/disk-format.ts';
+import { detectDisk } from '../../api/image/disk-format.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Backup } from './backup.ts';
 import { lxdIndexEntry, openLxdBackup } from './lxd/open-lxd-backup.ts';
@@ -43,14 +43,12 @@ async function recognise(source: Source, wanted: 'instance' | 'volume'): Promise
   await using content = await openContent(source);
   const head = await content.reader.peek(512);
   if (!isTarHeader(head)) {
-    const format = detectDisk(head);
-    if (format !== undefined)
-      return openMachineDisk(
-        source,
-        name,
-        format,
-        format === 'raw' ? content.sizeBytes : readCapacity(format, head),
-      );
+    // A data disk need not have a partition table.
+    const isData = wanted === 'volume' && /\.(raw|img)$/i.test(source.file);
+    const format = detectDisk(head) ?? (isData ? 'raw' : undefined);
+    if (format !== undefined && format !== 'raw' && wanted === 'volume')
+      throw new Error(`it is a ${format} disk; convert one that you trust with "qemu-img convert -O raw"`);
+    if (format !== undefined) return openMachineDisk(source, name, format, content.sizeBytes);
     const [, why] = refusals.find(([mark]) => mark.test(head.toString('latin1'))) ?? [];
     throw new Error(why ?? 'it is neither a tar archive nor a disk with a partition table, or it is damaged');
   }
@@ -63,13 +61,6 @@ async function recognise(source: Source, wanted: 'instance' | 'volume'): Promise
     return wanted === 'instance' ? openRootFileSystem(source, name) : openFiles(source, name);
   if (content.compression === undefined) return undefined;
   throw new Error(`it is a Muster export compressed with ${content.compression}; decompress it first`);
-}
-
-/** Undefined if the first sector does not have it. */
-function readCapacity(format: DiskFormat, head: Buffer): number | undefined {
-  if (format === 'qcow2') return Number(head.readBigUInt64BE(24));
-  if (format === 'vmdk') return Number(head.readBigUInt64LE(12)) * 512;
-  return format === 'vdi' ? Number(head.readBigUInt64LE(368)) : undefined;
 }
 
 /** All these programs begin with a file that says what the rest is. A squashfs is sorted by name, though. */

@@ -41,7 +41,7 @@ async function readDisk(source: Source, disk: Appliance['disk'], { spool, report
     if (/\.mf$/i.test(entry.name)) manifest = await readText(entry, mostOvfBytes);
     if (range !== undefined || !isNamed(entry, disk.name)) continue;
     const stored = readFile(entry);
-    const reader = createByteReader(disk.isGzipped ? Readable.from(stored).compose(createGunzip()) : stored);
+    const reader = createByteReader(disk.isGzipped ? gunzip(stored) : stored);
     if (detectDisk(await reader.peek(diskHeaderBytes)) === undefined)
       throw new Error(`its disk ${showText(disk.name)} is neither vmdk, qcow2, vhdx, vdi nor raw`);
     range = await spoolAll(spool, readSome(reader));
@@ -56,6 +56,10 @@ async function readDisk(source: Source, disk: Appliance['disk'], { spool, report
   }
   const ranges = [range];
   return { open: () => spool.read(ranges) };
+}
+
+async function* gunzip(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  yield* Readable.from(chunks).compose(createGunzip()) as AsyncIterable<Buffer>;
 }
 
 /** The descriptor has a URL reference, which some exporters escape. A tar name is bytes. */

@@ -3,6 +3,7 @@ import { machineDefaults } from '../../api/instance/machines.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import { showText } from '../../base/tar/entry.ts';
 import type { LxdInstance, Values } from '../../lxd/lxd-objects.ts';
+import { unnamedPool } from './backup.ts';
 
 export interface Appliance {
   readonly instance: LxdInstance;
@@ -40,7 +41,10 @@ export function parseOvf(text: string, fileName: string): Appliance {
       ...(memory && { 'limits.memory': `${Math.ceil(readMemoryBytes(memory) / mebibyte)}MiB` }),
       ...describeFirmware(system),
     },
-    devices: root.bytes > machineDefaults.diskBytes ? { root: { type: 'disk', path: '/', size } } : {},
+    devices:
+      root.bytes > machineDefaults.diskBytes
+        ? { root: { type: 'disk', path: '/', pool: unnamedPool, size } }
+        : {},
     // As if from a profile: on a network that does not exist here, a NIC follows the profiles.
     expanded_devices: Object.fromEntries(
       ofType(types.nic).map((item, index) => [`eth${index}`, describeNic(item)]),
@@ -51,7 +55,7 @@ export function parseOvf(text: string, fileName: string): Appliance {
     ...others.map(({ name }) =>
       name === undefined
         ? 'a further disk, which is empty'
-        : `the further disk ${name}; extract it with tar, and run "muster volume import"`,
+        : `the further disk ${name}; extract it with tar, convert it to raw, and run "muster volume import"`,
     ),
     ...items
       .filter((item) => !known.has(textOf(item, 'ResourceType') ?? ''))
