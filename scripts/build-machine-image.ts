@@ -22,7 +22,7 @@ export const guestModules = [
   'evdev',
 ];
 export const bootScript = `
-until mount -t ext4 /dev/vda2 /root || mount -t ext4 /dev/sda2 /root; do sleep 0.1; done 2>/dev/null
+until mount -t ext4 /dev/[sv]d?2 /root; do sleep 0.1; done 2>/dev/null
 mount --move /dev /root/dev
 mount --move /proc /root/proc
 exec switch_root /root /sbin/init
