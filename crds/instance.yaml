@@ -2800,6 +2800,11 @@ spec:
                 sharedPool:
                   description: The StoragePool of the root disk, if it is a shared pool.
                   type: string
+                rawDisk:
+                  description: >-
+                    True if the VM's root disk is a raw volume of its pool, and not a file. In a shared pool, only such a VM
+                    can move live.
+                  type: boolean
                 recovery:
                   description: >-
                     Internal. Set by "muster backup restore": if the root disk is missing, it is recreated from this backup. An

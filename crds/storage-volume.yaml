@@ -285,6 +285,11 @@ spec:
                   description: The actual size of a block volume.
                   type: integer
                   format: int64
+                rawDisk:
+                  description: >-
+                    True if this block volume is a raw volume of its pool, and not a file. In a shared pool, only such a volume
+                    can stay attached during a live move.
+                  type: boolean
                 diskID:
                   description: >-
                     Identifies the current content of the volume. It changes with each restore. An Operation that

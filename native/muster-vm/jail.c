@@ -95,11 +95,29 @@ void enter_jail(const struct options *options)
 	must(mkdir("disk", 0755), "making", "/disk");
 	if (options->disk != NULL)
 		bind_at(options->disk, "disk", MS_NOEXEC);
+	if (options->has_tpm) {
+		must(mkdir("var", 0755) | mkdir("var/lib", 0755) | mkdir(TPM_STATE + 1, 0755), "making", TPM_STATE);
+		bind_at(options->disk, TPM_STATE + 1, MS_NOEXEC);
+	}
 	/* With the host's mounts gone, a machine keeps no other pool busy. */
 	must(syscall(SYS_pivot_root, ".", "."), "entering", "the jail");
 	must(umount2(".", MNT_DETACH), "leaving", "the mounts of the host");
 	must(chdir("/disk"), "entering", "/disk");
 	umask(mask);
+}
+
+/* swtpm opens its files by their paths for each write, so it needs no restart. The clone keeps the ID mapping of the mount. */
+void move_tpm_state(const struct options *options)
+{
+	struct mount_attr protection = { .attr_set = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC };
+	int qemu = must(syscall(SYS_pidfd_open, options->qemu, 0), "looking at", "QEMU");
+	int tree = must(open_tree(AT_FDCWD, options->disk, OPEN_TREE_CLONE), "opening", options->disk);
+
+	must(mount_setattr(tree, "", AT_EMPTY_PATH, &protection, sizeof protection), "protecting", options->disk);
+	must(setns(qemu, CLONE_NEWNS), "entering", "the jail");
+	/* A mount on top of the old directory would disappear when that is deleted. */
+	umount2(TPM_STATE, MNT_DETACH);
+	must(move_mount(tree, "", AT_FDCWD, TPM_STATE, MOVE_MOUNT_F_EMPTY_PATH), "mounting", TPM_STATE);
 }
 
 void run_as(uid_t user, char **words)

@@ -10,6 +10,8 @@
  *                                          makes it or connects to it, and gives it to the running QEMU under that name
  *   muster-vm lend  --home=FOLDER --file=PATH --flags=LETTERS --name=NUMBER -- COMMAND
  *                                          has QEMU do a command that opens the file as /dev/fdset/NUMBER: see descriptors.c
+ *   muster-vm tpm   --disk=FOLDER --qemu=PID
+ *                                          has the TPM of that QEMU keep its state in this folder from now on
  *   muster-vm help  --home=FOLDER --name=NAME --qemu=PID [--cgroup=FOLDER]... WHAT
  *                                          serves a device of that QEMU until "end" with the same --name: see helper.c
  *
@@ -129,6 +131,10 @@ int main(int count, char **words)
 		if (options.relays.count > 0)
 			open_relays(&options);
 		(options.has_network || options.relays.count > 0 ? run_connected_as : run_as)(options.user, words + optind);
+	}
+	if (strcmp(words[1], "tpm") == 0 && options.disk != NULL && options.qemu > 0) {
+		move_tpm_state(&options);
+		return EXIT_SUCCESS;
 	}
 	if (options.home == NULL)
 		refuse();

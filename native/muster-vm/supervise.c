@@ -133,7 +133,7 @@ int make_pair(int *other)
 
 static void supervise(const struct options *options, char **words, int report)
 {
-	char *swtpm[] = { "swtpm", "socket", "--tpm2", "--tpmstate", "dir=/disk", "--ctrl", "type=unixio,clientfd=100", NULL };
+	char *swtpm[] = { "swtpm", "socket", "--tpm2", "--tpmstate", "dir=" TPM_STATE, "--ctrl", "type=unixio,clientfd=100", NULL };
 	int given[2 + LIST_MAX + TAPS_MAX * TAP_DESCRIPTORS_MAX], complaints;
 	unsigned count = 2;
 	sigset_t ending;

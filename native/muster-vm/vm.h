@@ -12,6 +12,8 @@
 #define QUEUES_MAX 4
 /* For each queue, one of the tap and one of vhost-net. */
 #define TAP_DESCRIPTORS_MAX (2 * QUEUES_MAX)
+/* In the jail, a second mount of /disk. Ubuntu's AppArmor profile lets swtpm write here, and not in /disk. */
+#define TPM_STATE "/var/lib/swtpm"
 
 struct list {
 	unsigned count;
@@ -34,6 +36,7 @@ bool has_flag(const struct options *options, char letter);
 
 /* jail.c */
 void enter_jail(const struct options *options);
+void move_tpm_state(const struct options *options);
 void become_user(uid_t user);
 _Noreturn void run_as(uid_t user, char **words);
 _Noreturn void run_connected_as(uid_t user, char **words);

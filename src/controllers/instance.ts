@@ -144,8 +144,7 @@ export function buildInstanceDeps(instance: Instance, world: World, clock: Clock
         .flatMap((network) => informers.networks.get(network)?.status?.members ?? [])
         .some(({ name, state }) => name === member && state === 'Pending'),
     listCarried: (one) => listCarriedVolumes(one, world),
-    listShared: (one) =>
-      listSharedVolumes(informers, one, references.devicesOf(one)).map(({ metadata }) => metadata.name),
+    listShared: (one) => listSharedVolumes(informers, one, references.devicesOf(one)),
     findNewPool(one) {
       const pool = findRootDisk(references.devicesOf(one))?.pool;
       return findPoolChange(one, pool, findSharedPool(informers, pool) !== undefined);

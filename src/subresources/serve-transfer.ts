@@ -9,6 +9,7 @@ import { findLiveReport, findLiveRequest } from '../api/link/live-transfer.ts';
 import { musterGroup } from '../api/meta.ts';
 import { membersGroup } from '../api/names.ts';
 import { readLiveLimits, type LiveLimits } from '../api/placement/live-move.ts';
+import { findKeptPool } from '../api/placement/move.ts';
 import type {
   StreamedSubresource,
   SubresourceRequest,
@@ -158,10 +159,12 @@ async function sendMachine(
 
 type Terms = Omit<LiveTarget, 'answers'>;
 
-function findMove({ status }: Instance, { query, user }: SubresourceRequest): Terms | undefined {
-  const { live, phase, to = '' } = status?.move ?? {};
+function findMove(instance: Instance, { query, user }: SubresourceRequest): Terms | undefined {
+  const { live, phase, to = '' } = instance.status?.move ?? {};
   const isMeant = live === true && phase === 'Finishing' && user.name === `system:member:${to}`;
-  return isMeant ? { limits: parseLimits(query) } : undefined;
+  return isMeant
+    ? { limits: parseLimits(query), isDiskShared: findKeptPool(instance) !== undefined }
+    : undefined;
 }
 
 /** Another cluster does not choose how long a machine stands still here. */

@@ -1,56 +1,26 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { sendSignal } from '../../scripts/lab/processes.ts';
 import { tryCommand } from '../../scripts/lab/run-command.ts';
-import type { LabMember } from '../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
-import type { InstanceMigration } from '../../src/api/generated/instance.ts';
-import { instances } from '../../src/api/generated/resources.ts';
-import type { Move } from '../../src/api/placement/move.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { kubectlPath, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { launchBusyMachine } from '../support/workloads/busy-machine.ts';
 import { runningOn } from '../support/workloads/healing.ts';
+import { driveLiveMoves, moments, pause } from '../support/workloads/live-moves.ts';
 import { bootMs, driveMachine, importMachineImage } from '../support/workloads/machines.ts';
 import { prepareMoves, waitUntilSettled } from '../support/workloads/moves.ts';
 
 const waitMs = 90_000;
 
-interface Moment {
-  readonly name: string;
-  readonly isReached: (move: Move) => boolean;
-  /** Makes the moment last. */
-  readonly bandwidth?: string;
-}
-
-const inPhase = (name: string): Moment => ({ name, isReached: ({ phase }) => phase === name });
-const pause: Moment = { ...inPhase('Finishing'), name: 'the pause' };
-const moments: readonly Moment[] = [
-  inPhase('Stopping'),
-  {
-    name: 'the copy of the disk',
-    isReached: ({ message = '' }) => message.includes('disk left'),
-    bandwidth: '20Mbit',
-  },
-  {
-    name: 'the copy of the memory',
-    isReached: ({ message = '' }) => message.includes('memory left'),
-    bandwidth: '150Mbit',
-  },
-  pause,
-  inPhase('Copied'),
-  inPhase('Starting'),
-];
-
-// It moves between n2 and n3, and n1 leads. The cluster of the tests itself fails if it ever ran on both.
 describe('long: live moves between btrfs pools', function () {
   this.timeout(2 * bootMs);
   const cluster = useTestCluster({ name: 'vmfault', subnet: 191, members: 3, prepare: prepareMoves });
   const { patch, sh, until } = driveMachine(cluster, 'vm');
+  const { findSides, keepWhereItRuns, moveUntil, untilItRuns } = driveLiveMoves(cluster);
   const merge = (object: string, spec: object) =>
     cluster().kubectl(['patch', object, '--type=merge', '-p', JSON.stringify({ spec })]);
   let assertWhole: () => Promise<void>;
@@ -61,43 +31,6 @@ describe('long: live moves between btrfs pools', function () {
     await merge('cluster/cluster', { cpuBaselines: [{ clusterGroup: 'default', model: 'Nehalem' }] });
     assertWhole = await launchBusyMachine(cluster(), { member: 'n2', pool: 'fast', restSeconds: 0.5 });
   });
-
-  async function findSides(): Promise<{ readonly source: LabMember; readonly target: LabMember }> {
-    const index = (await cluster().get(instances, 'vm')).status?.member === 'n2' ? 2 : 3;
-    return { source: cluster().lab.member(index), target: cluster().lab.member(5 - index) };
-  }
-
-  async function moveUntil(target: LabMember, moment: Moment, more: InstanceMigration = {}): Promise<void> {
-    await using api = cluster().openApi(1);
-    const signal = AbortSignal.timeout(waitMs);
-    const migration = { bandwidth: moment.bandwidth ?? null, maxPauseMilliseconds: null, ...more };
-    const { resourceVersion } = await api.list(instances, {}, signal);
-    const reach = async (): Promise<void> => {
-      for await (const event of api.watch(instances, { resourceVersion }, signal)) {
-        const move = event.type === 'MODIFIED' ? event.object.status?.move : undefined;
-        if (move !== undefined && moment.isReached(move)) return;
-        assert.notEqual(move?.phase, 'Failed', move?.message);
-      }
-      assert.fail(`the move has not reached ${moment.name}`);
-    };
-    await Promise.all([reach(), patch({ placement: { member: target.name }, migration })]);
-    while (moment === pause && runningOn(cluster(), 'vm').some((name) => name !== target.name))
-      await delay(10, undefined, { signal });
-  }
-
-  const untilItRuns = (): Promise<string> =>
-    eventually('run on exactly one side', waitMs, () => {
-      const [member = assert.fail('it is paused'), ...others] = runningOn(cluster(), 'vm');
-      assert.deepEqual(others, []);
-      return Promise.resolve(member);
-    });
-
-  /** Calls off what is left of the move. */
-  async function keepWhereItRuns(): Promise<string> {
-    const member = await untilItRuns();
-    await patch({ placement: { member }, migration: { bandwidth: null } });
-    return member;
-  }
 
   async function assertAloneOn(member: string): Promise<void> {
     const { metadata, status } = await waitUntilSettled(cluster(), 'vm', member);

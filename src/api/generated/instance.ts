@@ -1402,6 +1402,10 @@ export interface InstanceStatus {
    * The StoragePool of the root disk, if it is a shared pool.
    */
   sharedPool?: string | undefined;
+  /**
+   * True if the VM's root disk is a raw volume of its pool, and not a file. In a shared pool, only such a VM can move live.
+   */
+  rawDisk?: boolean | undefined;
   recovery?: InstanceStatusRecovery | undefined;
   /**
    * The digest of the image that the instance was actually created from; "none" for a VM that started empty.

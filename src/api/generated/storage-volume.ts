@@ -113,6 +113,10 @@ export interface StorageVolumeStatus {
    */
   diskBytes?: number | undefined;
   /**
+   * True if this block volume is a raw volume of its pool, and not a file. In a shared pool, only such a volume can stay attached during a live move.
+   */
+  rawDisk?: boolean | undefined;
+  /**
    * Identifies the current content of the volume. It changes with each restore. An Operation that erases the disk must name it.
    */
   diskID?: string | undefined;

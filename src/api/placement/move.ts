@@ -8,6 +8,9 @@ export type CarriedVolume = NonNullable<Move['volumes']>[number];
 /** Of the condition `Placed`: the spec names a member that the instance cannot go to. */
 export const cannotMoveReason = 'CannotMove';
 
+/** Of the condition `Prepared`: the VM runs on the target of a live move, whose source has not released its shared disks yet. */
+export const arrivingReason = 'Arriving';
+
 /** From here on the instance belongs to the target, and the move cannot be cancelled. */
 export function isHandedOver(move: Move | undefined): boolean {
   return move?.phase === 'Starting';
@@ -21,6 +24,17 @@ export function isHeldStill({ status }: Pick<Instance, 'status'>): boolean {
 /** The shared pool in which its move leaves the root disk, uncopied. */
 export function findKeptPool({ status }: Pick<Instance, 'status'>): string | undefined {
   return status?.move?.pool === undefined ? status?.sharedPool : undefined;
+}
+
+/** Whether the target of its live move opens disks that the source still has open. */
+export function joinsDisks(instance: Pick<Instance, 'status'>): boolean {
+  const move = instance.status?.move;
+  return move?.live === true && (findKeptPool(instance) !== undefined || move.sharedVolumes !== undefined);
+}
+
+/** Whether this member opens the shared volume as the target of a live move. */
+export function isJoinedBy(move: Move | undefined, volume: string, member: string | undefined): boolean {
+  return move?.live === true && move.to === member && move.sharedVolumes?.includes(volume) === true;
 }
 
 export function toCarried({ metadata: { name, uid = '' }, status }: StorageVolume): CarriedVolume {

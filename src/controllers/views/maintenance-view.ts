@@ -8,6 +8,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { RebalanceDeps } from '../../reconcilers/maintenance/rebalance.ts';
 import type { InformerChange } from '../../runtime/informer.ts';
 import { listCarriedVolumes } from './carried-volumes.ts';
+import { listSharedVolumes } from './shared-storage.ts';
 import type { World } from './world.ts';
 import { totalMemoryBytes } from '../../api/placement/allocatable.ts';
 
@@ -42,6 +43,7 @@ export function viewMaintenance(
         (sum, { spec }) => sum + readBytes(spec.size),
         instance.status?.sharedPool === undefined ? demandOf(references.expand(instance)).diskBytes : 0,
       ),
+    listShared: (instance) => listSharedVolumes(informers, instance, references.devicesOf(instance)),
     movesLive: (instance) => references.expand(instance).migration?.stateful === true,
     allocatableOf: ({ metadata }) => ledger.getHost(metadata.name) ?? { cpus: 0, memoryBytes: 0 },
     nowMs: () => clock.now(),

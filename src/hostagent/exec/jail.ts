@@ -21,7 +21,7 @@ export function inJail(
   { directory, ids, storedAs }: Jail,
   words: readonly string[],
   options: readonly string[] = [],
-  verb: 'jail' | 'start' = 'jail',
+  verb: 'jail' | 'start' | 'tpm' = 'jail',
 ): Command {
   const args = [verb, `--user=${ids.base}`, `--disk=${directory}`, ...options, '--', ...words];
   return showAs({ program: vmProgram, args }, directory, { base: storedAs }, ids);

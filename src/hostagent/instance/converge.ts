@@ -2,6 +2,8 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { isApiError } from '../../api/api-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
+import { findJoined } from '../move/finish-join.ts';
+import { awaitingRelease, withJoinedVolumes } from '../move/joined-disks.ts';
 import { endStaleNat } from './spec/end-stale-nat.ts';
 import { findHold } from './start/find-hold.ts';
 import { lookAfterStrays, type StrayDeps } from './strays/look-after-strays.ts';
@@ -62,6 +64,7 @@ const steps: readonly ((deps: ConvergeDeps, pass: Pass, signal: AbortSignal) => 
 
 // Define, start, and one more to verify the result.
 const roundsMax = 3;
+const joinedRecheckMs = 200;
 
 /** Brings the instance on this host to its desired state, and reports its status. */
 export async function converge(
@@ -71,7 +74,8 @@ export async function converge(
 ): Promise<WorkResult> {
   const { driver } = deps;
   const hostName = hostNameOf(stored);
-  const world = worldOf(deps, stored.metadata);
+  const joinedDisk = await findJoined(deps, stored);
+  const world = withJoinedVolumes(worldOf(deps, stored.metadata), joinedDisk?.joined.volumes);
   const pass: Pass = {
     stored,
     hostName,
@@ -80,6 +84,7 @@ export async function converge(
     hold: findHold(stored, world),
     observed: undefined,
     plan: { steps: [] },
+    ...(joinedDisk && { disk: joinedDisk }),
   };
   let failure: unknown;
   try {
@@ -97,7 +102,7 @@ export async function converge(
   const recheckMs = await reportStatus(deps, pass, failure, signal);
   // The queue's own backoff decides when a failure is tried again.
   if (failure !== undefined) throw failure as Error;
-  return { recheckMs };
+  return { recheckMs: joinedDisk === undefined ? recheckMs : Math.min(recheckMs, joinedRecheckMs) };
 }
 
 /** Sets `pass.observed`. If an orphaned instance has the same name, blocks the pass, so that later steps do nothing. */
@@ -142,6 +147,12 @@ async function updateLifecycle({ readHostBoot }: LifecycleDeps, pass: Pass): Pro
 /** Sets `pass.rootfs` if the disk is ready, and otherwise its progress or the reason why it is blocked. */
 async function prepareRootDisk(deps: RootDiskDeps, pass: Pass, signal: AbortSignal): Promise<void> {
   if (pass.resolution.kind !== 'resolved') return;
+  // A VM that has moved live runs with the disks that it has open. A start, or a change to them, has to wait.
+  if (pass.disk?.joined !== undefined) {
+    if (pass.observed?.state === 'Running') pass.rootfs = pass.disk.joined.rootfs;
+    else pass.progress = awaitingRelease;
+    return;
+  }
   const isDraining: PrepareDiskDeps['isDraining'] = async (observed) => {
     const wait = await deps.drains.wait(pass.stored, observed);
     if (wait !== undefined) pass.plan = { steps: [], wait };

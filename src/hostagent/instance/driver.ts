@@ -103,11 +103,15 @@ export interface MachineMemory {
   endSent(name: string, run: string, signal: AbortSignal): Promise<boolean>;
   /** Replaces a defined VM's disk and memory with what the source sends. The VM is then frozen, with its NICs disconnected. */
   receive(name: string, source: LiveSource, signal: AbortSignal): Promise<void>;
+  /** For a VM that was received with a shared disk: moves its firmware and TPM state into its volume, once that is attached. */
+  settle(name: string, signal: AbortSignal): Promise<void>;
 }
 
 export interface LiveTarget {
   readonly answers: Readable;
   readonly limits: LiveLimits;
+  /** The target opens the same root disk, so it is not sent. */
+  readonly isDiskShared?: boolean;
   /** The Transfer's run, for a move to another cluster. */
   readonly run?: string;
 }
@@ -116,6 +120,8 @@ export interface LiveSource {
   /** Opens the `send` of another host. */
   readonly open: (answers: Readable, signal: AbortSignal) => AsyncIterable<Buffer>;
   readonly report: ReportProgress;
+  /** The root volume is only joined: see `StorageDriver.join`. */
+  readonly isDiskShared?: boolean;
   /** For a VM from another cluster: maps each local device ID to its ID there. */
   readonly foreignIds?: ReadonlyMap<string, string>;
 }

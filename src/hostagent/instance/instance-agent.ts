@@ -9,6 +9,7 @@ import type { WorkResult } from '../../runtime/work-queue.ts';
 import type { Reconcile } from '../agent-tools.ts';
 import { arrive, type ArriveDeps } from '../move/arrive.ts';
 import { awaitsVolumes } from '../move/carried-volumes.ts';
+import { finishJoin, type FinishJoinDeps } from '../move/finish-join.ts';
 import { giveBack, type GiveBackDeps } from '../move/give-back.ts';
 import { stopForHandover, type HandoverDeps } from '../move/stop-for-handover.ts';
 import { leave } from '../move/leave.ts';
@@ -25,6 +26,7 @@ import { instanceHostName } from './names.ts';
 type InstanceAgentDeps = ArriveDeps &
   ConvergeDeps &
   DrainInstanceDeps &
+  FinishJoinDeps &
   GiveBackDeps &
   HandoverDeps &
   LinkedLiveDeps &
@@ -47,6 +49,7 @@ const placedSteps: readonly Step[] = [
   // Without a claim on its run lease, not even a VM that has moved live is thawed.
   (_deps, stored) => (isUnclaimed(stored) ? wait : undefined),
   takeUpDisk,
+  finishJoin,
   (deps, stored, signal) =>
     isHeldStill(stored) && stored.status?.move?.live !== true
       ? drainInstance(deps, stored, signal)

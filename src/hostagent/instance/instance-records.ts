@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance, InstanceRestore } from '../../api/generated/instance.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { readOnce } from '../../base/read-once.ts';
@@ -36,6 +37,17 @@ export interface DiskRecord {
   readonly rebuilt?: string | undefined;
   /** Set from its creation until `assignCloudInitId` has run. A renamed disk counts as a copy. */
   readonly newFrom?: 'copy' | 'image' | undefined;
+  readonly joined?: JoinedDisks | undefined;
+}
+
+/** The disks of a VM that a live move has brought, for as long as its source may still have the shared ones open. */
+export interface JoinedDisks {
+  /** The `status.move.attempt`. The memory of any other attempt does not fit the disks. */
+  readonly attempt: string;
+  readonly atMs: number;
+  readonly rootfs: string;
+  /** As they will be once they are this member's. */
+  readonly volumes: readonly StorageVolume[];
 }
 
 /** A record that is there and cannot be understood. It still says that something was made. */

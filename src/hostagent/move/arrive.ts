@@ -1,19 +1,21 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isSetBackSince } from '../../api/healing/run-lease.ts';
 import { readLiveLimits } from '../../api/placement/live-move.ts';
 import { enterPhase } from '../../api/placement/move-phases.ts';
-import { findKeptPool, listComingVolumes, type Move } from '../../api/placement/move.ts';
+import { findKeptPool, joinsDisks, listComingVolumes, type Move } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitStatus, uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
-import { rootSizeOf } from '../instance/disk/root-size.ts';
+import { rootSizeOf, spaceOf } from '../instance/disk/root-size.ts';
 import {
   rememberObject,
   type DiskRecord,
   type FoundRecord,
   type InstanceRecord,
+  type JoinedDisks,
 } from '../instance/instance-records.ts';
 import type { Uses, Watches } from '../instance/instance-tools.ts';
 import { hostNameOf, volumeName } from '../instance/names.ts';
@@ -26,6 +28,7 @@ import type { OpenRemoteSource } from '../transfer/remote-source.ts';
 import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
 import type { VolumeCopies } from '../volume/volume-copies.ts';
 import type { CopyPass, Arrivals } from './arrivals.ts';
+import { withJoinedVolumes } from './joined-disks.ts';
 import { dropEarlierMachine, receiveLive, requireInputs, type ReceiveLiveDeps } from './receive-live.ts';
 import { claimSpare, removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
@@ -38,7 +41,7 @@ export type ArriveDeps = ReceiveLiveDeps &
     readonly arrivals: Arrivals;
     readonly openRemoteSource: OpenRemoteSource;
     readonly strays: StrayList;
-    readonly volumeCopies: Pick<VolumeCopies, 'receive'>;
+    readonly volumeCopies: Pick<VolumeCopies, 'join' | 'receive'>;
   };
 
 const progressRecheckMs = 1_000;
@@ -100,7 +103,7 @@ function describePass(
   };
 }
 
-/** Its root disk stays in its shared pool, and is not touched here before the hand-over. */
+/** Its root disk stays in its shared pool, and is not written here before the handover. */
 async function makeWay(
   deps: ArriveDeps,
   arriving: Arriving,
@@ -111,6 +114,40 @@ async function makeWay(
   await requireParts(deps, stored);
   await ensureSpace(deps, arriving, signal);
   await deps.volumeCopies.receive({ carrier: stored, isLast, report }, signal);
+  if (stored.status?.move?.live !== true) return;
+  const pool = findKeptPool(stored) ?? '';
+  await remember(deps, arriving, { pool, isMade: false });
+  const rootfs = await deps.disks.join(pool, volumeName(arriving.hostName, uidOf(stored)), signal);
+  const joined = await receiveRunning(deps, { ...arriving, rootfs }, report, signal);
+  const { imageDigest, restored, rebuilt } = stored.status;
+  await remember(deps, arriving, { pool, isMade: true, imageDigest, restored, rebuilt, joined });
+}
+
+/** Returns what it has joined, if anything. */
+async function receiveRunning(
+  deps: ArriveDeps,
+  { stored, hostName, from, rootfs: joinedRootfs }: Arriving & { readonly rootfs?: string },
+  report: ReportProgress,
+  signal: AbortSignal,
+): Promise<JoinedDisks | undefined> {
+  const volumes = await deps.volumeCopies.join(stored, signal);
+  const parts = await requireParts(deps, stored, volumes);
+  using remote = deps.openRemoteSource(from, resource, stored);
+  const rootfs = await receiveLive(
+    deps,
+    { stored, hostName, volume: volumeName(hostName, uidOf(stored)), parts, rootfs: joinedRootfs },
+    { open: remote.machine(readLiveLimits(parts.migration)), report },
+    signal,
+  );
+  const attempt = stored.status?.move?.attempt ?? '';
+  return joinsDisks(stored) ? { attempt, atMs: deps.clock.now(), rootfs, volumes } : undefined;
+}
+
+function remember({ records }: ArriveDeps, { stored, hostName }: Arriving, disk: DiskRecord): Promise<void> {
+  return records.put(
+    { uid: uidOf(stored), object: rememberObject(stored), disk, move: 'arriving' },
+    hostName,
+  );
 }
 
 async function copy(
@@ -131,9 +168,7 @@ async function copy(
   // First: what an earlier move has left here is given up only when the source has shown that it has the disk.
   const offer = await readOffer(source, signal);
   if (!isBegunIn(pool, await records.get(volume))) await ensureSpace(deps, arriving, signal);
-  const remember = (disk: DiskRecord): Promise<void> =>
-    records.put({ uid: uidOf(stored), object: rememberObject(stored), disk, move: 'arriving' }, hostName);
-  await remember({ pool, isMade: false });
+  await remember(deps, arriving, { pool, isMade: false });
   if (isShared) await claimSpare(deps, stored, pool, signal);
   await dropEarlierMachine(deps, hostName, signal);
   const isLive = stored.status?.move?.live === true;
@@ -148,28 +183,29 @@ async function copy(
       isLeftOut: isLive,
       isLimited: parts.rootBytes !== undefined,
       sizeBytes: rootSizeOf(parts),
+      disk: spaceOf(parts),
     },
     signal,
     report,
   );
   await deps.volumeCopies.receive({ carrier: stored, isLast, report }, signal);
   if (!isLast) return;
-  if (isLive)
-    await receiveLive(
-      deps,
-      { stored, hostName, volume, parts },
-      { open: remote.machine(readLiveLimits(parts.migration)), report },
-      signal,
-    );
+  const joined = isLive ? await receiveRunning(deps, arriving, report, signal) : undefined;
   if (parts.rootBytes !== undefined) await disks.limit(pool, volume, parts.rootBytes, signal);
   const { imageDigest, restored, rebuilt } = stored.status ?? {};
-  await remember({ pool, isMade: true, sizeBytes: parts.rootBytes, imageDigest, restored, rebuilt });
+  const disk = { pool, isMade: true, sizeBytes: parts.rootBytes, imageDigest, restored, rebuilt, joined };
+  await remember(deps, arriving, disk);
 }
 
 /** What would keep it from starting here is better found before it is stopped there. */
-async function requireParts(deps: ArriveDeps, stored: Instance): Promise<InstanceParts> {
-  const comingVolumes = listComingVolumes(stored.status?.move);
-  const resolution = resolveInstance(stored, { ...worldOf(deps, stored.metadata), comingVolumes });
+async function requireParts(
+  deps: ArriveDeps,
+  stored: Instance,
+  joined?: readonly StorageVolume[],
+): Promise<InstanceParts> {
+  const comingVolumes = joined === undefined ? listComingVolumes(stored.status?.move) : [];
+  const world = withJoinedVolumes(worldOf(deps, stored.metadata), joined);
+  const resolution = resolveInstance(stored, { ...world, comingVolumes });
   if (resolution.kind === 'blocked') throw new HostError('Unavailable', resolution.message);
   if (resolution.parts.isProtectedFromStart && shouldRun(stored)) {
     throw new HostError('NotSupported', 'security.protectedFromStart would prevent it from starting again');

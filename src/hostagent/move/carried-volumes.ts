@@ -32,7 +32,7 @@ export function awaitsVolumes(deps: WorldDeps, stored: Instance): boolean {
     const volume = deps.informers.volumes.get(keyBeside(stored, name));
     return volume === undefined || findCondition(volume.status, 'Ready')?.reason === 'Moving';
   };
-  if (!isHandedOver(move) || !listComingVolumes(move).some(isOnItsWay)) return false;
+  if (!isHandedOver(move) || move?.live === true || !listComingVolumes(move).some(isOnItsWay)) return false;
   // It may have been detached, and deleted.
   const resolution = resolveInstance(stored, worldOf(deps, stored.metadata));
   return resolution.kind === 'blocked' && resolution.reason === 'VolumeNotReady';

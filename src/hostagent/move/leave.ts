@@ -1,8 +1,9 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { isHandedOver } from '../../api/placement/move.ts';
+import { isHandedOver, joinsDisks } from '../../api/placement/move.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { commitStatus } from '../agent-tools.ts';
+import { commitStatus, uidOf } from '../agent-tools.ts';
+import { hostNameOf, volumeName } from '../instance/names.ts';
 import { lookAfterUnknown, type StrayDeps } from '../instance/strays/look-after-strays.ts';
 
 /**
@@ -15,10 +16,26 @@ export async function leave(
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { name, namespace = 'default', deletionTimestamp } = stored.metadata;
-  if (deletionTimestamp === undefined) return undefined;
+  if (deletionTimestamp === undefined)
+    return joinsDisks(stored) ? releaseDisks(deps, stored, signal) : undefined;
   // This writes down that the copy may go, however long that takes.
   const result = await lookAfterUnknown(deps, { namespace, name }, signal);
   if (isHandedOver(stored.status?.move))
     await commitStatus(deps, instances, stored, { move: undefined }, signal);
   return result;
+}
+
+/** The VM runs on the target, which waits until this member has closed the shared disks. */
+async function releaseDisks(
+  deps: StrayDeps,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const name = hostNameOf(stored);
+  const record = await deps.records.get(volumeName(name, uidOf(stored)));
+  if (!isHandedOver(stored.status?.move) || typeof record !== 'object' || record.move !== 'leaving')
+    return undefined;
+  if ((await deps.driver.observe(name, signal))?.state === 'Running')
+    await deps.driver.apply({ action: 'kill', name }, signal);
+  return lookAfterUnknown(deps, stored.metadata, signal);
 }

@@ -21,15 +21,20 @@ interface Arriving {
   readonly hostName: string;
   readonly volume: string;
   readonly parts: InstanceParts;
+  /** That of a root volume which is joined. Without it, an empty volume is created for the disk. */
+  readonly rootfs?: string | undefined;
 }
 
-/** Ends with the machine frozen here and at its source. The member that the API names afterwards thaws its own, as any pass would. */
+/**
+ * Ends with the VM frozen here and at its source, and returns its `rootfs`. The member that the API names afterwards thaws its own,
+ * as any pass would.
+ */
 export async function receiveLive(
   deps: ReceiveLiveDeps,
   arriving: Arriving,
   source: LiveSource,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<string> {
   const { driver } = deps;
   if (driver.memory === undefined)
     throw new HostError('NotSupported', 'it does not support virtual machines');
@@ -37,14 +42,17 @@ export async function receiveLive(
   const home = await askNamespace(deps.clusterApi, arriving.stored.metadata.namespace ?? '', signal);
   const obstacle = await deps.findHeirObstacle(home);
   if (obstacle !== undefined) throw new HostError('Unavailable', obstacle);
-  const spec = buildSpec({ ...arriving, rootfs: await makeVolume(deps, arriving, signal) });
+  const rootfs = arriving.rootfs ?? (await makeVolume(deps, arriving, signal));
+  const spec = buildSpec({ ...arriving, rootfs });
   await driver.apply({ action: 'define', spec }, signal);
   if (arriving.parts.inputs !== undefined)
     await driver.supply(spec.name, await requireInputs(deps, arriving.stored), signal);
-  await driver.memory.receive(spec.name, source, signal).catch((cause: unknown) => {
+  const isDiskShared = arriving.rootfs !== undefined;
+  await driver.memory.receive(spec.name, { ...source, isDiskShared }, signal).catch((cause: unknown) => {
     // Not worth a second try: the source may be paused, and goes on when it hears that the move has failed.
     throw new HostError('NotSupported', 'receiving the running VM', { cause });
   });
+  return rootfs;
 }
 
 /** Throws if a missing Secret or ConfigMap would hold the instance's start on this member. */

@@ -4,7 +4,7 @@ import { isHealedSince } from '../../api/healing/run-lease.ts';
 import { isHeldStill } from '../../api/placement/move.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
-import type { DiskRecord } from '../instance/instance-records.ts';
+import { rememberObject, type DiskRecord } from '../instance/instance-records.ts';
 import { instanceHostName, volumeName } from '../instance/names.ts';
 import { removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
 
@@ -35,7 +35,7 @@ export async function settleCopy(
   // It was given to this member in another way than by the move.
   if (disk === undefined)
     return { recheckMs: (await removeCopy(deps, hostName, record, signal)) ?? cacheRecheckMs };
-  await records.put({ ...record, disk, move: undefined }, hostName);
+  await records.put({ ...record, object: rememberObject(stored), disk, move: undefined }, hostName);
   return undefined;
 }
 

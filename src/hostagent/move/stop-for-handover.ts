@@ -20,6 +20,7 @@ import { describeCarriedOut } from '../instance/status/describe-carried-out.ts';
 import { detachRemovedNics, type DetachNicsDeps } from '../instance/spec/removed-nics.ts';
 import { worldOf } from '../instance/spec/world-of.ts';
 import { areVolumesStill } from './carried-volumes.ts';
+import { findJoined } from './finish-join.ts';
 
 export type HandoverDeps = CommitReportDeps &
   DetachNicsDeps &
@@ -69,6 +70,8 @@ export async function stopForHandover(
 
 async function advance(deps: HandoverDeps, held: Held, signal: AbortSignal): Promise<Progress> {
   const move = held.stored.status?.move;
+  // A disk has at most two clients, and the source of the last move may still be one.
+  if ((await findJoined(deps, held.stored)) !== undefined) return { changes: {}, recheckMs };
   if (move?.live === true) return letRun(deps, held, move, signal);
   const waitMs = await stop(deps, held, signal);
   if (waitMs !== undefined) return { changes: { state: 'Stopping' }, recheckMs: waitMs };
@@ -124,7 +127,8 @@ async function release(
   const record = await requireRecord(deps, held);
   await deps.records.put({ ...record, object: rememberObject(held.stored), move: 'leaving' }, held.hostName);
   const sharedPool = findKeptPool(held.stored);
-  if (sharedPool !== undefined) await deps.disks.detach(sharedPool, held.volume, signal);
+  if (sharedPool !== undefined && move.live !== true)
+    await deps.disks.detach(sharedPool, held.volume, signal);
   const { imageDigest = held.stored.status?.imageDigest } = record.disk;
   return {
     ...(move.live === true ? {} : stopped),

@@ -9,10 +9,12 @@ import { HostError, isHostError } from '../exec/host-error.ts';
 import { isRebuildDue } from '../instance/disk/rebuild-disk.ts';
 import { findRestore } from '../instance/disk/restore-disk.ts';
 import { rememberObject, type InstanceRecord } from '../instance/instance-records.ts';
+import type { Uses } from '../instance/instance-tools.ts';
 import { hostNameOf, volumeName } from '../instance/names.ts';
 import { commitReport, type CommitReportDeps } from '../instance/status/commit-report.ts';
 import { promoteCopy } from '../standby/promote-copy.ts';
 import { claimVolume } from '../storage/shared/claim-volume.ts';
+import { isJoinedArrival } from './joined-disks.ts';
 import { removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
 
 export type TakeUpDeps = CommitReportDeps & RemoveCopyDeps;
@@ -56,6 +58,7 @@ async function takeUp(deps: TakeUpDeps, given: Given, signal: AbortSignal): Prom
   const volume = volumeName(hostName, uidOf(stored));
   const found = await deps.records.get(volume);
   const record = found === 'unreadable' ? undefined : found;
+  if (record !== undefined && isJoinedArrival(record, stored)) return undefined;
   if (record !== undefined && isOfThisStay(record, stored))
     return isErasureDue(record, stored) && !(await isStillOwn(deps, stored, signal)) ? soon : undefined;
   if (!(await isStillOwn(deps, stored, signal))) return soon;
@@ -91,8 +94,8 @@ function isErasureDue({ disk }: InstanceRecord, stored: Instance): boolean {
 }
 
 /** A member that is cut off from the cluster may still reach the pool, and its cache does not hear of a healing. */
-async function isStillOwn(
-  { clusterApi, memberName }: TakeUpDeps,
+export async function isStillOwn(
+  { clusterApi, memberName }: Uses<'clusterApi' | 'memberName'>,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<boolean> {

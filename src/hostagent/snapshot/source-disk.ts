@@ -27,6 +27,7 @@ export async function isLeaving(
   const record = await deps.records.get(volume);
   return (
     (typeof record === 'object' && record.move === 'leaving' && record.isDeleted !== true) ||
+    (typeof record === 'object' && record.disk?.joined !== undefined) ||
     isHeld(deps, stored)
   );
 }

@@ -40,6 +40,12 @@ export interface StorageDriver {
   /** Grows a file-backed pool, even while it is in use. Does nothing for other pools. */
   readonly grow?: (pool: PoolRef, sizeBytes: number, signal: AbortSignal) => Promise<void>;
 
+  /**
+   * For the target of a live move: opens the raw disk of a volume that another member holds, and returns the volume's `rootfs`.
+   * That path does not exist before `attachVolume`, which keeps the disk open; `detachVolume` closes it. Absent for local pools.
+   */
+  readonly join?: (pool: PoolRef, volume: string, signal: AbortSignal) => Promise<string>;
+
   /** Ensures that a volume can hold a VM's disk. Repeated calls are cheap. Absent if volumes grow on demand. */
   readonly ensureSpace?: (
     pool: PoolRef,

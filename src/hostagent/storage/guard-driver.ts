@@ -73,6 +73,7 @@ export function guardStorageDriver(driver: StorageDriver, clock: Clock): Storage
       await driver.receive(pool, reception, work.signal, report);
     },
     ...(driver.pack === undefined ? {} : { pack: driver.pack }),
+    ...(driver.join === undefined ? {} : { join: driver.join }),
     ...(driver.grow === undefined ? {} : { grow: driver.grow }),
     ...(driver.ensureSpace === undefined ? {} : { ensureSpace: driver.ensureSpace }),
   };

@@ -6,12 +6,13 @@ import { readyCondition } from '../../api/report-condition.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { isHostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
+import { isReleaseOverdue } from '../move/joined-disks.ts';
 import type { RecordStore } from '../record-store.ts';
 import { claimVolume } from '../storage/shared/claim-volume.ts';
 import { volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
 
-interface TakeUpDeps extends Pick<AgentTools, 'clusterApi'> {
+interface TakeUpDeps extends Pick<AgentTools, 'clock' | 'clusterApi'> {
   readonly disks: Pick<InstanceDisks, 'detach' | 'find' | 'isShared' | 'takeOver'>;
   readonly records: RecordStore<VolumeRecord>;
 }
@@ -30,7 +31,7 @@ export async function takeUpVolume(
   const record = await records.get(volume);
   if (record?.epoch === epoch) return describeArrived(stored);
   // What an earlier stay has mounted may have been taken over since. If it is still used, it has never left.
-  if (record !== undefined)
+  if (record !== undefined && record.isJoined !== true)
     await disks.detach(pool, volume, signal).catch((error: unknown) => {
       if (!isHostError(error, 'Busy')) throw error;
     });
@@ -38,7 +39,10 @@ export async function takeUpVolume(
     const holders = await Promise.all(
       formerMembers.map((name) => deps.clusterApi.get(members, { name }, signal)),
     );
-    return holders.some(isWrittenOff) && isVolumeStillOwn(deps, stored, signal);
+    return (
+      (holders.some(isWrittenOff) || isOverdue(deps, stored, record)) &&
+      isVolumeStillOwn(deps, stored, signal)
+    );
   };
   if (!(await claimVolume(disks, { pool, volume, mayBreak }, signal)))
     return {
@@ -48,6 +52,17 @@ export async function takeUpVolume(
     };
   await records.put(volume, { pool, isMade: true, epoch, restored });
   return describeArrived(stored);
+}
+
+/** Whether a VM has used it here since its live move, for longer than the source needs to release it. */
+function isOverdue(
+  { clock }: TakeUpDeps,
+  { status }: StorageVolume,
+  record: VolumeRecord | undefined,
+): boolean {
+  const { lastTransitionTime = '' } = findCondition(status, readyCondition) ?? {};
+  const isJoined = record?.isJoined === true && status?.epoch === (record.epoch ?? 0) + 1;
+  return isJoined && isReleaseOverdue(Date.parse(lastTransitionTime), clock.now());
 }
 
 /** While it is called `Moving` the controller may hand it on, so nothing is done to it before that word is replaced. */

@@ -24,6 +24,7 @@ import type { VolumeCopies } from './volume-copies.ts';
 import { volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
 import { withUnpackLimit } from '../storage/content/unpack-limit.ts';
+import { describeRawDisk } from '../storage/raw/raw-device.ts';
 import { contentSizeOf, diskBytesOf, sizeVolume, volumeShapeOf } from './size-volume.ts';
 import { isHostError } from '../exec/host-error.ts';
 import { movesAlone } from '../../api/placement/move.ts';
@@ -156,6 +157,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
         path,
         restored: lastRestoreOf(stored, ensured),
         diskBytes: diskBytesOf(stored.spec),
+        rawDisk: await describeRawDisk(path),
         recovery: undefined,
       },
       record ?? ensured,
@@ -299,7 +301,10 @@ async function report(
   stored: StorageVolume,
   ready: ConditionText,
   signal: AbortSignal,
-  made?: Pick<NonNullable<StorageVolume['status']>, 'diskBytes' | 'path' | 'recovery' | 'restored'>,
+  made?: Pick<
+    NonNullable<StorageVolume['status']>,
+    'diskBytes' | 'path' | 'rawDisk' | 'recovery' | 'restored'
+  >,
   record?: VolumeRecord,
 ): Promise<void> {
   const { clock, events } = deps;

@@ -1,7 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { carries } from '../../api/placement/move.ts';
+import { carries, isJoinedBy } from '../../api/placement/move.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
 import { keyOf, parseKey } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -13,6 +13,7 @@ import type { ReportProgress } from '../jobs.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
 import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
+import { describeJoined } from '../move/joined-disks.ts';
 import { evaluateVolumeCopy } from './evaluate-volume-copy.ts';
 import type { StrayVolumes } from './stray-volumes.ts';
 import { keyOfVolumeId, volumeIdOf } from './volume-id.ts';
@@ -20,7 +21,10 @@ import type { VolumeRecord } from './volume-record.ts';
 import { sizeVolume, volumeShapeOf } from './size-volume.ts';
 
 interface VolumeCopiesDeps extends AgentTools {
-  readonly disks: Pick<InstanceDisks, 'grow' | 'isShared' | 'limit' | 'receive' | 'remove'>;
+  readonly disks: Pick<
+    InstanceDisks,
+    'detach' | 'grow' | 'isShared' | 'join' | 'limit' | 'receive' | 'remove'
+  >;
   readonly records: RecordStore<VolumeRecord>;
   readonly openRemoteSource: OpenRemoteSource;
   /** Whether this host has a record of an instance of that name. */
@@ -65,10 +69,34 @@ export class VolumeCopies {
 
   /** One pass over one volume. */
   async receiveOne(volume: StorageVolume, fetch: VolumeFetch, signal: AbortSignal): Promise<void> {
+    await this.#whileBusy(volume, () => this.#fetch(volume, fetch, signal), signal);
+  }
+
+  /** Opens the shared volumes of a VM that moves here live. Returns them as they will be after the handover. */
+  async join({ metadata, status }: Instance, signal: AbortSignal): Promise<readonly StorageVolume[]> {
+    const { clusterApi, disks, records } = this.#deps;
+    const joined: StorageVolume[] = [];
+    for (const name of status?.move?.sharedVolumes ?? []) {
+      const volume = await clusterApi.get(storageVolumes, { ...metadata, name }, signal);
+      if (volume === undefined || volume.status?.member !== status?.member)
+        throw new HostError('Unavailable', `joining volume ${name}: it is not on the instance's member`);
+      const [id, { pool }] = [volumeIdOf(volume), volume.spec];
+      const open = async (): Promise<string> => {
+        const record = { pool, isMade: true, epoch: volume.status?.epoch ?? 0, arrivesWith: metadata.name };
+        await records.put(id, { ...record, isJoined: true });
+        await disks.detach(pool, id, signal);
+        return disks.join(pool, id, signal);
+      };
+      joined.push(describeJoined(volume, await this.#whileBusy(volume, open, signal)));
+    }
+    return joined;
+  }
+
+  async #whileBusy<T>(volume: StorageVolume, work: () => Promise<T>, signal: AbortSignal): Promise<T> {
     const id = volumeIdOf(volume);
     while (this.#busy.has(id)) await this.#deps.clock.sleep(lookEveryMs, signal);
     this.#busy.add(id);
-    await this.#fetch(volume, fetch, signal).finally(() => {
+    return work().finally(() => {
       this.#busy.delete(id);
       this.#deps.wake(keyOf(volume));
     });
@@ -163,7 +191,11 @@ export class VolumeCopies {
     const found = await clusterApi.get(storageVolumes, named, signal);
     const volume = found !== undefined && volumeIdOf(found) === id ? found : undefined;
     if (await this.#deps.disks.isShared(pool))
-      return volume?.status?.member !== memberName && this.#letGo(id, pool, signal);
+      return (
+        volume?.status?.member !== memberName &&
+        !isJoinedBy(carrier?.status?.move, named.name, memberName) &&
+        this.#letGo(id, pool, signal)
+      );
     const verdict = evaluateVolumeCopy(record, volume, carrier?.status?.move, memberName);
     if (verdict === 'keep' || (await this.#belongsToStray(record, volume))) {
       strays.set(id, undefined);

@@ -9,6 +9,8 @@ export interface VolumeRecord {
   readonly epoch?: number | undefined;
   /** The instance whose move brings the volume here, until the handover. Empty if it moves alone. */
   readonly arrivesWith?: string | undefined;
+  /** The live move of that instance has opened it here, in a shared pool. `epoch` is the one from before the handover. */
+  readonly isJoined?: true;
   /** A copy left by a move, whose removal has started. */
   readonly isDiscarded?: true;
   /** The last limit applied. Cleared by a restore, because the snapshot may have had another. */

@@ -1,11 +1,11 @@
-import type { InstanceDevice } from '../../api/generated/instance.ts';
+import type { Instance, InstanceDevice, InstanceSpec } from '../../api/generated/instance.ts';
 import type { EvacuationMode } from '../../api/placement/evacuation.ts';
 import type { Devices } from '../instance/devices.ts';
 
 /** Why an instance is not moved without being asked; undefined when it may be. */
-export function findTie(mode: EvacuationMode, devices: Devices): string | undefined {
+export function findTie({ spec }: Instance, mode: EvacuationMode, devices: Devices): string | undefined {
   if (isStopMode(mode)) return `its evacuation mode is ${mode}`;
-  const local = mode === 'auto' ? [...devices].find(([, device]) => !isPortable(device)) : undefined;
+  const local = mode === 'auto' ? [...devices].find(([, device]) => !isPortable(device, spec)) : undefined;
   return local && `its device ${local[0]} is local to the member`;
 }
 
@@ -14,6 +14,8 @@ export function isStopMode(mode: EvacuationMode | undefined): boolean {
 }
 
 /** A directory, a port or a NIC of the same name on another member is not the same one. Whether a volume can go along, placement says. */
-function isPortable({ type, disk }: InstanceDevice): boolean {
+function isPortable({ type, disk }: InstanceDevice, spec: InstanceSpec): boolean {
+  // Its state is in the VM's volume.
+  if (type === 'tpm') return spec.type === 'virtual-machine';
   return type === 'nic' || disk?.path === '/' || disk?.source === 'tmpfs:' || disk?.volume !== undefined;
 }

@@ -33,7 +33,8 @@ export function planLeave(
 ): Entry {
   const { name } = member.metadata;
   const mode = member.spec.evacuation?.mode ?? deps.modeOf(instance);
-  const tie = findTie(mode, deps.devicesOf(instance)) ?? findGivenUp(instance, attemptsToLeave(instance));
+  const tie =
+    findTie(instance, mode, deps.devicesOf(instance)) ?? findGivenUp(instance, attemptsToLeave(instance));
   if (tie !== undefined) return hold(instance, name, chooseHold(instance, mode), tie);
   if (!isOnline(member)) {
     const stage = isParked(instance) ? 'done' : 'waiting';

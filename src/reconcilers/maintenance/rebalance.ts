@@ -1,12 +1,13 @@
 import type { rebalancingSettings } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { isCordoned } from '../../api/placement/evacuation.ts';
 import { isReady } from '../../api/instance/is-ready.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { volumesOf } from '../instance/devices.ts';
-import { findBurden } from '../move/begin.ts';
+import { findBurden } from '../move/find-burden.ts';
 import { unavailability } from '../member/availability.ts';
 import { findMovingPeer } from './find-moving-peer.ts';
 import { findTie } from './find-tie.ts';
@@ -23,6 +24,8 @@ export interface RebalanceDeps extends MaintenanceDeps {
   /** The sizes of the disks that a move would copy. */
   readonly copiedBytesOf: (instance: Instance) => number;
   readonly movesLive: (instance: Instance) => boolean;
+  /** Returns its volumes in shared pools. */
+  readonly listShared: (instance: Instance) => readonly StorageVolume[];
   readonly allocatableOf: (member: Member) => Amounts;
 }
 
@@ -153,10 +156,13 @@ function listMovable({ name, allocatable }: Load, deps: RebalanceDeps): readonly
 }
 
 /** A machine that asks to move live is not restarted for the sake of balance. */
-function canMove(instance: Instance, { devicesOf, modeOf, movesLive }: RebalanceDeps): boolean {
+function canMove(instance: Instance, { devicesOf, listShared, modeOf, movesLive }: RebalanceDeps): boolean {
   const [mode, devices] = [modeOf(instance), devicesOf(instance)];
-  if (findTie(mode, devices) !== undefined) return false;
-  return mode === 'migrate' || findBurden(instance, volumesOf(devices)) === undefined || !movesLive(instance);
+  if (findTie(instance, mode, devices) !== undefined) return false;
+  if (mode === 'migrate' || !movesLive(instance)) return true;
+  const shared = listShared(instance);
+  const carried = volumesOf(devices).filter((name) => shared.every(({ metadata }) => metadata.name !== name));
+  return findBurden(instance, { carried, shared }) === undefined;
 }
 
 /** Placement chooses among the members for which the move is worth it, so all its constraints hold. */

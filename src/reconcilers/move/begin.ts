@@ -1,10 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance } from '../../api/generated/instance.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { enterPhase } from '../../api/placement/move-phases.ts';
 import { toCarried, type Move } from '../../api/placement/move.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Draft } from '../draft.ts';
 import { end } from './end.ts';
+import { findBurden } from './find-burden.ts';
 import type { MoveDeps } from './move-deps.ts';
 import { isAwaited } from './obstacles.ts';
 
@@ -12,9 +14,10 @@ export function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void
   const { listCarried, movesLive, nowMs } = deps;
   const { metadata, status } = draft;
   const volumes = listCarried(draft).map(toCarried);
-  const sharedVolumes = [...deps.listShared(draft)];
+  const shared = deps.listShared(draft);
+  const sharedVolumes = namesOf(shared);
   const pool = deps.findNewPool(draft);
-  const burden = findBurden(draft, [...volumes.map(({ name }) => name), ...sharedVolumes], pool);
+  const burden = findBurden(draft, { carried: volumes.map(({ name }) => name), shared, newPool: pool });
   const isLive =
     !needsRestart(asked, burden) &&
     (status.state === 'Running' || status.state === 'Frozen') &&
@@ -57,19 +60,12 @@ export function hasOtherDisks(
 ): boolean {
   return !isDeepStrictEqual(
     [volumes, sharedVolumes, pool],
-    [listCarried(draft).map(toCarried), listShared(draft), findNewPool(draft)],
+    [listCarried(draft).map(toCarried), namesOf(listShared(draft)), findNewPool(draft)],
   );
 }
 
-/** What cannot move live. A disk in a shared pool is never attached to two members. */
-export function findBurden(
-  { status = {} }: Instance,
-  volumes: readonly string[],
-  newPool?: string,
-): string | undefined {
-  const pool = status.sharedPool ?? newPool;
-  if (pool !== undefined) return `its disk in the shared pool ${pool}`;
-  return volumes.length > 0 ? `its volumes (${volumes.join(', ')})` : undefined;
+function namesOf(volumes: readonly StorageVolume[]): string[] {
+  return volumes.map(({ metadata }) => metadata.name);
 }
 
 /** An evacuation stops what does not move: a restart is the shorter outage. */

@@ -1,6 +1,6 @@
-import { isTrue } from '../../api/conditions.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Instance, InstanceStatusLastMove } from '../../api/generated/instance.ts';
-import { carries, isHandedOver, type Move } from '../../api/placement/move.ts';
+import { arrivingReason, carries, isHandedOver, type Move } from '../../api/placement/move.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Draft } from '../draft.ts';
 import { isRequested } from '../instance/desired-member.ts';
@@ -31,7 +31,10 @@ function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined
   // The move is all that tells its volumes to follow.
   if (status.move?.volumes?.some(({ name }) => carries(status.move, deps.getVolume(name))) === true)
     return undefined;
-  if (isTrue(status, 'Running') || isTrue(status, 'Ready')) return { result: 'Moved' };
+  // An evacuated source must not be switched off before it has released the disks.
+  const isArriving = findCondition(status, 'Prepared')?.reason === arrivingReason;
+  if (isTrue(status, 'Running') || isTrue(status, 'Ready'))
+    return isArriving ? undefined : { result: 'Moved' };
   if (findGraceMs(draft, deps) > 0) return undefined;
   // One that cannot start there has to be able to move on, or back.
   const next = isRequested(draft, status.member ?? '', deps.getMember) ? undefined : findTarget(draft, deps);

@@ -11,8 +11,8 @@ export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
   readonly awaitsNetwork: (instance: Instance, member: string) => boolean;
   /** Returns the volumes that would move with the instance. */
   readonly listCarried: (instance: Instance) => readonly StorageVolume[];
-  /** Returns the names of its volumes in shared pools. */
-  readonly listShared: (instance: Instance) => readonly string[];
+  /** Returns its volumes in shared pools. */
+  readonly listShared: (instance: Instance) => readonly StorageVolume[];
   /** See `findPoolChange`. */
   readonly findNewPool: (instance: Instance) => string | undefined;
   readonly getVolume: (name: string) => StorageVolume | undefined;

@@ -3,6 +3,7 @@ import type { Member } from '../../api/generated/member.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isWrittenOff } from '../../api/healing/outage.ts';
+import { isJoinedBy } from '../../api/placement/move.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
@@ -21,7 +22,12 @@ export const sharing: Step<Draft<StorageVolume>, SharingDeps> = {
     const { member, path } = status;
     if (sharedPool === undefined || member === undefined || path === undefined) return settled;
     if (isTrue(status, readyCondition)) delete status.formerMembers;
-    const wanted = listInstances().flatMap((user) => user.status?.member ?? []);
+    const users = listInstances();
+    // One that has moved live is writing to it already.
+    const arrived = users.filter((user) =>
+      isJoinedBy(user.status?.move, draft.metadata.name, user.status?.member),
+    );
+    const wanted = (arrived.length > 0 ? arrived : users).flatMap((user) => user.status?.member ?? []);
     // Somebody has to be there to resize it, or to delete it.
     const [to = isWrittenOff(getMember(member)) ? sharedPool.status?.keeper : undefined] = wanted;
     if (wanted.includes(member) || to === undefined || to === member) return settled;

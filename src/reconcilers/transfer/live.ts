@@ -3,7 +3,6 @@ import { instanceType } from '../../api/defaults.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { volumesOf } from '../instance/devices.ts';
-import { findBurden } from '../move/begin.ts';
 import { describeDisk, type Origin } from './evaluate-plan.ts';
 
 type GetProfile = Origin['getProfile'];
@@ -19,6 +18,12 @@ export function evaluateLive(original: Instance, getProfile: GetProfile): string
     return `${what} is not running, so it cannot move live; move it without --live`;
   const burden = findBurden(original, volumesOf(expandPresent(original, getProfile).devices));
   return burden && `${what} cannot move live: ${burden} cannot be transferred with its memory; ${restart}`;
+}
+
+/** Another cluster reaches neither its shared pool nor its volumes. */
+function findBurden({ status = {} }: Instance, volumes: readonly string[]): string | undefined {
+  if (status.sharedPool !== undefined) return `its disk in the shared pool ${status.sharedPool}`;
+  return volumes.length > 0 ? `its volumes (${volumes.join(', ')})` : undefined;
 }
 
 /** A guest that runs on keeps its MAC addresses, and those that nobody has set follow from a uid that stays behind. */

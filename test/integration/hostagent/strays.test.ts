@@ -63,6 +63,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       isBusy: () => false,
       grow: () => Promise.resolve(),
       takeOver: () => Promise.resolve(),
+      join: () => assert.fail(),
       detach: () => Promise.resolve(),
       ensureSpace: () => Promise.resolve(),
       limit: () => Promise.resolve(),
@@ -89,7 +90,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
     const events = { record: () => undefined };
     const reconcile = createInstanceAgent({
       templates: { find: () => Promise.resolve(undefined) },
-      volumeCopies: { receive: () => assert.fail('nothing moves here') },
+      volumeCopies: { join: () => assert.fail(), receive: () => assert.fail('nothing moves here') },
       ...{ memberName: 'm1', clusterApi, clock, disks, records, strays, logger: silentLogger },
       ...{ random: () => 0, events, restarts: createRestartPolicy() },
       driver,

@@ -4,30 +4,18 @@ import { findProcessesOf, sendSignal, waitUntilGone } from '../../../scripts/lab
 import { describeNetwork } from '../../../scripts/lab/spec.ts';
 import { useTestCluster, type TestCluster, type TestClusterOptions } from '../cluster.ts';
 import { testUsers } from './ceph-users.ts';
-import { startCeph, testFileSystem, type TestCeph } from './ceph.ts';
+import { startCeph, testFileSystem } from './ceph.ts';
 
 /** A test cluster with these pools, each with its driver, on a Ceph of its own. */
 export function useCephCluster(
   pools: Readonly<Record<string, 'ceph' | 'cephfs'>>,
   { prepare, ...options }: TestClusterOptions,
 ): () => TestCluster {
-  let ceph: TestCeph | undefined;
+  const stack = new AsyncDisposableStack();
   const cluster = useTestCluster({
     ...options,
     async prepare(started) {
-      const address = `${describeNetwork(started.lab.spec)}.1`;
-      const hasFileSystem = Object.values(pools).includes('cephfs');
-      ceph = await startCeph({ name: options.name, address, osds: 1, hasFileSystem });
-      for (const [name, driver] of Object.entries(pools)) {
-        const own = driver === 'ceph' ? { client: 'Userspace' } : { fileSystem: testFileSystem };
-        const spec = { driver, [driver]: { configFile: ceph.configFile, user: testUsers[driver], ...own } };
-        await started.apply({
-          apiVersion: 'muster.dev/v1alpha1',
-          kind: 'StoragePool',
-          metadata: { name },
-          spec,
-        });
-      }
+      await addCephPools(stack, started, options.name, pools);
       await prepare?.(started);
       await started.kubectl([
         'wait',
@@ -38,8 +26,30 @@ export function useCephCluster(
       ]);
     },
   });
-  after(() => ceph?.remove());
+  after(() => stack.disposeAsync());
   return cluster;
+}
+
+/** Starts a Ceph, which ends with the stack. */
+export async function addCephPools(
+  stack: AsyncDisposableStack,
+  cluster: TestCluster,
+  name: string,
+  pools: Readonly<Record<string, 'ceph' | 'cephfs'>>,
+): Promise<void> {
+  const address = `${describeNetwork(cluster.lab.spec)}.1`;
+  const hasFileSystem = Object.values(pools).includes('cephfs');
+  const ceph = stack.adopt(await startCeph({ name, address, osds: 1, hasFileSystem }), (one) => one.remove());
+  for (const [pool, driver] of Object.entries(pools)) {
+    const own = driver === 'ceph' ? { client: 'Userspace' } : { fileSystem: testFileSystem };
+    const spec = { driver, [driver]: { configFile: ceph.configFile, user: testUsers[driver], ...own } };
+    await cluster.apply({
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'StoragePool',
+      metadata: { name: pool },
+      spec,
+    });
+  }
 }
 
 /** Ends those processes of one member whose command line is like this. */

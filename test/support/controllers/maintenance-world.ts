@@ -45,6 +45,7 @@ export function buildMaintenanceDeps(
     rebalancing: () => rebalancingSettings(),
     reservedBy: ({ spec }) => ({ cpus: spec.resources?.cpus ?? 0, memoryBytes: 0 }),
     copiedBytesOf: () => 0,
+    listShared: () => [],
     movesLive: ({ spec }) => spec.migration?.stateful === true,
     allocatableOf: () => ({ cpus: 10, memoryBytes: Infinity }),
     nowMs: () => Date.parse('2026-01-01T12:00:00Z'),

@@ -42,20 +42,7 @@ export function useNfsCluster(
       launcher: open().launcher,
     }),
     async prepare(started) {
-      const [address, port] = [`${describeNetwork(started.lab.spec)}.1`, await findFreePort()];
-      const ganesha = await startGanesha({ directory: open().directory, address, port, leaseSeconds });
-      server = stack.adopt({ ...ganesha, address, port }, (one) => one.stop());
-      const spec = {
-        driver: 'nfs',
-        nfs: { server: address, path: '/export', mountOptions: [`port=${port}`] },
-      };
-      for (const name of pools)
-        await started.apply({
-          apiVersion: 'muster.dev/v1alpha1',
-          kind: 'StoragePool',
-          metadata: { name },
-          spec,
-        });
+      server = await addNfsPools(stack, started, open(), pools);
       await prepare?.(started);
       if (pools.length > 0)
         await started.kubectl(['wait', '--for=condition=Ready', 'pool', ...pools, '--timeout=55s']);
@@ -74,6 +61,30 @@ export function useNfsCluster(
       await runCommand(program, [...args, 'sh', '-c', script, dataDirectory]);
     },
   });
+}
+
+/** Starts a Ganesha, which ends with the stack. */
+export async function addNfsPools(
+  stack: AsyncDisposableStack,
+  cluster: TestCluster,
+  { directory }: NfsClient,
+  pools: readonly string[],
+): Promise<ReturnType<NfsCluster['server']>> {
+  const [address, port] = [`${describeNetwork(cluster.lab.spec)}.1`, await findFreePort()];
+  const ganesha = await startGanesha({ directory: directory, address, port, leaseSeconds });
+  const server = stack.adopt({ ...ganesha, address, port }, (one) => one.stop());
+  const spec = {
+    driver: 'nfs',
+    nfs: { server: address, path: '/export', mountOptions: [`port=${port}`] },
+  };
+  for (const name of pools)
+    await cluster.apply({
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'StoragePool',
+      metadata: { name },
+      spec,
+    });
+  return server;
 }
 
 interface NfsClient {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { InstanceSpec } from '../../../src/api/generated/instance.ts';
 import type { TestCluster } from '../cluster.ts';
 import { buildInstance } from './instances.ts';
 import { driveMachine } from './machines.ts';
@@ -26,7 +27,13 @@ export async function launchBusyMachine(
     member,
     pool,
     restSeconds,
-  }: { readonly member: string; readonly pool: string; readonly restSeconds: number },
+    devices,
+  }: {
+    readonly member: string;
+    readonly pool: string;
+    readonly restSeconds: number;
+    readonly devices?: InstanceSpec['devices'];
+  },
 ): Promise<() => Promise<void>> {
   const find = typeof cluster === 'function' ? cluster : () => cluster;
   const { sh, untilReady } = driveMachine(find, 'vm');
@@ -37,7 +44,7 @@ export async function launchBusyMachine(
       resources: { memory: '192MiB' },
       migration: { stateful: true },
       placement: { member },
-      devices: { root: { type: 'disk', disk: { path: '/', pool, size: '256MiB' } } },
+      devices: { ...devices, root: { type: 'disk', disk: { path: '/', pool, size: '256MiB' } } },
     }),
   );
   await untilReady();

@@ -12,7 +12,7 @@ export function listTies({ devices }: Pick<InstanceSpec, 'devices'>): readonly s
 }
 
 /** A guest that went on later or elsewhere would remember things of them that are no longer so. */
-export function refuseTies(spec: InstanceSpec, doing: string): void {
+export function refuseTies(spec: Pick<InstanceSpec, 'devices'>, doing: string): void {
   const ties = listTies(spec);
   if (ties.length > 0)
     throw new HostError(

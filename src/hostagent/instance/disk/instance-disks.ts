@@ -35,6 +35,8 @@ export interface InstanceDisks {
   find(pool: string, volume: string, signal: AbortSignal): Promise<string | undefined>;
   /** Attaches a disk that another member holds. That member must have been fenced. */
   takeOver(pool: string, volume: string, signal: AbortSignal): Promise<void>;
+  /** See `StorageDriver.join`. */
+  join(pool: string, volume: string, signal: AbortSignal): Promise<string>;
   /** Detaches the disk until the next `find`. */
   detach(pool: string, volume: string, signal: AbortSignal): Promise<void>;
   findImage(digest: string): Promise<StoredImage | undefined>;
@@ -286,6 +288,17 @@ export function createInstanceDisks({
     gate: new StartGate(),
     find,
     takeOver: (pool, name, signal) => apply(pool, { action: 'attachVolume', name, isTakeover: true }, signal),
+    async join(name, volume, signal) {
+      const { driver, pool } = await requirePlace(name);
+      if (driver.join === undefined)
+        throw new HostError('NotSupported', `joining ${volume}: pool ${name} does not support live moves`);
+      return driver.join(pool, volume, signal).catch((cause: unknown) => {
+        // The target of an earlier attempt closes it soon, or counts as gone.
+        throw isHostError(cause, 'InUse')
+          ? new HostError('Unavailable', `joining ${volume}`, { cause })
+          : cause;
+      });
+    },
     detach: (pool, name, signal) => apply(pool, { action: 'detachVolume', name }, signal),
     findImage: (digest) => store.find(digest),
 

@@ -1,12 +1,10 @@
 import { dirname, join } from 'node:path';
 import { machineDefaults } from '../../../api/instance/machines.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
-import { inJail, vmProgram, type Jail } from '../../exec/jail.ts';
+import { inJail, vmProgram } from '../../exec/jail.ts';
 import { identifyProcess } from '../../exec/process-identity.ts';
 import { readText } from '../../exec/read-text.ts';
-import { idsOfOwner } from '../../id-map.ts';
 import { machineDiskFile } from '../../storage/content/unpack-disk.ts';
-import type { InstanceSpec } from '../driver.ts';
 import { refuseEndedLease } from '../../lease/lease-directory.ts';
 import { enterSettings } from '../../cgroup/cgroup-files.ts';
 import { limitTogether } from '../../cgroup/host-share.ts';
@@ -15,6 +13,7 @@ import { canUseVhost } from './can-use-vhost.ts';
 import { growMachine, throttleDisk } from './change-machine.ts';
 import { choosePlatform } from './choose-platform.ts';
 import { findMachineLack } from './find-accelerator.ts';
+import { findJail } from './find-jail.ts';
 import { readLeaseLines } from './guest/machine-addresses.ts';
 import { machineSettings, makeCgroup } from './machine-cgroup.ts';
 import { nicsOf } from './machine-shape.ts';
@@ -120,19 +119,4 @@ export async function launchMachine(
 /** Resolves when none of its processes and interfaces is left. */
 export async function endMachine({ commands, home }: MachineTools, signal: AbortSignal): Promise<void> {
   await commands.run({ program: vmProgram, args: ['end', `--home=${home}`] }, signal);
-}
-
-/** The owner of the volume's directory is a user that no other instance has. */
-export async function findJail(
-  { commands, host }: MachineTools,
-  { rootfs }: InstanceSpec,
-  signal: AbortSignal,
-): Promise<Jail> {
-  const owners = await commands.run(
-    { program: 'stat', args: ['--format=%u', '--', dirname(rootfs), rootfs] },
-    signal,
-  );
-  const [owner = 0, root = 0] = owners.split('\n').map(Number);
-  const ids = idsOfOwner(host.idMap, owner);
-  return { directory: rootfs, ids, storedAs: root < ids.base ? 0 : ids.base };
 }

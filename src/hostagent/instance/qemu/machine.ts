@@ -35,7 +35,9 @@ import { connectTap, plugNic, replugCable, unplugNic } from './devices/plug-nic.
 import { connectQemuAgent, QemuAgent } from './guest/qemu-agent.ts';
 import { receiveMachine } from './migration/receive-machine.ts';
 import { forgetMemory, loadMemory, saveMemory, takeBack } from './migration/saved-memory.ts';
-import { giveUpSending, sendMachine } from './migration/send-machine.ts';
+import { Departure } from './migration/departure.ts';
+import { giveUpSending } from './migration/mirror.ts';
+import { hasStandIn, removeStandIn, settleStandIn } from './migration/stand-in.ts';
 import { withRevert } from '../../exec/revert.ts';
 import { GuestFiles } from './guest/guest-files.ts';
 import { GuestMounts } from './guest/guest-mounts.ts';
@@ -45,6 +47,7 @@ import { refuseTies } from '../backend/memory-ties.ts';
 /** The life of one VM on this host. Changes are written down last: one that was cut off is made again. */
 export class Machine {
   readonly agent: GuestAgent;
+  readonly departure: Departure;
   readonly inputs: InputStore;
   readonly pauses: Pauses;
   readonly tools: MachineTools;
@@ -60,11 +63,6 @@ export class Machine {
   #stillAtStopMs = 0;
   #isMemoryInUse = false;
   #changed = Promise.resolve();
-  #sending = new AbortController();
-  /** When a machine that a move has paused has waited long enough for the hand-over. */
-  #dueMs = Infinity;
-  /** The last `send`. Whatever lets the guest run, if only for a moment, forgets it. */
-  #sent: { readonly run: string | undefined; isWhole: boolean; isEnded: boolean } | undefined;
 
   constructor(deps: QemuDriverDeps, name: string) {
     const home = join(deps.directory, name);
@@ -72,6 +70,7 @@ export class Machine {
     this.tools = { ...deps, home, monitor: new Monitor(deps, home) };
     this.agent = new GuestAgent(deps.clock, home);
     this.#mounts = new GuestMounts(deps.clock, this.agent, () => this.#state?.start?.spec.devices ?? []);
+    this.departure = new Departure(this.tools);
     this.inputs = new InputStore(home);
     this.#files = new GuestFiles(deps.clock, this.agent);
     this.agent.onUp = () => {
@@ -186,8 +185,10 @@ export class Machine {
   /** See `MachineMemory`. */
   async withMemorySaved(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
     if (this.#isMemoryInUse) throw new HostError('Busy', 'saving its memory: that is already in progress');
+    if (hasStandIn(this.tools))
+      throw new HostError('Busy', 'saving its memory: its live move has not finished');
     this.#isMemoryInUse = true;
-    this.#sent = undefined;
+    this.departure.forget();
     using _ = { [Symbol.dispose]: () => (this.#isMemoryInUse = false) };
     await this.#changed;
     const run = await this.#requireRun('saving its memory');
@@ -203,42 +204,25 @@ export class Machine {
       );
   }
 
-  async *send(target: LiveTarget, signal: AbortSignal): AsyncGenerator<Buffer> {
-    // A move that was given up must not pause the machine later on.
-    const { signal: resumed } = (this.#sending = new AbortController());
-    const run = await this.#requireRun('sending it');
-    refuseTies(run.start.spec, 'moving it live');
-    const sent = (this.#sent = { run: target.run, isWhole: false as boolean, isEnded: false });
-    yield* sendMachine(
-      this.tools,
-      run,
-      { ...target, onPaused: (dueMs) => (this.#dueMs = Math.min(this.#dueMs, dueMs)) },
-      AbortSignal.any([signal, resumed]),
-    );
-    sent.isWhole = true;
-  }
-
-  isLeaving(): boolean {
-    return this.#sent !== undefined && !this.isOverdue();
+  send(target: LiveTarget, signal: AbortSignal): AsyncGenerator<Buffer> {
+    return this.departure.send(() => this.#requireRun('sending it'), target, signal);
   }
 
   /** See `MachineMemory`. */
   async endSent(run: string, signal: AbortSignal): Promise<boolean> {
-    await this.pauses.withoutChange(async () => {
-      const sent = this.#sent;
-      if (sent?.run !== run || !sent.isWhole || sent.isEnded || this.isOverdue()) return;
-      await endMachine(this.tools, signal);
-      sent.isEnded = true;
-    });
-    return this.#sent?.run === run && this.#sent.isEnded;
+    await this.pauses.withoutChange(() => this.departure.endSent(run, signal));
+    return this.departure.hasEnded(run);
   }
 
-  isOverdue(): boolean {
-    return this.tools.clock.monotonicMs() > this.#dueMs;
+  /** See `MachineMemory`. */
+  async settle(signal: AbortSignal): Promise<void> {
+    const state = await this.load();
+    if (state !== undefined) await settleStandIn(this.tools, state, signal);
   }
 
   async receive(source: LiveSource, signal: AbortSignal): Promise<void> {
     const { spec } = await this.#beginStart(signal);
+    await removeStandIn(this.tools);
     await this.#save(await receiveMachine(this.tools, spec, source, signal));
   }
 
@@ -249,14 +233,12 @@ export class Machine {
   }
 
   async #beforeRun(signal: AbortSignal): Promise<void> {
-    this.#sent = undefined;
+    this.departure.forget();
     const { isTwin, spec, unconnected = [] } = (await this.#requireRun('resuming it')).start;
     if (isTwin === true) throw new HostError('Busy', 'resuming it: the other cluster has not released it');
     // It has just arrived, and its people are waiting.
     if (unconnected.length > 0 && (await this.pauses.readStatus(signal)) === 'paused') return;
-    this.#sending.abort(new HostError('Busy', 'the VM was resumed on this member'));
-    await giveUpSending(this.tools);
-    this.#dueMs = Infinity;
+    await this.departure.cancel();
     await forgetMemory(this.tools, spec, signal);
   }
 
@@ -270,6 +252,7 @@ export class Machine {
 
   async #start(signal: AbortSignal): Promise<void> {
     if ((await this.findRun()) !== undefined) return;
+    await this.settle(signal);
     const state = await this.#beginStart(signal);
     const run = (await this.#loadMemory(state.spec, signal)) ?? {
       ...state,
@@ -300,7 +283,7 @@ export class Machine {
 
   async #beginStart(signal: AbortSignal): Promise<MachineState> {
     this.#savingFailure = undefined;
-    this.#sent = undefined;
+    this.departure.forget();
     const before = await this.load();
     if (before === undefined)
       throw new HostError('NotFound', `starting virtual machine ${this.#name}: it is not defined`);
@@ -327,7 +310,7 @@ export class Machine {
     const { cgroups, spec } = run.start;
     const { limits } = findReachable(spec, run.spec).spec;
     await enterSettings(cgroups, machineSettings(spec.limits, host), machineSettings(limits, host));
-    this.#sent = undefined;
+    this.departure.forget();
     // The mirror of a move that ended with an earlier musterd would keep the disk from growing.
     await giveUpSending(this.tools);
     // QEMU crashes when it is to grow a disk that it has let go of.

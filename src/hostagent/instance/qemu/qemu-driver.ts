@@ -59,10 +59,11 @@ class QemuDriver implements MachineDriver {
   readonly memory: MachineMemory = {
     withSaved: async (name, ...rest) => this.#find(name).withMemorySaved(...rest),
     send: (name, ...rest) => this.#send(name, ...rest),
-    isOverdue: (name) => this.#machines.get(name)?.isOverdue() ?? false,
-    isLeaving: (name) => this.#machines.get(name)?.isLeaving() ?? false,
+    isOverdue: (name) => this.#machines.get(name)?.departure.isOverdue() ?? false,
+    isLeaving: (name) => this.#machines.get(name)?.departure.isLeaving() ?? false,
     endSent: async (name, ...rest) => (await this.#machines.get(name)?.endSent(...rest)) ?? false,
     receive: async (name, ...rest) => this.#find(name).receive(...rest),
+    settle: async (name, signal) => this.#machines.get(name)?.settle(signal),
   };
 
   constructor(deps: QemuDriverDeps, names: readonly string[]) {

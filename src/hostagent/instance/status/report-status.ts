@@ -1,11 +1,14 @@
 import { findCondition, type ConditionText } from '../../../api/conditions.ts';
 import { wantsFrozen } from '../../../api/defaults.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
+import { arrivingReason } from '../../../api/placement/move.ts';
 import { recheckStalledMs } from '../../../api/report-condition.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { say } from '../../agent-tools.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { describeMoving } from '../../move/describe-moving.ts';
+import { awaitingRelease } from '../../move/joined-disks.ts';
+import { describeRawDisk } from '../../storage/raw/raw-device.ts';
 import type { InstanceObservation } from '../driver.ts';
 import type { Uses } from '../instance-tools.ts';
 import type { Pass } from '../pass.ts';
@@ -76,6 +79,8 @@ export async function reportStatus(
     Object.assign(status, describeCarriedOut(stored, pass.disk), { recovery: undefined });
   if (pass.disk !== undefined && (await deps.disks.isShared(pass.disk.pool)))
     status.sharedPool = pass.disk.pool;
+  if (pass.rootfs !== undefined && stored.spec.type === 'virtual-machine')
+    status.rawDisk = await describeRawDisk(pass.rootfs);
   const waiting = facts.prepared.isStalled === true ? 'Blocked' : 'Waiting';
   reportReplacement(stored, status, pass.disk, pass.progress === undefined ? waiting : 'Started');
   say(draft, status, 'Prepared', facts.prepared, clock.now());
@@ -154,6 +159,7 @@ function describePrepared(pass: Pass, failure: string | undefined): ConditionTex
   const { resolution, observed, progress, stored, disk } = pass;
   if (resolution.kind === 'blocked') return describeBlocked(resolution, observed, stored);
   if (progress !== undefined) return { status: 'False', reason: 'Preparing', message: progress };
+  if (disk?.joined !== undefined) return { status: 'True', reason: arrivingReason, message: awaitingRelease };
   if (observed !== undefined)
     return (
       describeStaleInputs(pass) ??

@@ -53,6 +53,7 @@ export function createCephDriver({ mappingsDirectory, ...deps }: CephDriverDeps)
     resize: (pool, disk, sizeBytes, signal) => mappings.resize(on(pool, signal), disk, sizeBytes),
     remove: (pool, disk, signal) => remove(on(pool, signal), disk),
     map: (pool, disk, { isTakeover }, signal) => mappings.map(on(pool, signal), disk, isTakeover),
+    join: (pool, disk, signal) => mappings.join(on(pool, signal), disk),
     unmap: (pool, disk, signal) => mappings.unmap(on(pool, signal), disk),
   };
   return createBlockDriver({ ...deps, devices, name: 'ceph', defaultSource: (_directory, name) => name });

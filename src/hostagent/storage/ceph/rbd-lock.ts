@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { HostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { subjectOf } from '../mounted/disk-names.ts';
+import { isRawDisk } from '../raw/raw-device.ts';
 import { askJson, unlessSaid, type CephTools } from './ceph-tools.ts';
 
 /**
@@ -27,53 +28,109 @@ export interface Claim {
   readonly former?: DiskLock | undefined;
 }
 
-const lockName = 'muster';
+/** The joiner is the target of a live move, which has the disk open beside its holder. */
+export type LockRole = 'holder' | 'joiner';
+
+const lockNames: Readonly<Record<LockRole, string>> = { holder: 'muster', joiner: 'muster-joiner' };
 const hourSeconds = 3_600;
 // A host that was suspended or cut off still has its writes to deliver when it is back.
 const fenceSeconds = 5 * 365 * 24 * hourSeconds;
 
-/** Sees to it that nobody holds the disk, or fails with `InUse`. Answers the object of its lock. */
-export async function vacate(tools: CephTools, disk: Disk, { isTakeover, former }: Claim): Promise<string> {
-  const { ceph, pool, rbd } = tools;
-  const object = `rbd_header.${(await askJson<{ id: string }>(rbd, ['info', disk.id])).id}`;
-  const holder = await findHolder(tools, object);
-  if (holder === undefined) return object;
-  const hasEnded = holder.cookie === former?.cookie;
-  const isOwn = hasEnded || holder.description === pool.member;
-  if (!isOwn && !isTakeover && !(await isForsaken(tools, disk, holder)))
-    throw describeHeld(tools, disk, holder);
-  // First: a client that begins after this brings the news to each OSD that it talks to.
-  for (const address of holder.cookie.split(' ').slice(1))
-    await ceph(['osd', 'blocklist', 'add', address, `${hasEnded ? hourSeconds : fenceSeconds}`]);
-  await breakLock(tools, object, holder);
+/** Ensures that no member has the disk, or throws `InUse`. Returns the object of its locks. */
+export async function vacate(tools: CephTools, disk: Disk, claim: Claim): Promise<string> {
+  const object = await findHeader(tools, disk);
+  // In this order: a joiner takes the holder's lock before it releases its own, and `takeLock` then fails.
+  await vacateRole(tools, disk, { object, role: 'holder' }, claim);
+  if (isRawDisk(disk.name)) await vacateRole(tools, disk, { object, role: 'joiner' }, claim);
   return object;
 }
 
-/** Of a disk that this host has just opened, and not yet read or written. */
-export async function describeLock(tools: CephTools, disk: Disk, object: string): Promise<DiskLock> {
-  const clients = await listClients(tools, disk);
+/** Like `vacate`, for a joiner: the disk keeps its holder, whose lock is returned. */
+export async function vacateJoiner(tools: CephTools, disk: Disk, former?: DiskLock): Promise<DiskLock> {
+  const object = await findHeader(tools, disk);
+  await vacateRole(tools, disk, { object, role: 'joiner' }, { isTakeover: false, former });
+  const holder = await findHolder(tools, object, 'holder');
+  if (holder !== undefined) return { object, cookie: holder.cookie };
+  throw new HostError('Unavailable', `joining ${disk.name}: no member has it open`);
+}
+
+/** Makes this host, which has joined the disk, its holder. False if it was fenced in the meantime. */
+export async function promote(
+  tools: CephTools,
+  disk: Disk,
+  lock: DiskLock,
+  isTakeover: boolean,
+): Promise<boolean> {
+  if (!(await hasLock(tools, lock, 'holder'))) {
+    if (!(await hasLock(tools, lock, 'joiner'))) return false;
+    await vacateRole(tools, disk, { object: lock.object, role: 'holder' }, { isTakeover });
+    await takeLock(tools, disk, lock);
+  }
+  await releaseLock(tools, lock, 'joiner');
+  return true;
+}
+
+async function vacateRole(
+  tools: CephTools,
+  disk: Disk,
+  { object, role }: { readonly object: string; readonly role: LockRole },
+  { isTakeover, former }: Claim,
+): Promise<void> {
+  const holder = await findHolder(tools, object, role);
+  if (holder === undefined) return;
+  const hasEnded = holder.cookie === former?.cookie;
+  const isOwn = hasEnded || holder.description === tools.pool.member;
+  if (!isOwn && !isTakeover && !(await isForsaken(tools, disk, holder, role)))
+    throw describeHeld(tools, disk, holder);
+  // First: a client that begins after this brings the news to each OSD that it talks to.
+  for (const address of clientsOf(holder))
+    await tools.ceph(['osd', 'blocklist', 'add', address, `${hasEnded ? hourSeconds : fenceSeconds}`]);
+  await breakLock(tools, object, role, holder);
+}
+
+/** Of a disk that this host has just opened, and not yet read or written. The clients of `other` are not this host's. */
+export async function describeLock(
+  tools: CephTools,
+  disk: Disk,
+  object: string,
+  other: Pick<DiskLock, 'cookie'> = { cookie: '' },
+): Promise<DiskLock> {
+  const clients = (await listClients(tools, disk)).filter((client) => !clientsOf(other).includes(client));
   if (clients.length > 0) return { object, cookie: [randomUUID(), ...clients].join(' ') };
   throw new HostError('Unavailable', `locking ${disk.name}: Ceph does not know that this member has it open`);
 }
 
 /** Of several who try at once, one succeeds. */
-export async function takeLock(tools: CephTools, disk: Disk, { object, cookie }: DiskLock): Promise<void> {
+export async function takeLock(
+  tools: CephTools,
+  disk: Disk,
+  { object, cookie }: DiskLock,
+  role: LockRole = 'holder',
+): Promise<void> {
   const who = ['--lock-cookie', cookie, '--lock-description', tools.pool.member ?? ''];
-  const taking = tools.rados(['lock', 'get', object, lockName, ...who]);
+  const taking = tools.rados(['lock', 'get', object, lockNames[role], ...who]);
   if ((await unlessSaid(/resource busy/, taking)) === undefined)
-    throw describeHeld(tools, disk, await findHolder(tools, object));
+    throw describeHeld(tools, disk, await findHolder(tools, object, role));
+}
+
+export async function hasLock(tools: CephTools, lock: DiskLock, role: LockRole): Promise<boolean> {
+  return (await findHolder(tools, lock.object, role))?.cookie === lock.cookie;
 }
 
 /** One that another member has by now stays. */
-export async function releaseLock(tools: CephTools, { object, cookie }: DiskLock): Promise<void> {
-  const holder = await findHolder(tools, object);
-  if (holder?.cookie === cookie) await breakLock(tools, object, holder);
+export async function releaseLock(
+  tools: CephTools,
+  { object, cookie }: DiskLock,
+  role: LockRole = 'holder',
+): Promise<void> {
+  const holder = await findHolder(tools, object, role);
+  if (holder?.cookie === cookie) await breakLock(tools, object, role, holder);
 }
 
-/** Nobody takes over a snapshot that a member was reading when it died. */
-async function isForsaken(tools: CephTools, disk: Disk, { cookie }: Holder): Promise<boolean> {
-  if (subjectOf(disk.name) === disk.name) return false;
-  return !(await listClients(tools, disk)).some((client) => cookie.split(' ').includes(client));
+/** No healing takes over from a member that died while it read a snapshot, or as the target of a live move. */
+async function isForsaken(tools: CephTools, disk: Disk, holder: Holder, role: LockRole): Promise<boolean> {
+  if (role === 'holder' && subjectOf(disk.name) === disk.name) return false;
+  return !(await listClients(tools, disk)).some((client) => clientsOf(holder).includes(client));
 }
 
 /** Of a disk that nobody but this host opens, and this host has closed: who has it open is a tool that was killed. */
@@ -87,15 +144,28 @@ async function listClients({ rbd }: CephTools, disk: Disk): Promise<readonly str
   return watchers.map(({ address }) => address);
 }
 
-async function findHolder({ rados }: CephTools, object: string): Promise<Holder | undefined> {
-  const answer = askJson<{ lockers: Holder[] }>(rados, ['lock', 'info', object, lockName]);
+function clientsOf({ cookie }: Pick<DiskLock, 'cookie'>): readonly string[] {
+  return cookie.split(' ').slice(1);
+}
+
+async function findHeader({ rbd }: CephTools, disk: Disk): Promise<string> {
+  return `rbd_header.${(await askJson<{ id: string }>(rbd, ['info', disk.id])).id}`;
+}
+
+async function findHolder({ rados }: CephTools, object: string, role: LockRole): Promise<Holder | undefined> {
+  const answer = askJson<{ lockers: Holder[] }>(rados, ['lock', 'info', object, lockNames[role]]);
   return (await unlessSaid(/(get_lock_info|error opening pool).*\(2\)/, answer))?.lockers[0];
 }
 
-async function breakLock({ rados }: CephTools, object: string, { name, cookie }: Holder): Promise<void> {
+async function breakLock(
+  { rados }: CephTools,
+  object: string,
+  role: LockRole,
+  { name, cookie }: Holder,
+): Promise<void> {
   await unlessSaid(
     /failed breaking lock: \(2\)/,
-    rados(['lock', 'break', object, lockName, name, '--lock-cookie', cookie]),
+    rados(['lock', 'break', object, lockNames[role], name, '--lock-cookie', cookie]),
   );
 }
 

@@ -11,7 +11,16 @@ import { diskProgram } from '../disk-program.ts';
 import { answerMs, createCephTools, type CephTools } from './ceph-tools.ts';
 import { hasKernelClient, kernelClient } from './kernel-client.ts';
 import type { Mapping } from './rbd-client.ts';
-import { describeLock, releaseLock, takeLock, vacate, type DiskLock } from './rbd-lock.ts';
+import {
+  describeLock,
+  hasLock,
+  promote,
+  releaseLock,
+  takeLock,
+  vacate,
+  vacateJoiner,
+  type DiskLock,
+} from './rbd-lock.ts';
 import { userspaceClient } from './userspace-client.ts';
 
 const clients = { Kernel: kernelClient, Userspace: userspaceClient };
@@ -26,6 +35,8 @@ interface MappingRecord {
    */
   readonly suffix?: string;
   readonly lock?: DiskLock;
+  /** The lock is the joiner's, or is just becoming the holder's. */
+  readonly isJoined?: true | undefined;
   /** All steps are done. */
   readonly isReady?: true;
 }
@@ -43,21 +54,26 @@ export class RbdMappings {
   async map(tools: CephTools, disk: Disk, isTakeover: boolean): Promise<string> {
     const known = await this.#records.get(keyOf(tools, disk));
     if (known !== undefined) {
-      const mapping = await this.#describe(tools, known);
-      const device = await clients[known.client].find(mapping);
-      if (device !== undefined && known.isReady === true && (await clients[known.client].isServing(mapping)))
-        return device;
-      await close(mapping, known);
+      const device = await this.#findServed(tools, known);
+      if (device !== undefined && (await this.#hold(tools, known, isTakeover))) return device;
+      await close(await this.#describe(tools, known), known);
     }
     // A draft has its member in its name, and no other touches it.
     const object = disk.name.startsWith(draftPrefix)
       ? undefined
       : await vacate(tools, disk, { isTakeover, former: known?.lock });
-    return withRevert((revert) => {
-      revert.add(() =>
-        this.unmap(createCephTools(tools.files, tools.pool, AbortSignal.timeout(answerMs)), disk),
-      );
-      return this.#open(tools, disk, object);
+    return this.#withUndo(tools, disk, () => this.#open(tools, disk, object));
+  }
+
+  /** Always with a new client: one from an earlier move may have been fenced. */
+  async join(tools: CephTools, disk: Disk): Promise<string> {
+    await this.unmap(tools, disk);
+    const holder = await vacateJoiner(tools, disk);
+    return this.#withUndo(tools, disk, async () => {
+      const device = await this.#open(tools, disk, holder.object, holder);
+      // A member that has mapped it since has not seen this lock.
+      if (await hasLock(tools, holder, 'holder')) return device;
+      throw new HostError('Unavailable', `joining ${disk.name}: its holder has released it`);
     });
   }
 
@@ -66,6 +82,7 @@ export class RbdMappings {
     if (known === undefined) return;
     await close(await this.#describe(tools, known), known);
     if (known.lock !== undefined) await releaseLock(tools, known.lock);
+    if (known.lock !== undefined && known.isJoined === true) await releaseLock(tools, known.lock, 'joiner');
     await this.#records.remove(keyOf(tools, disk));
   }
 
@@ -102,7 +119,32 @@ export class RbdMappings {
     );
   }
 
-  async #open(tools: CephTools, disk: Disk, object: string | undefined): Promise<string> {
+  async #findServed(tools: CephTools, known: MappingRecord): Promise<string | undefined> {
+    const mapping = await this.#describe(tools, known);
+    const client = clients[known.client];
+    const device = known.isReady === true ? await client.find(mapping) : undefined;
+    return device !== undefined && (await client.isServing(mapping)) ? device : undefined;
+  }
+
+  /** Makes a joined disk this member's. False if its client has been fenced. */
+  async #hold(tools: CephTools, known: MappingRecord, isTakeover: boolean): Promise<boolean> {
+    if (known.isJoined !== true || known.lock === undefined) return true;
+    if (!(await promote(tools, known.disk, known.lock, isTakeover))) return false;
+    await this.#records.put(keyOf(tools, known.disk), { ...known, isJoined: undefined });
+    return true;
+  }
+
+  #withUndo(tools: CephTools, disk: Disk, open: () => Promise<string>): Promise<string> {
+    return withRevert((revert) => {
+      revert.add(() =>
+        this.unmap(createCephTools(tools.files, tools.pool, AbortSignal.timeout(answerMs)), disk),
+      );
+      return open();
+    });
+  }
+
+  /** With the lock of a `holder`, this member joins. */
+  async #open(tools: CephTools, disk: Disk, object: string | undefined, holder?: DiskLock): Promise<string> {
     const key = keyOf(tools, disk);
     const client =
       tools.pool.settings?.ceph?.client ?? ((await hasKernelClient(tools)) ? 'Kernel' : 'Userspace');
@@ -111,10 +153,10 @@ export class RbdMappings {
     await this.#records.put(key, record);
     const device = await clients[client].open(mapping);
     if (object !== undefined) {
-      const lock = await describeLock(mapping, disk, object);
-      record = { ...record, lock };
+      const lock = await describeLock(mapping, disk, object, holder);
+      record = { ...record, lock, ...(holder && { isJoined: true }) };
       await this.#records.put(key, record);
-      await takeLock(mapping, disk, lock);
+      await takeLock(mapping, disk, lock, holder === undefined ? 'holder' : 'joiner');
     }
     await this.#records.put(key, { ...record, isReady: true });
     return device;

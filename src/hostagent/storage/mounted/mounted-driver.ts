@@ -3,8 +3,9 @@ import { Turns } from '../../../base/turns.ts';
 import type { ReportProgress } from '../../jobs.ts';
 import { nameSnapshot } from '../content/tree-entries.ts';
 import type { PoolRef, StorageDriver, StorageStep } from '../driver.ts';
+import { joinVolume } from '../raw/join-volume.ts';
 import { withRawDisks } from '../raw/pair-disks.ts';
-import { inTurn } from './drafts.ts';
+import { inTurn, inTurnAsFound } from './drafts.ts';
 import { closePool, deletePool, observePool, removeLeftovers } from './pool-steps.ts';
 import { directoryOf, look, requireDisk, type MountedTools, type PoolWork } from './pool-work.ts';
 import { receiveDisk } from './receive-disk.ts';
@@ -45,6 +46,8 @@ export function createMountedDriver({ name, defaultSource, ...given }: MountedDr
       const rights = await findPackingRights(work, snapshot);
       return Readable.from(packDisk(work, snapshot, rights, packing), { objectMode: false });
     },
+    join: (pool, volume, signal) =>
+      inTurnAsFound(begin(pool, signal), volume, (turn) => joinVolume(turn, volume)),
     async ensureSpace(pool, volume, wanted, signal) {
       const work = begin(pool, signal);
       const capacity = JSON.stringify(wanted);

@@ -71,6 +71,11 @@ export async function findRawDevice(rootfs: string): Promise<string | undefined>
   }
 }
 
+/** The value of `status.rawDisk`. */
+export async function describeRawDisk(rootfs: string): Promise<true | undefined> {
+  return (await findRawDevice(rootfs)) === undefined ? undefined : true;
+}
+
 function linkOf(directory: string): string {
   return join(linksDirectory, sha256Hex(resolve(directory)));
 }

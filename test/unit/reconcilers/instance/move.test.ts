@@ -189,14 +189,41 @@ describe('reconcilers/instance/move', () => {
     assert.deepEqual(draft.status.runLease, { epoch: 2, unclaimed: true });
   });
 
-  it('moves no machine live whose disk is shared, and evacuates it by a restart', async () => {
+  it('moves a VM live with raw disks in a shared pool, and names a volume that is none', async () => {
+    const run = async (rawDisk: boolean) => {
+      const draft = build('b', { state: 'Running', sharedPool: 'common', rawDisk: true });
+      draft.spec.migration = { stateful: true };
+      await runStep(move, draft, { ...deps, listShared: () => [buildVolume('data', { rawDisk })] });
+      return draft.status;
+    };
+    const { phase, live, sharedVolumes } = (await run(true)).move ?? {};
+    assert.deepEqual([phase, live, sharedVolumes], ['Stopping', true, ['data']]);
+    assert.match((await run(false)).lastMove?.message ?? '', /^its volumes \(data\) cannot be moved live/);
+  });
+
+  it('ends a live move only when the source has released the shared disks', async () => {
+    for (const [reason, want] of [
+      ['Arriving', undefined],
+      ['Prepared', 'Moved'],
+    ] as const) {
+      const conditions = [buildCondition('Running'), buildCondition('Prepared', { reason })];
+      const draft = build('b', { ...handedOver, conditions });
+      await runStep(move, draft, deps);
+      assert.equal(draft.status.lastMove?.result, want);
+    }
+  });
+
+  it('moves no VM live whose disk is a file in a shared pool, and evacuates it by a restart', async () => {
     const run = async (more: InstanceStatus) => {
       const draft = build('b', { state: 'Running', sharedPool: 'common', ...more });
       draft.spec.migration = { stateful: true };
       await runStep(move, draft, deps);
       return draft.status;
     };
-    assert.match((await run({})).lastMove?.message ?? '', /shared pool common cannot be moved live/);
+    assert.match(
+      (await run({})).lastMove?.message ?? '',
+      /shared pool common, which is a file .* cannot be moved live/,
+    );
     const { phase, live } = (await run({ move: { to: 'b', reason: 'Evacuation' } })).move ?? {};
     assert.deepEqual([phase, live], ['Copying', undefined]);
   });

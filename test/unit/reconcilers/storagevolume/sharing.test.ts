@@ -38,4 +38,19 @@ describe('reconcilers/storagevolume/sharing', () => {
       assert.equal([volume.status.member, volume.status.formerMembers].join(), want);
     });
   }
+
+  it('follows a VM that has moved live with it, also if another user stays', async () => {
+    const volume = buildVolume('data', {});
+    const move = { to: 'b', reason: 'Requested', phase: 'Starting', live: true } as const;
+    await runStep(sharing, volume, {
+      sharedPool: buildPool('common'),
+      getMember: (member) => buildMember(member),
+      listInstances: () => [
+        buildInstance('late', { status: { member: 'a' } }),
+        buildInstance('vm', { status: { member: 'b', move: { ...move, sharedVolumes: ['data'] } } }),
+      ],
+      nowMs: () => 0,
+    });
+    assert.equal(volume.status.member, 'b');
+  });
 });

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import type { DeviceSpec, NicSpec, NodeSpec, TpmSpec } from '../../../device/driver.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { createRecordStore } from '../../../record-store.ts';
+import type { Slots } from '../machine-shape.ts';
 import type { MachineStart } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { assignBays, portOf, usbController, type Bays } from './bays.ts';
@@ -28,6 +29,25 @@ export async function plugAtStart(
   for (const device of devices) await plug(plugging, device, signal);
   // The firmware is told the boot order at a reset. Saved memory comes with none of these devices.
   if (devices.some(({ type }) => type !== 'proxy')) await tools.monitor.ask('system_reset', {}, signal);
+}
+
+/** Into a QEMU that waits for the memory of one that had them in these bays. */
+export async function plugDrivesAt(
+  tools: MachineTools,
+  start: MachineStart,
+  drives: Slots | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  if (drives === undefined) return;
+  await createRecordStore<Bays>(tools.home).put('bays', { drives, cards: [] });
+  const plugging = await prepare(tools, start);
+  for (const device of start.spec.devices) if (device.type === 'drive') await plug(plugging, device, signal);
+}
+
+/** Undefined if no volume is attached as a drive. */
+export async function readDriveBays(tools: MachineTools, { spec }: MachineStart): Promise<Slots | undefined> {
+  if (spec.devices.every(({ type }) => type !== 'drive')) return undefined;
+  return (await createRecordStore<Bays>(tools.home).get('bays'))?.drives;
 }
 
 /** `start` has the device already. */

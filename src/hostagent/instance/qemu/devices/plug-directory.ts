@@ -6,7 +6,7 @@ import { HostError } from '../../../exec/host-error.ts';
 import { readText } from '../../../exec/read-text.ts';
 import { has, ignoreRefusal } from '../change-machine.ts';
 import { tagOf } from '../guest/guest-mounts.ts';
-import { findJail } from '../launch-machine.ts';
+import { findJail } from '../find-jail.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { portOf } from './bays.ts';
 import { awaitRelease, endHelper, isPlugged, removeDevice, startHelper, type Plugging } from './plugging.ts';

@@ -7,6 +7,8 @@ import type { InstanceSpec } from '../../driver.ts';
 import { hotplugLimits } from '../../backend/machine-changes.ts';
 import { readDiskBytes } from '../change-machine.ts';
 import { listLacking, parseExpandedCpu, type Accelerator, type ExpandedCpu } from '../cpu/cpu-model.ts';
+import { bayCounts } from '../devices/bays.ts';
+import { readDriveBays } from '../devices/member-devices.ts';
 import { nicsOf, sizeOf, type Slots } from '../machine-shape.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
@@ -28,6 +30,10 @@ export interface Layout {
   /** The sizes of the hot-plugged memory modules. */
   readonly addedMib: readonly number[];
   readonly diskBytes: number;
+  /** In a live move: the target opens the same root disk. */
+  readonly isDiskShared?: true;
+  /** In a live move: the bays of the attached volumes. */
+  readonly drives?: Slots | undefined;
 }
 
 /** Flags of /proc/cpuinfo that Linux defines itself, and adds or removes between versions. No guest sees them. */
@@ -36,9 +42,10 @@ const kernelFlags =
 
 export async function readLayout(
   tools: MachineTools,
-  { slots, start: { spec, platform } }: Required<MachineState>,
+  { slots, start }: Required<MachineState>,
   signal: AbortSignal,
 ): Promise<Layout> {
+  const { spec, platform } = start;
   const modules = await tools.monitor.list('query-memory-devices', {}, signal);
   return {
     uid: spec.uid,
@@ -50,6 +57,7 @@ export async function readLayout(
     slots,
     addedMib: modules.map(({ data }) => (isJsonObject(data) ? Number(data['size']) / mebibyte : 0)),
     diskBytes: await readDiskBytes(tools.monitor, signal),
+    drives: await readDriveBays(tools, start),
   };
 }
 
@@ -99,7 +107,7 @@ export function findMisfit(
 
 /** It may come from a volume, which QEMU writes to. Undefined for what is none. */
 export function parseLayout(text: string): Layout | undefined {
-  const { uid, hardware, features, slots, addedMib, diskBytes, cpuModel, hotplugMib, ...rest } =
+  const { uid, hardware, features, slots, addedMib, diskBytes, cpuModel, hotplugMib, drives, ...rest } =
     parseFields(text);
   const cpu = parseExpandedCpu(rest['cpu']);
   const isWhole =
@@ -111,6 +119,7 @@ export function parseLayout(text: string): Layout | undefined {
     isList(features, 1_000, isWord) &&
     isList(slots, mostMachineNics, isWord) &&
     isList(addedMib, hotplugLimits.memorySlots, isCount) &&
+    (drives === undefined || isList(drives, bayCounts.drives, isWord)) &&
     isCount(diskBytes);
   return isWhole
     ? {
@@ -122,6 +131,8 @@ export function parseLayout(text: string): Layout | undefined {
         diskBytes,
         ...(cpuModel === undefined ? {} : { cpuModel }),
         ...(cpu && { cpu }),
+        ...(drives && { drives }),
+        ...(rest['isDiskShared'] === true && { isDiskShared: true }),
         ...(hotplugMib === undefined ? {} : { hotplugMib }),
       }
     : undefined;

@@ -1,9 +1,11 @@
 import type { Socket } from 'node:net';
+import { join } from 'node:path';
 import { Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { humanizeBytes } from '../../../../api/formats/quantity.ts';
 import { isJsonObject } from '../../../../base/json-object.ts';
 import { HostError } from '../../../exec/host-error.ts';
+import { readText } from '../../../exec/read-text.ts';
 import type { MachineTools } from '../machine-tools.ts';
 
 export const lookMs = 20;
@@ -45,23 +47,31 @@ export async function awaitMigration(tools: MachineTools, signal: AbortSignal): 
 
 /** Throws when it has failed. */
 export async function readMigration(
-  { monitor }: MachineTools,
+  { home, monitor }: MachineTools,
   signal: AbortSignal,
 ): Promise<{ readonly status: unknown; readonly progress: string }> {
   const {
     status,
     ram,
     'cpu-throttle-percentage': slowed,
-    'error-desc': why = status,
+    'error-desc': told,
   } = await monitor.read('query-migrate', signal);
-  if (status === 'failed' || status === 'cancelled')
+  if (status === 'failed' || status === 'cancelled') {
+    const why = told ?? (status === 'failed' ? await readLastError(home) : undefined) ?? status;
     throw new HostError('CommandFailed', `copying the memory: ${String(why).slice(0, 500)}`);
+  }
   if (!isJsonObject(ram)) return { status, progress: 'starting the memory copy' };
   const left = `${humanizeBytes(Number(ram['remaining']))} of memory left in round ${Number(ram['dirty-sync-count'])}`;
   return {
     status,
     progress: slowed === undefined ? left : `${left}, guest throttled by ${Number(slowed)}%`,
   };
+}
+
+/** When a device cannot save its state, QEMU 7.2 names the cause only in its log. */
+async function readLastError(home: string): Promise<string | undefined> {
+  const lines = (await readText(join(home, 'qemu.log'))).split('\n').slice(-5);
+  return lines.find((line) => line.includes('qemu-system'));
 }
 
 /** QEMU hangs up as soon as it has all, and says itself when it has not. */

@@ -4,16 +4,20 @@ import { createDeadline } from '../../../../base/deadline.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { inJail } from '../../../exec/jail.ts';
 import { machineDiskFile } from '../../../storage/content/unpack-disk.ts';
+import { findRawDevice } from '../../../storage/raw/raw-device.ts';
 import type { InstanceSpec, LiveSource } from '../../driver.ts';
 import { ignoreRefusal, readDiskBytes } from '../change-machine.ts';
 import { findMisfitHere } from '../choose-platform.ts';
 import { connectIn } from '../connect-in.ts';
-import { findJail, launchMachine } from '../launch-machine.ts';
+import { plugDrivesAt } from '../devices/member-devices.ts';
+import { findJail } from '../find-jail.ts';
+import { launchMachine } from '../launch-machine.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { parseLayout, type Layout } from './layout.ts';
 import { readFrames, type Frame } from './live-frames.ts';
 import { awaitMigration, beginReceiving } from './migration.ts';
+import { createStandIn } from './stand-in.ts';
 
 const lastMs = 30_000;
 const windowNode = 'root-window';
@@ -22,7 +26,7 @@ const windowNode = 'root-window';
 export async function receiveMachine(
   tools: MachineTools,
   spec: InstanceSpec,
-  { open, report, foreignIds }: LiveSource,
+  { open, report, foreignIds, isDiskShared = false }: LiveSource,
   parent: AbortSignal,
 ): Promise<Required<MachineState>> {
   const { clock, commands, monitor } = tools;
@@ -33,25 +37,31 @@ export async function receiveMachine(
   const frames = readFrames(open(answers, signal));
   const layout = await checkLayout(tools, spec, { first: (await frames.next()).value, foreignIds }, signal);
 
-  // What an earlier try has left is of no use.
+  await requireSameDisk(spec, layout, isDiskShared);
+  if (isDiskShared) await createStandIn(tools, spec, signal);
+  // What an earlier try has left is of no use. For a raw disk, the file is only a placeholder.
   const script = `find . -mindepth 1 -delete && truncate --size=${layout.diskBytes} ${machineDiskFile} && sync .`;
   await commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal);
   const state = { spec, slots: layout.slots };
   const start = await launchMachine(tools, state, signal, layout);
-  const streams = {
-    disk: await serveDisk(tools, layout, signal),
-    memory: await beginReceiving(tools, signal),
-  };
-  streams.disk.pipe(answers);
+  await plugDrivesAt(tools, start, layout.drives, signal);
+  const disk = isDiskShared ? undefined : await serveDisk(tools, layout, signal);
+  const memory = await beginReceiving(tools, signal);
+  // The source waits for a first byte.
+  if (disk === undefined) answers.write('\n');
+  else disk.pipe(answers);
   for await (const { kind, bytes } of frames) {
-    if (kind === 'disk' || kind === 'memory') await write(streams[kind], kind, bytes);
-    else report(bytes.toString());
+    const stream = { disk, memory, layout: undefined, progress: undefined }[kind];
+    if (stream === undefined) report(bytes.toString());
+    else await write(stream, kind, bytes);
   }
-  streams.memory.end();
+  memory.end();
   using deadline = createDeadline(clock, lastMs, 'loading the memory', signal);
   await awaitMigration(tools, deadline.signal);
-  await monitor.ask('nbd-server-stop', {}, signal);
-  await monitor.ask('blockdev-del', { 'node-name': windowNode }, signal).catch(ignoreRefusal);
+  if (disk !== undefined) {
+    await monitor.ask('nbd-server-stop', {}, signal);
+    await monitor.ask('blockdev-del', { 'node-name': windowNode }, signal).catch(ignoreRefusal);
+  }
   const unconnected = spec.devices
     .filter(({ type }) => type === 'nic' || type === 'proxy')
     .map(({ id }) => id);
@@ -76,6 +86,15 @@ async function checkLayout(
     'NotSupported',
     `${misfit ?? 'the source has not described the VM'}; without ${desired} it moves by a restart`,
   );
+}
+
+/** Either side decides this from its own copy of the object. If they differed, the guest would continue on an empty disk. */
+async function requireSameDisk({ rootfs }: InstanceSpec, layout: Layout, isShared: boolean): Promise<void> {
+  if (
+    isShared !== (layout.isDiskShared === true) ||
+    (isShared && (await findRawDevice(rootfs)) === undefined)
+  )
+    throw new HostError('NotSupported', 'the two members do not agree on whether its root disk is shared');
 }
 
 async function serveDisk(

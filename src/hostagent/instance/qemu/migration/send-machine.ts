@@ -1,25 +1,20 @@
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
-import { humanizeBytes } from '../../../../api/formats/quantity.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import { orAborted } from '../../../../base/or-aborted.ts';
-import { HostError } from '../../../exec/host-error.ts';
 import type { ReportProgress } from '../../../jobs.ts';
 import type { LiveTarget } from '../../driver.ts';
-import { ignoreRefusal } from '../change-machine.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { readLayout } from './layout.ts';
 import { formatFrame, type Frame } from './live-frames.ts';
 import { awaitMigration, beginSending, lookMs, readMigration } from './migration.ts';
+import { endMirror, giveUpSending, startMirror } from './mirror.ts';
 import { takeBack } from './saved-memory.ts';
 import { SpeedLimit } from './speed-limit.ts';
 
 const longestMs = 12 * 3_600_000;
-const tidyMs = 30_000;
 const reportEveryMs = 1_000;
-// What the mirror may have under way. A pause begins by waiting for it.
-const mirrorBytes = 4 * 1024 ** 2;
 const pausing = 'it was paused, as migration.maxPauseMilliseconds requires';
 
 interface Sending extends LiveTarget {
@@ -62,7 +57,7 @@ export async function* sendMachine(
 async function send(
   tools: MachineTools,
   run: Required<MachineState>,
-  { answers, frames, limits, onPaused }: Sending & { readonly frames: PassThrough },
+  { answers, frames, isDiskShared = false, limits, onPaused }: Sending & { readonly frames: PassThrough },
   signal: AbortSignal,
 ): Promise<void> {
   const { clock, monitor } = tools;
@@ -84,37 +79,17 @@ async function send(
 
   await giveUpSending(tools);
   const layout = await readLayout(tools, run, signal);
-  say('layout', JSON.stringify(layout));
+  say('layout', JSON.stringify({ ...layout, ...(isDiskShared && { isDiskShared }) }));
   // QEMU stands still until the server of the disk has greeted it, so it is not asked before that greeting is here.
   await once(answers, 'readable', { signal });
   // Only now: the greeting shows that the target has given up what it got before.
   await takeBack(tools, run.start.spec, signal);
-  const disk = answers.pipe(await monitor.openStream('mirror', signal));
-  pass('disk', disk).catch(() => undefined); // the mirror fails with it
-  await monitor.ask(
-    'blockdev-add',
-    {
-      driver: 'nbd',
-      'node-name': 'mirror',
-      discard: 'unmap',
-      export: 'root',
-      server: { type: 'fd', str: 'mirror' },
-    },
-    signal,
-  );
-  await monitor.ask(
-    'blockdev-mirror',
-    {
-      'job-id': 'mirror',
-      device: 'root',
-      target: 'mirror',
-      sync: 'full',
-      'buf-size': mirrorBytes,
-      'auto-dismiss': false,
-    },
-    signal,
-  );
-  await awaitMirror(tools, 'ready', signal, report);
+  if (isDiskShared) answers.resume();
+  else {
+    const disk = answers.pipe(await monitor.openStream('mirror', signal));
+    pass('disk', disk).catch(() => undefined); // the mirror fails with it
+    await startMirror(tools, signal, report);
+  }
 
   // Modules and huge pages cannot have the size that `sizeMainMemory` needs.
   const isEven = layout.addedMib.length > 0 || run.start.spec.machine?.hasHugePages === true;
@@ -129,7 +104,7 @@ async function send(
   const dueMs = (await awaitPause(tools, limits.pauseMs, report, signal)) + limits.pauseMs;
   speed.lift();
   using pause = createDeadline(clock, Math.max(0, Math.round(dueMs - clock.monotonicMs())), pausing, signal);
-  await orAborted(Promise.all([passed, switchOver(tools, pause.signal)]), pause.signal);
+  await orAborted(Promise.all([passed, switchOver(tools, !isDiskShared, pause.signal)]), pause.signal);
   onPaused(dueMs);
 }
 
@@ -152,46 +127,9 @@ async function awaitPause(
 }
 
 /** The mirror ends while the guest is paused and before the last of its memory goes: so both are of the same moment. */
-async function switchOver(tools: MachineTools, signal: AbortSignal): Promise<void> {
+async function switchOver(tools: MachineTools, hasMirror: boolean, signal: AbortSignal): Promise<void> {
   const { monitor } = tools;
-  await monitor.ask('block-job-cancel', { device: 'mirror' }, signal);
-  await awaitMirror(tools, 'concluded', signal);
-  await monitor.ask('job-dismiss', { id: 'mirror' }, signal);
-  await monitor.ask('blockdev-del', { 'node-name': 'mirror' }, signal);
+  if (hasMirror) await endMirror(tools, signal);
   await monitor.ask('migrate-continue', { state: 'pre-switchover' }, signal);
   await awaitMigration(tools, signal);
-}
-
-async function awaitMirror(
-  { clock, monitor }: MachineTools,
-  wanted: 'concluded' | 'ready',
-  signal: AbortSignal,
-  report?: ReportProgress,
-): Promise<void> {
-  for (;;) {
-    const [{ status, error, len, offset } = { error: 'the job is gone' }] = await monitor.list(
-      'query-block-jobs',
-      {},
-      signal,
-    );
-    if (typeof error === 'string')
-      throw new HostError('CommandFailed', `copying the disk: ${error.slice(0, 500)}`);
-    if (status === wanted) return;
-    report?.(`${humanizeBytes(Number(len) - Number(offset))} of the disk left`);
-    await clock.sleep(lookMs, signal);
-  }
-}
-
-/** Clears away a move that has failed, also one of an earlier musterd. A machine that was sent in full stays paused. */
-export async function giveUpSending({ clock, monitor }: MachineTools): Promise<void> {
-  using deadline = createDeadline(clock, tidyMs, 'aborting a live move');
-  const ask = (command: string, args: object): Promise<unknown> =>
-    monitor.ask(command, args, deadline.signal).catch(ignoreRefusal);
-  await ask('migrate_cancel', {});
-  while ((await monitor.list('query-block-jobs', {}, deadline.signal)).length > 0) {
-    await ask('job-cancel', { id: 'mirror' });
-    await ask('job-dismiss', { id: 'mirror' });
-    await clock.sleep(lookMs, deadline.signal);
-  }
-  await ask('blockdev-del', { 'node-name': 'mirror' });
 }

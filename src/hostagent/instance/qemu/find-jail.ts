@@ -1,0 +1,47 @@
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Jail } from '../../exec/jail.ts';
+import { idsOfOwner, type IdMap } from '../../id-map.ts';
+import type { InstanceSpec } from '../driver.ts';
+import type { MachineTools } from './machine-tools.ts';
+
+/** Takes the place of a shared volume that the source of a live move still has mounted: see `migration/stand-in.ts`. */
+export function standInOf({ home }: Pick<MachineTools, 'home'>): string {
+  return join(home, 'stand-in');
+}
+
+/** Where the VM keeps its UEFI variables, its TPM state and its saved memory. */
+export async function findJail(
+  tools: MachineTools,
+  { rootfs }: InstanceSpec,
+  signal: AbortSignal,
+): Promise<Jail> {
+  if (!existsSync(standInOf(tools))) return findVolumeJail(tools, rootfs, signal);
+  const ids = await readIds(tools, rootfs, signal);
+  return { directory: standInOf(tools), ids, storedAs: ids.base };
+}
+
+export async function findVolumeJail(
+  tools: MachineTools,
+  rootfs: string,
+  signal: AbortSignal,
+): Promise<Jail> {
+  const [owner = 0, root = 0] = await readOwners(tools, [dirname(rootfs), rootfs], signal);
+  const ids = idsOfOwner(tools.host.idMap, owner);
+  return { directory: rootfs, ids, storedAs: root < ids.base ? 0 : ids.base };
+}
+
+/** The owner of the volume's directory is a user that no other instance has. */
+export async function readIds(tools: MachineTools, rootfs: string, signal: AbortSignal): Promise<IdMap> {
+  const [owner = 0] = await readOwners(tools, [dirname(rootfs)], signal);
+  return idsOfOwner(tools.host.idMap, owner);
+}
+
+async function readOwners(
+  { commands }: MachineTools,
+  paths: readonly string[],
+  signal: AbortSignal,
+): Promise<readonly number[]> {
+  const owners = await commands.run({ program: 'stat', args: ['--format=%u', '--', ...paths] }, signal);
+  return owners.split('\n').map(Number);
+}

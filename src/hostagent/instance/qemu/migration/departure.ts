@@ -1,0 +1,74 @@
+import { HostError } from '../../../exec/host-error.ts';
+import { refuseTies } from '../../backend/memory-ties.ts';
+import type { LiveTarget } from '../../driver.ts';
+import { endMachine } from '../launch-machine.ts';
+import type { MachineState } from '../machine-state.ts';
+import type { MachineTools } from '../machine-tools.ts';
+import { giveUpSending } from './mirror.ts';
+import { sendMachine } from './send-machine.ts';
+
+/** What this process knows of a VM's last live move away from this host. See `MachineMemory`. */
+export class Departure {
+  readonly #tools: MachineTools;
+  #sending = new AbortController();
+  /** When a VM that a move has paused has waited long enough for the handover. */
+  #dueMs = Infinity;
+  #sent: { readonly run: string | undefined; isWhole: boolean; isEnded: boolean } | undefined;
+
+  constructor(tools: MachineTools) {
+    this.#tools = tools;
+  }
+
+  async *send(
+    findRun: () => Promise<Required<MachineState>>,
+    target: LiveTarget,
+    signal: AbortSignal,
+  ): AsyncGenerator<Buffer> {
+    // A move that was given up must not pause the VM later on.
+    const { signal: resumed } = (this.#sending = new AbortController());
+    const run = await findRun();
+    const { devices } = run.start.spec;
+    // Within the cluster, the target joins the volumes. It rejects the VM if their list differs from its own.
+    const isLinked = target.run !== undefined;
+    refuseTies({ devices: devices.filter(({ type }) => isLinked || type !== 'drive') }, 'moving it live');
+    const sent = (this.#sent = { run: target.run, isWhole: false as boolean, isEnded: false });
+    yield* sendMachine(
+      this.#tools,
+      run,
+      { ...target, onPaused: (dueMs) => (this.#dueMs = Math.min(this.#dueMs, dueMs)) },
+      AbortSignal.any([signal, resumed]),
+    );
+    sent.isWhole = true;
+  }
+
+  isLeaving(): boolean {
+    return this.#sent !== undefined && !this.isOverdue();
+  }
+
+  isOverdue(): boolean {
+    return this.#tools.clock.monotonicMs() > this.#dueMs;
+  }
+
+  /** Nothing may resume the VM meanwhile. */
+  async endSent(run: string, signal: AbortSignal): Promise<void> {
+    const sent = this.#sent;
+    if (sent?.run !== run || !sent.isWhole || sent.isEnded || this.isOverdue()) return;
+    await endMachine(this.#tools, signal);
+    sent.isEnded = true;
+  }
+
+  hasEnded(run: string): boolean {
+    return this.#sent?.run === run && this.#sent.isEnded;
+  }
+
+  /** For whatever lets the guest run, if only for a moment: what was sent is then out of date. */
+  forget(): void {
+    this.#sent = undefined;
+  }
+
+  async cancel(): Promise<void> {
+    this.#sending.abort(new HostError('Busy', 'the VM was resumed on this member'));
+    await giveUpSending(this.#tools);
+    this.#dueMs = Infinity;
+  }
+}

@@ -1,0 +1,69 @@
+import { humanizeBytes } from '../../../../api/formats/quantity.ts';
+import { createDeadline } from '../../../../base/deadline.ts';
+import { HostError } from '../../../exec/host-error.ts';
+import type { ReportProgress } from '../../../jobs.ts';
+import { ignoreRefusal } from '../change-machine.ts';
+import type { MachineTools } from '../machine-tools.ts';
+import { lookMs } from './migration.ts';
+
+const tidyMs = 30_000;
+// What the mirror may have under way. A pause begins by waiting for it.
+const mirrorBytes = 4 * 1024 ** 2;
+
+/** Copies the root disk to the NBD server at the stream named `mirror`, and returns when it only has to follow new writes. */
+export async function startMirror(
+  tools: MachineTools,
+  signal: AbortSignal,
+  report: ReportProgress,
+): Promise<void> {
+  const { monitor } = tools;
+  const server = { type: 'fd', str: 'mirror' };
+  const target = { driver: 'nbd', 'node-name': 'mirror', discard: 'unmap', export: 'root', server };
+  await monitor.ask('blockdev-add', target, signal);
+  const job = { 'job-id': 'mirror', device: 'root', target: 'mirror', 'auto-dismiss': false };
+  await monitor.ask('blockdev-mirror', { ...job, sync: 'full', 'buf-size': mirrorBytes }, signal);
+  await awaitMirror(tools, 'ready', signal, report);
+}
+
+/** With the guest paused, this leaves the target with the disk of that moment. */
+export async function endMirror(tools: MachineTools, signal: AbortSignal): Promise<void> {
+  const { monitor } = tools;
+  await monitor.ask('block-job-cancel', { device: 'mirror' }, signal);
+  await awaitMirror(tools, 'concluded', signal);
+  await monitor.ask('job-dismiss', { id: 'mirror' }, signal);
+  await monitor.ask('blockdev-del', { 'node-name': 'mirror' }, signal);
+}
+
+export async function awaitMirror(
+  { clock, monitor }: MachineTools,
+  wanted: 'concluded' | 'ready',
+  signal: AbortSignal,
+  report?: ReportProgress,
+): Promise<void> {
+  for (;;) {
+    const [{ status, error, len, offset } = { error: 'the job is gone' }] = await monitor.list(
+      'query-block-jobs',
+      {},
+      signal,
+    );
+    if (typeof error === 'string')
+      throw new HostError('CommandFailed', `copying the disk: ${error.slice(0, 500)}`);
+    if (status === wanted) return;
+    report?.(`${humanizeBytes(Number(len) - Number(offset))} of the disk left`);
+    await clock.sleep(lookMs, signal);
+  }
+}
+
+/** Clears away a move that has failed, also one of an earlier musterd. A machine that was sent in full stays paused. */
+export async function giveUpSending({ clock, monitor }: MachineTools): Promise<void> {
+  using deadline = createDeadline(clock, tidyMs, 'aborting a live move');
+  const ask = (command: string, args: object): Promise<unknown> =>
+    monitor.ask(command, args, deadline.signal).catch(ignoreRefusal);
+  await ask('migrate_cancel', {});
+  while ((await monitor.list('query-block-jobs', {}, deadline.signal)).length > 0) {
+    await ask('job-cancel', { id: 'mirror' });
+    await ask('job-dismiss', { id: 'mirror' });
+    await clock.sleep(lookMs, deadline.signal);
+  }
+  await ask('blockdev-del', { 'node-name': 'mirror' });
+}

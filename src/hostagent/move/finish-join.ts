@@ -1,0 +1,70 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { keyBeside } from '../../api/resource.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { uidOf } from '../agent-tools.ts';
+import { isHostError } from '../exec/host-error.ts';
+import type { DiskRecord, JoinedDisks } from '../instance/instance-records.ts';
+import type { Uses } from '../instance/instance-tools.ts';
+import { hostNameOf, volumeName } from '../instance/names.ts';
+import { worldOf, type WorldDeps } from '../instance/spec/world-of.ts';
+import { claimVolume } from '../storage/shared/claim-volume.ts';
+import { hasArrived, isReleaseOverdue } from './joined-disks.ts';
+import { isStillOwn } from './take-up-disk.ts';
+
+export type FinishJoinDeps = Uses<'clock' | 'clusterApi' | 'disks' | 'driver' | 'events' | 'records'> &
+  WorldDeps;
+
+/** Returns the record of a disk whose live move is not finished. */
+export async function findJoined(
+  { records }: Uses<'records'>,
+  stored: Instance,
+): Promise<(DiskRecord & { readonly joined: JoinedDisks }) | undefined> {
+  if (stored.spec.type !== 'virtual-machine') return undefined;
+  const record = await records.get(volumeName(hostNameOf(stored), uidOf(stored)));
+  const disk = typeof record === 'object' ? record.disk : undefined;
+  return disk?.joined && { ...disk, joined: disk.joined };
+}
+
+/**
+ * The end of a live move on shared storage: this member becomes the holder of the disks that the VM already uses. It never ends
+ * the reconcile, because the VM must stay manageable while that fails.
+ */
+export async function finishJoin(
+  deps: FinishJoinDeps,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<undefined> {
+  const disk = await findJoined(deps, stored);
+  if (disk === undefined) return;
+  const hostName = hostNameOf(stored);
+  const volume = volumeName(hostName, uidOf(stored));
+  const record = await deps.records.get(volume);
+  // The guest is still paused, and resuming it comes first.
+  if (typeof record !== 'object' || record.move !== undefined) return;
+  const mayBreak = async (): Promise<boolean> =>
+    isReleaseOverdue(disk.joined.atMs, deps.clock.now()) && isStillOwn(deps, stored, signal);
+  try {
+    const { pool } = disk;
+    const isShared = await deps.disks.isShared(pool);
+    if (isShared && !(await claimVolume(deps.disks, { pool, volume, mayBreak }, signal))) return;
+    await deps.driver.memory?.settle(hostName, signal);
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!isHostError(error)) throw error;
+    deps.events.record(stored, 'Warning', 'Failed', `taking over its disk: ${describeError(error)}`);
+    return;
+  }
+  if (haveVolumesArrived(deps, stored, disk.joined))
+    await deps.records.put({ ...record, disk: { ...disk, joined: undefined } }, hostName);
+}
+
+/** One that was detached since the handover does not come. */
+function haveVolumesArrived(deps: WorldDeps, stored: Instance, { volumes }: JoinedDisks): boolean {
+  const { devices } = expandPresent(stored, worldOf(deps, stored.metadata).getProfile);
+  return volumes.every(
+    ({ metadata: { name } }) =>
+      hasArrived(deps.informers.volumes.get(keyBeside(stored, name))) ||
+      devices.values().every(({ disk }) => disk?.volume !== name),
+  );
+}

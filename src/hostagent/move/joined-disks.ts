@@ -1,0 +1,56 @@
+import { findCondition } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { isHandedOver } from '../../api/placement/move.ts';
+import type { InstanceRecord } from '../instance/instance-records.ts';
+import type { InstanceWorld } from '../instance/spec/resolve-instance.ts';
+
+// A source that is alive releases its disks within seconds.
+const releaseMs = 30_000;
+
+export const awaitingRelease = 'waiting until the source of its live move has released its disks';
+
+/** Whether the VM that is paused here is the one that was handed over. Any other would corrupt the disks if it ran. */
+export function isJoinedArrival({ disk, move, object }: InstanceRecord, { status }: Instance): boolean {
+  return (
+    move === 'arriving' &&
+    isHandedOver(status?.move) &&
+    disk?.joined !== undefined &&
+    disk.joined.attempt === status?.move?.attempt &&
+    status.epoch === (object.status?.epoch ?? 0) + 1
+  );
+}
+
+/** After the handover the source never writes again, so fencing it loses nothing. It only leaves a stale mount there. */
+export function isReleaseOverdue(sinceMs: number, nowMs: number): boolean {
+  return Math.abs(nowMs - sinceMs) > releaseMs;
+}
+
+/** Takes the volume as this member's cache has it. */
+export function hasArrived(volume: StorageVolume | undefined): boolean {
+  const reason = findCondition(volume?.status, 'Ready')?.reason;
+  return volume !== undefined && reason !== 'Moving' && reason !== 'Arrived';
+}
+
+/** Keeps what `resolveVolume` reads. `path` is that of this member. */
+export function describeJoined(
+  { apiVersion, kind, metadata, spec, status }: StorageVolume,
+  path: string,
+): StorageVolume {
+  const ready = findCondition(status, 'Ready');
+  return {
+    ...{ apiVersion, kind, metadata: { name: metadata.name }, spec },
+    status: { path, diskBytes: status?.diskBytes, conditions: ready && [{ ...ready, status: 'True' }] },
+  };
+}
+
+/** The VM uses its joined volumes before they are handed over. */
+export function withJoinedVolumes(
+  world: InstanceWorld,
+  volumes: readonly StorageVolume[] = [],
+): InstanceWorld {
+  return {
+    ...world,
+    getVolume: (name) => volumes.find(({ metadata }) => metadata.name === name) ?? world.getVolume(name),
+  };
+}

@@ -1,0 +1,23 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+
+export interface MovingDisks {
+  /** The names of the volumes that are copied. */
+  readonly carried: readonly string[];
+  /** Its volumes that stay in shared pools. */
+  readonly shared: readonly StorageVolume[];
+  /** See `findPoolChange`. */
+  readonly newPool?: string | undefined;
+}
+
+/** What keeps a VM from moving live. Two members can open a raw volume, but only one can mount a file system. */
+export function findBurden({ status = {} }: Instance, disks: MovingDisks): string | undefined {
+  const { carried, shared, newPool } = disks;
+  const { rawDisk, sharedPool } = status;
+  if (newPool !== undefined) return `its disk on the way to pool ${newPool}`;
+  if (sharedPool !== undefined && rawDisk !== true)
+    return `its disk in the shared pool ${sharedPool}, which is a file until it is moved to another pool,`;
+  const files = shared.filter((volume) => volume.status?.rawDisk !== true);
+  const volumes = [...carried, ...files.map(({ metadata }) => metadata.name)];
+  return volumes.length > 0 ? `its volumes (${volumes.join(', ')})` : undefined;
+}
