@@ -5,7 +5,7 @@ import { HostError, isHostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { giveTo, readMark, sharedIds } from '../content/tree-owners.ts';
-import { findRawDevice, hideRawDevice, withholdRawDevice } from '../raw/raw-device.ts';
+import { findRawDevice, hideRawDevice, isRawDisk, withholdRawDevice } from '../raw/raw-device.ts';
 import { mapRawDisk, requireComplete, requireRawIdle, unmapRawDisk } from '../raw/raw-disks.ts';
 import { readMounts } from '../read-mounts.ts';
 import { subjectOf } from './disk-names.ts';
@@ -91,7 +91,9 @@ export async function unmount(turn: Turn, name: string, disk = findDisk(turn, na
   await hideRawDevice(directory);
   // The file system's lock is taken first and released last, so it covers both.
   if (disk?.raw !== undefined) await unmapRawDisk(turn, disk.raw);
-  if (disk !== undefined) await fileSystems.unmap(pool, disk, signal);
+  // A raw disk without a file system is a zvol also in a pool of datasets.
+  if (disk !== undefined)
+    await (isRawDisk(name) ? unmapRawDisk(turn, disk) : fileSystems.unmap(pool, disk, signal));
   await removeDirectory(directory);
 }
 
