@@ -19,7 +19,8 @@ export async function startMirror(
   const { monitor } = tools;
   const server = { type: 'fd', str: 'mirror' };
   const target = { driver: 'nbd', 'node-name': 'mirror', discard: 'unmap', export: 'root', server };
-  await monitor.ask('blockdev-add', target, signal);
+  // A block device does not report its holes, so its zeros would be sent as data.
+  await monitor.ask('blockdev-add', { ...target, 'detect-zeroes': 'unmap' }, signal);
   const job = { 'job-id': 'mirror', device: 'root', target: 'mirror', 'auto-dismiss': false };
   await monitor.ask('blockdev-mirror', { ...job, sync: 'full', 'buf-size': mirrorBytes }, signal);
   await awaitMirror(tools, 'ready', signal, report);
