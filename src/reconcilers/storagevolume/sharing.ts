@@ -31,7 +31,8 @@ export const sharing: Step<Draft<StorageVolume>, SharingDeps> = {
     // Somebody has to be there to resize it, or to delete it.
     const [to = isWrittenOff(getMember(member)) ? sharedPool.status?.keeper : undefined] = wanted;
     if (wanted.includes(member) || to === undefined || to === member) return settled;
-    if (mayBeReplaced(draft) && !isWrittenOff(getMember(member))) return settled;
+    // A joined disk cannot be replaced, so a restore that is waiting for its VM to stop would never end on the source.
+    if (arrived.length === 0 && mayBeReplaced(draft) && !isWrittenOff(getMember(member))) return settled;
     status.formerMembers = [...(status.formerMembers ?? []).filter((name) => name !== to), member];
     handVolumeTo(draft, to, nowMs());
     return settled;

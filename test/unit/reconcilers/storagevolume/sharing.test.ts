@@ -39,8 +39,9 @@ describe('reconcilers/storagevolume/sharing', () => {
     });
   }
 
-  it('follows a VM that has moved live with it, also if another user stays', async () => {
-    const volume = buildVolume('data', {});
+  it('follows a VM that has moved live with it, also if another user stays and a restore is waiting', async () => {
+    const conditions = [buildCondition('Ready', { status: 'False', reason: 'InUse' })];
+    const volume = buildVolume('data', { conditions });
     const move = { to: 'b', reason: 'Requested', phase: 'Starting', live: true } as const;
     await runStep(sharing, volume, {
       sharedPool: buildPool('common'),
