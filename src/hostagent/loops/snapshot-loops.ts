@@ -20,9 +20,19 @@ export function createSnapshotLoops(
   stores: Pick<SourceDiskDeps, 'records' | 'volumeRecords'> & { readonly disks: InstanceDisks },
 ) {
   const { host } = deps;
-  const { images, instances: placed, profiles, snapshots, volumes } = informers;
+  const { images, instances: placed, leaving, profiles, snapshots, volumes } = informers;
   const shared = {
-    ...{ ...deps, ...stores, images, placed, profiles, snapshots, volumes, instances: host.instances },
+    ...{
+      ...deps,
+      ...stores,
+      images,
+      leaving,
+      placed,
+      profiles,
+      snapshots,
+      volumes,
+      instances: host.instances,
+    },
     wake: (key: string) => snapshotQueue.add(key),
   };
   const pending = createRecordStore<PendingCommand>(join(host.places.records, 'backup-commands'));

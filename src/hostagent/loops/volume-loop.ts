@@ -20,7 +20,7 @@ export function createVolumeLoop(
   getInstanceRecords: () => InstanceRecords,
 ) {
   const { host, memberName } = deps;
-  const { arrivingVolumes, images, instances: placed, members, snapshots, volumes } = informers;
+  const { arrivingVolumes, images, instances: placed, leaving, members, snapshots, volumes } = informers;
   const records = createRecordStore<VolumeRecord>(join(host.places.records, 'volumes'));
   const shared = { ...deps, disks, records, wake: (key: string): void => queue.add(key) };
   const strays = new StrayVolumes(members.get(memberName)?.status?.strayVolumes ?? []);
@@ -39,6 +39,7 @@ export function createVolumeLoop(
     arrivingVolumes,
     copies,
     images,
+    leaving,
     placed,
     snapshots,
     volumes,

@@ -25,6 +25,17 @@ export async function areVolumesStill(
   return true;
 }
 
+/** On the source of a live move: whether a job, such as a snapshot, that has begun on one of its shared volumes may still resume the VM. */
+export function isSharedVolumeBusy(
+  { disks, informers }: Uses<'disks'> & Watches<'volumes'>,
+  stored: Instance,
+): boolean {
+  return (stored.status?.move?.sharedVolumes ?? []).some((name) => {
+    const volume = informers.volumes.get(keyBeside(stored, name));
+    return volume !== undefined && disks.isBusy(volumeIdOf(volume));
+  });
+}
+
 /** On the target: volumes are handed over a moment after their instance, which is no trouble to report. */
 export function awaitsVolumes(deps: WorldDeps, stored: Instance): boolean {
   const move = stored.status?.move;

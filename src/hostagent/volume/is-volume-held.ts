@@ -1,20 +1,35 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isHeldStill, movesAlone } from '../../api/placement/move.ts';
-import { keyBeside } from '../../api/resource.ts';
+import { isHandedOver, isHeldStill, isJoinedBy, movesAlone } from '../../api/placement/move.ts';
+import { keyBeside, keyOf } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 
 /** The objects on this member. */
 export interface HeldVolumeDeps {
   readonly volumes: Informer<StorageVolume>;
-  readonly placed: Pick<Informer<Instance>, 'get'>;
+  readonly placed: Pick<Informer<Instance>, 'get' | 'list'>;
+  /** The instances that move away from this member, also after their handover. */
+  readonly leaving: Pick<Informer<Instance>, 'list'>;
 }
 
 /** Whether what is done to its files here would not arrive: they are being copied for the last time, or it has left. */
-export function isVolumeHeld({ volumes, placed }: HeldVolumeDeps, key: string): boolean {
+export function isVolumeHeld(deps: HeldVolumeDeps, key: string): boolean {
+  const { placed, volumes } = deps;
   const volume = volumes.get(key);
-  if (volume?.status?.move === undefined) return volume === undefined;
+  if (volume?.status?.move === undefined) return volume === undefined || isLeavingLive(deps, volume);
   if (volume.status.move.instance === undefined) return movesAlone(volume);
   const carrier = placed.get(keyBeside(volume, volume.status.move.instance));
   return carrier === undefined || isHeldStill(carrier);
+}
+
+/** A snapshot pauses the VM and then resumes it, which the source of a live move must not do: the target may be writing by then. */
+function isLeavingLive({ leaving, placed }: HeldVolumeDeps, volume: StorageVolume): boolean {
+  if (volume.status?.rawDisk !== true) return false;
+  const { name } = volume.metadata;
+  const { member } = volume.status;
+  return [...placed.list(), ...leaving.list()].some((instance) => {
+    const move = instance.status?.move;
+    if (move?.from !== member || !isJoinedBy(move, name, move?.to)) return false;
+    return keyBeside(instance, name) === keyOf(volume) && (isHeldStill(instance) || isHandedOver(move));
+  });
 }

@@ -88,7 +88,8 @@ describe('hostagent: snapshots that a tenant misuses', () => {
   it('does not count on the limit of a volume after a restore has failed', async () => {
     const deps = {
       ...(await openMember()),
-      ...{ snapshots: cacheOf(snapshot), volumes: cacheOf(volume), placed: { get: ignore } },
+      ...{ snapshots: cacheOf(snapshot), volumes: cacheOf(volume) },
+      ...{ placed: { get: ignore, list: () => [] }, leaving: { list: () => [] } },
       records: createRecordStore<VolumeRecord>(join(directory, 'volumes')),
       instances: { list: () => Promise.resolve([]), observe: () => Promise.resolve(undefined) },
     };

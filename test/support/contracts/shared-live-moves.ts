@@ -106,6 +106,15 @@ export function testSharedLiveMoves(
     await assertAloneOn(source.name);
   });
 
+  it('takes a snapshot of its volume that is requested in the copy of the memory on the target', async () => {
+    const { target } = await findSides();
+    await moveUntil(target, momentNamed('the copy of the memory'));
+    await muster('volume snapshot shared data during');
+    assert.equal(await keepWhereItRuns(), target.name);
+    await muster('volume delete shared data/during');
+    await assertAloneOn(target.name);
+  });
+
   for (const moment of moments.filter(({ name }) => name !== 'the copy of the disk')) {
     for (const victim of ['source', 'target'] as const) {
       it(`leaves it on one side when musterd of the ${victim} is killed in ${moment.name}`, async () => {
