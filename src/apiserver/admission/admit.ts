@@ -11,7 +11,7 @@ import { admitDefinition } from './definition.ts';
 import { admitEvacuation } from './evacuation.ts';
 import { admitFeatureLevel } from './feature-level.ts';
 import { admitGitRepository } from './git-repository.ts';
-import { admitHardwareVersion } from './hardware-version.ts';
+import { admitGuestOS, admitHardwareVersion } from './hardware-version.ts';
 import { admitInstanceSet } from './instance-set.ts';
 import { admitLimitRange } from './limit-range.ts';
 import { admitLinkSnapshot, admitLinkUse } from './link-use.ts';
@@ -56,6 +56,7 @@ const rules: readonly AdmissionRule[] = [
   admitSettings,
   admitFeatureLevel,
   admitHardwareVersion,
+  admitGuestOS,
   admitPlacementProgram,
   admitNamespaceLifecycle,
   admitReplicaMode,

@@ -1,6 +1,6 @@
 import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { clusters, images, instances, snapshots } from '../../api/generated/resources.ts';
-import { newestHardwareVersion } from '../../api/instance/machines.ts';
+import { namesWindows, newestHardwareVersion } from '../../api/instance/machines.ts';
 import { clusterName } from '../../api/names.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { asObject, valueAt } from '../../base/json-object.ts';
@@ -25,6 +25,20 @@ export const admitHardwareVersion: AdmissionRule = ({ kind, place, object, store
     ? undefined
     : { object: { ...object, spec: { ...spec, hardwareVersion } } };
 };
+
+/** Records that a new VM is a Windows one, because its Image may be deleted, and an export or a backup does not have it. */
+export const admitGuestOS: AdmissionRule = ({ kind, place, object, stored }, { store }) => {
+  if (kind.prefix !== instancePrefix || object === undefined || stored !== undefined) return undefined;
+  const spec: InstanceSpec = asObject(object['spec']);
+  if (spec.guestOS !== undefined || (spec.hardwareVersion ?? 1) === 1) return undefined;
+  return hasWindowsImage(viewStore(store), place.namespace ?? '', spec)
+    ? { object: { ...object, spec: { ...spec, guestOS: 'Windows' } } }
+    : undefined;
+};
+
+function hasWindowsImage(view: StoreView, namespace: string, { image: name = '' }: InstanceSpec): boolean {
+  return namesWindows(view.get(images, { namespace, name })?.status?.properties?.['os']);
+}
 
 function chooseVersion(view: StoreView, namespace: string, spec: InstanceSpec): number | undefined {
   const name = findOriginal(view, namespace, spec);

@@ -68,6 +68,21 @@ describe('apiserver: the hardware version of a VM', () => {
     await assert.rejects(patch('new', { hardwareVersion: 3 }), /hardwareVersion/);
   });
 
+  it('comes with the guest OS that the image names', async () => {
+    const images = `${root}/namespaces/default/images`;
+    const spec = { ...vm, source: { file: 'win', member: 'n1' } };
+    await send('POST', images, { apiVersion, kind: 'Image', metadata: { name: 'win' }, spec });
+    await send('PATCH', `${images}/win/status`, { status: { properties: { os: 'Windows 11' } } });
+    const createWith = async (name: string, more: object) =>
+      valueAt(await send('POST', instances, build(name, { ...vm, image: 'win', ...more })), [
+        'spec',
+        'guestOS',
+      ]);
+    assert.equal(await createWith('windows', {}), 'Windows');
+    assert.equal(await createWith('overridden', { guestOS: 'Other' }), 'Other');
+    assert.equal(await createWith('earlier', { hardwareVersion: 1 }), undefined);
+  });
+
   it('survives updates that omit it', async () => {
     assert.equal(await apply('old', { ...vm, description: 'applied again' }), undefined);
     assert.equal(await apply('applied', vm), 2);
