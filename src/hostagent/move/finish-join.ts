@@ -1,5 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { isHandedOver } from '../../api/placement/move.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { uidOf } from '../agent-tools.ts';
@@ -41,7 +42,7 @@ export async function finishJoin(
   const volume = volumeName(hostName, uidOf(stored));
   const record = await deps.records.get(volume);
   // The guest is still paused, and resuming it comes first.
-  if (typeof record !== 'object' || record.move !== undefined) return;
+  if (typeof record !== 'object' || (record.move !== undefined && isHandedOver(stored.status?.move))) return;
   const mayBreak = async (): Promise<boolean> =>
     isReleaseOverdue(disk.joined.atMs, deps.clock.now()) && isStillOwn(deps, stored, signal);
   try {

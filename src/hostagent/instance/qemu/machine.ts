@@ -81,6 +81,7 @@ export class Machine {
     };
     this.pauses = new Pauses(deps.clock, this.tools.monitor, {
       isUp: async () => (await this.findRun()) !== undefined,
+      hasLeft: () => this.departure.isComplete(),
       beforeRun: (signal) => this.#beforeRun(signal),
     });
   }

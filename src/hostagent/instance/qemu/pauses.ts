@@ -10,6 +10,8 @@ const deadEnds: ReadonlySet<unknown> = new Set(['internal-error', 'shutdown']);
 interface Pausable {
   /** Whether it has a QEMU that is written down. */
   isUp(): Promise<boolean>;
+  /** Whether a live move has sent all of it. The target may then be writing to its disks, so only a thaw resumes it. */
+  hasLeft(): boolean;
   /** Where this fails, it stays paused. */
   beforeRun(signal: AbortSignal): Promise<void>;
 }
@@ -96,6 +98,7 @@ export class Pauses {
   }
 
   async #endCopy(signal: AbortSignal): Promise<void> {
+    if (this.#machine.hasLeft()) this.#isFrozen = true;
     // Where this fails it does not run, or the next look finds it frozen, and that nobody wishes it.
     if (this.#copyCount === 1 && !this.#isFrozen) await this.#resume(signal).catch(() => undefined);
     if (this.#copyCount === 1) this.#stillBeforeMs = this.stillMs;

@@ -45,6 +45,10 @@ export class Departure {
     return this.#sent !== undefined && !this.isOverdue();
   }
 
+  isComplete(): boolean {
+    return this.#sent?.isWhole === true;
+  }
+
   isOverdue(): boolean {
     return this.#tools.clock.monotonicMs() > this.#dueMs;
   }
