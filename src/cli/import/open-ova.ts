@@ -1,4 +1,5 @@
-import { createHash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
+import { unescape } from 'node:querystring';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { detectDisk, diskHeaderBytes } from '../../api/image/disk-format.ts';
@@ -47,23 +48,33 @@ async function readDisk(source: Source, disk: Appliance['disk'], { spool, report
     range = await spoolAll(spool, readSome(reader));
   }
   if (range === undefined) throw new Error(`it lacks its disk ${showText(disk.name)}`);
-  for (const [, algorithm = '', name, digest = ''] of manifest.matchAll(
-    /^(\w+) ?\((.*)\) ?= ?([\da-f]+)/gim,
-  )) {
-    const actual = name === disk.name ? hashes.get(algorithm.toLowerCase())?.copy().digest('hex') : undefined;
-    if (actual !== undefined && actual !== digest.toLowerCase())
-      throw new Error(`its disk ${showText(disk.name)} does not match the checksum in its manifest`);
-  }
+  verifyDisk(manifest, disk.name, hashes);
   const ranges = [range];
   return { open: () => spool.read(ranges) };
+}
+
+function verifyDisk(manifest: string, href: string, hashes: ReadonlyMap<string, Hash>): void {
+  if (manifest.trim() === '') return;
+  const lines = [...manifest.matchAll(/^\s*([\w-]+) ?\((.*)\) ?= ?([\da-f]+)/gim)];
+  const [, algorithm = '', , digest = ''] = lines.find(([, , name = '']) => isSameFile(name, href)) ?? [];
+  const hash = hashes.get(algorithm.toLowerCase().replace(/2?-/, ''));
+  if (hash === undefined)
+    throw new Error(`its manifest has no SHA1, SHA256 or SHA512 checksum of its disk ${showText(href)}`);
+  if (hash.digest('hex') !== digest.toLowerCase())
+    throw new Error(`its disk ${showText(href)} does not match the checksum in its manifest`);
 }
 
 async function* gunzip(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   yield* Readable.from(chunks).compose(createGunzip()) as AsyncIterable<Buffer>;
 }
 
-/** The descriptor has a URL reference, which some exporters escape. A tar name is bytes. */
+/** A tar name is bytes. */
 function isNamed({ name, type }: Entry, href: string): boolean {
-  const own = Buffer.from(name, 'latin1').toString();
-  return type === 'file' && [own, encodeURI(own), `./${own}`].includes(href);
+  return type === 'file' && isSameFile(Buffer.from(name, 'latin1').toString(), href);
+}
+
+/** The descriptor has a URL reference, which some exporters escape. */
+function isSameFile(name: string, href: string): boolean {
+  const plain = (path: string): string => unescape(path).replace(/^\.\//, '');
+  return plain(name) === plain(href);
 }

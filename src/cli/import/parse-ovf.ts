@@ -71,7 +71,7 @@ export function parseOvf(text: string, fileName: string): Appliance {
 function listItems(envelope: XmlElement | undefined, system: XmlElement): readonly XmlElement[] {
   const options = findAll(findAll(envelope, 'DeploymentOptionSection')[0], 'Configuration');
   const option = attributeOf(
-    options.find((one) => attributeOf(one, 'default') === 'true') ?? options[0],
+    options.find((one) => /^(true|1)$/.test(attributeOf(one, 'default') ?? '')) ?? options[0],
     'id',
   );
   return childrenOf(findAll(system, 'VirtualHardwareSection')[0])
