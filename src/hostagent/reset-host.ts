@@ -3,7 +3,7 @@ import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { HostError } from './exec/host-error.ts';
 import type { Host } from './host.ts';
-import { createInstanceDisks } from './instance/disk/instance-disks.ts';
+import { createInstanceDisks } from './instance/disk/create-instance-disks.ts';
 import { createInstanceRecords } from './instance/instance-records.ts';
 import { listInstanceIds } from './instance/strays/list-instance-ids.ts';
 import { removeFromHost } from './instance/remove-instance.ts';

@@ -4,7 +4,7 @@ import { cephName, isCephReady } from '../../api/storage/ceph.ts';
 import { configFileOf } from '../ceph/format-config.ts';
 import { mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
 import { followRelations, type AgentInformers } from '../informers.ts';
-import { createInstanceDisks } from '../instance/disk/instance-disks.ts';
+import { createInstanceDisks } from '../instance/disk/create-instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import { endDiskUsers } from '../instance/disk/end-disk-users.ts';
 import { ownerOfVolume, parseInstanceHostName } from '../instance/names.ts';

@@ -3,7 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '../../../src/base/clock.ts';
-import { createInstanceDisks } from '../../../src/hostagent/instance/disk/instance-disks.ts';
+import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
 import { instanceHostName, storageVolumeName, volumeName } from '../../../src/hostagent/instance/names.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { InstanceSpec } from '../../../src/api/generated/instance.ts';
 import { systemClock } from '../../../src/base/clock.ts';
-import { createInstanceDisks } from '../../../src/hostagent/instance/disk/instance-disks.ts';
+import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
 import { prepareDisk, type PrepareDiskDeps } from '../../../src/hostagent/instance/disk/prepare-disk.ts';
 import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
 import { volumeName } from '../../../src/hostagent/instance/names.ts';

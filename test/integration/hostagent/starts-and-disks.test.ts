@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
-import { createInstanceDisks } from '../../../src/hostagent/instance/disk/instance-disks.ts';
+import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
 import type { Pass } from '../../../src/hostagent/instance/pass.ts';
 import { takeSteps, type TakeStepsDeps } from '../../../src/hostagent/instance/take-steps.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';

@@ -1,0 +1,380 @@
+import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
+import { HostError, isHostError } from '../../exec/host-error.ts';
+import type { ImageStore } from '../../image/image-store.ts';
+import type { Jobs, ReportProgress } from '../../jobs.ts';
+import type { RecordStore } from '../../record-store.ts';
+import type { PoolObservation, StorageStep, VolumeOrigin, VolumeSpec } from '../../storage/driver.ts';
+import type { IdBook } from '../../storage/id-book.ts';
+import { locatePool, type LocatedPool, type StorageDrivers } from '../../storage/locate-pool.ts';
+import { explainMissing, listTraces, planVolumeRemoval } from '../../storage/plan.ts';
+import type { PoolRecord } from '../../storage/pool-agent.ts';
+import type { RemoteSource } from '../../transfer/remote-source.ts';
+import {
+  aboutSnapshot,
+  endTransfer,
+  readOffer,
+  tagReceiver,
+  type Reception,
+  type VolumeSource,
+} from '../../transfer/volume-transfer.ts';
+import { ownerOfVolume } from '../names.ts';
+import { StartGate } from '../start/start-gate.ts';
+import { making, type DiskOrigin, type InstanceDisks, type RemoteOrigin } from './instance-disks.ts';
+
+export interface InstanceDisksDeps {
+  readonly drivers: StorageDrivers;
+  readonly records: RecordStore<PoolRecord>;
+  readonly store: Pick<ImageStore, 'find'>;
+  readonly jobs: Jobs;
+  readonly ids?: Pick<IdBook, 'hold' | 'release'> | undefined;
+  /** Whether a shared pool's volume has no owner. Other shared volumes are not listed, because most belong to other members. */
+  readonly isOrphan?: (pool: string, volume: string) => boolean;
+  /** False while the cluster has members of a release that does not know raw disks. */
+  readonly allowsRawDisks?: () => boolean;
+  /** Called when a job of this volume has ended. */
+  readonly onEnd?: (volume: string) => void;
+  /** Called with the name of an unusable pool, so that it is reconciled and reports the cause. */
+  readonly onTrouble?: (pool: string) => void;
+  /** Stops the users of a severed volume, given the path of its files. */
+  readonly endUsers?: (path: string, signal: AbortSignal) => Promise<void>;
+}
+
+const removing = 'removing its disk';
+
+const spareOf = (volume: string): string => `${volume}.spare`;
+
+export function createInstanceDisks({
+  drivers,
+  records,
+  store,
+  jobs,
+  ids,
+  isOrphan,
+  allowsRawDisks = () => true,
+  onEnd,
+  onTrouble,
+  endUsers,
+}: InstanceDisksDeps): InstanceDisks {
+  /** What the job that replaces a volume is called. */
+  const replacements = new Map<string, string>();
+
+  /** The pool from which the spare copy of a volume was removed, until `removeSpare` has reported that. */
+  const removedSpares = new Map<string, string>();
+
+  /** A raw disk stays raw, whether or not the receiver knows what the volume is for. */
+  function withLayout({ disk, ...reception }: Reception): Reception {
+    const { rawBytes: diskBytes } = reception.offer;
+    const space = disk ?? (diskBytes === undefined ? undefined : { diskBytes });
+    return space !== undefined && allowsRawDisks() ? { ...reception, disk: space } : reception;
+  }
+
+  async function placeOf(name: string): Promise<LocatedPool | undefined> {
+    const record = await records.get(name);
+    return record && locatePool(drivers, name, record);
+  }
+
+  async function requirePlace(pool: string): Promise<LocatedPool> {
+    const place = await placeOf(pool);
+    if (place === undefined)
+      throw new HostError(
+        'NotFound',
+        `looking for a volume: this member has no pool ${pool}; "muster storage list" lists the pools`,
+      );
+    return place;
+  }
+
+  async function findOrigin(pool: string, from: DiskOrigin): Promise<RemoteOrigin | VolumeOrigin> {
+    if (from.kind !== 'snapshot' || from.pool === pool) return from;
+    const other = await requirePlace(from.pool);
+    const source: VolumeSource = (call, signal, input) =>
+      other.driver.send(
+        other.pool,
+        { volume: from.volume, call: aboutSnapshot(call, from.snapshot), input },
+        signal,
+      );
+    return { kind: 'remote', open: () => ({ source, [Symbol.dispose]: () => undefined }) };
+  }
+
+  async function look({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<PoolObservation> {
+    try {
+      const observed = await driver.observe(pool, signal);
+      const missing = explainMissing(pool, observed);
+      // A disk that is not mounted holds no volumes, and that says nothing about them.
+      if (missing !== undefined) throw new HostError('Unavailable', missing);
+      return observed;
+    } catch (error) {
+      onTrouble?.(pool.name);
+      throw error;
+    }
+  }
+
+  /**
+   * One broken disk must not keep the instances of all others from being deleted: what is in a pool that cannot be
+   * reached is looked at when it is back, which the pool agent tells.
+   */
+  async function lookAround(names: readonly string[], signal: AbortSignal) {
+    const looks = await Promise.allSettled(
+      names.map(async (name) => {
+        const place = await placeOf(name);
+        return place && { ...place, observed: await look(place, signal) };
+      }),
+    );
+    signal.throwIfAborted();
+    const answers = looks.map((one) => (one.status === 'fulfilled' ? one.value : undefined));
+    return {
+      reached: answers.filter((answer) => answer !== undefined),
+      isComplete: looks.every(({ status }) => status === 'fulfilled'),
+    };
+  }
+
+  async function find(pool: string, volume: string, signal: AbortSignal): Promise<string | undefined> {
+    const place = await placeOf(pool);
+    if (place === undefined) return undefined;
+    const { volumes } = await look(place, signal);
+    const found = volumes.find(({ name }) => name === volume);
+    if (found?.isDetached !== true) return found?.rootfs;
+    const attach = () => apply(pool, { action: 'attachVolume', name: volume }, signal);
+    await attach().catch(async (error: unknown) => {
+      if (found.isSevered !== true || !isHostError(error, 'Busy')) throw error;
+      await endUsers?.(found.rootfs, signal);
+      await attach();
+    });
+    return found.rootfs;
+  }
+
+  async function apply(name: string, step: StorageStep, signal: AbortSignal): Promise<void> {
+    const { driver, pool } = await requirePlace(name);
+    await driver.apply(pool, step, signal);
+  }
+
+  async function removeCopy(pool: string, volume: string, signal: AbortSignal): Promise<void> {
+    // A driver releases the ids with the volume, but the copy in the other pool has the same ones.
+    using _ = ids?.hold(volume);
+    const place = await placeOf(pool);
+    if (place === undefined) return;
+    for (const step of planVolumeRemoval(volume, await look(place, signal))) await apply(pool, step, signal);
+  }
+
+  async function listVolumes(signal: AbortSignal): Promise<readonly string[]> {
+    const { reached } = await lookAround(await records.list(), signal);
+    return reached.flatMap(({ driver, pool, observed }) =>
+      isSharedDriver(driver.name)
+        ? listTraces(observed).filter((name) => isOrphan?.(pool.name, name) === true)
+        : [...observed.volumes.map(({ name }) => name), ...(observed.inTransfer ?? [])],
+    );
+  }
+
+  return {
+    gate: new StartGate(),
+    find,
+    takeOver: (pool, name, signal) => apply(pool, { action: 'attachVolume', name, isTakeover: true }, signal),
+    async join(name, volume, signal) {
+      const { driver, pool } = await requirePlace(name);
+      if (driver.join === undefined)
+        throw new HostError('NotSupported', `joining ${volume}: pool ${name} does not support live moves`);
+      return driver.join(pool, volume, signal).catch((cause: unknown) => {
+        // The target of an earlier attempt closes it soon, or counts as gone.
+        throw isHostError(cause, 'InUse')
+          ? new HostError('Unavailable', `joining ${volume}`, { cause })
+          : cause;
+      });
+    },
+    detach: (pool, name, signal) => apply(pool, { action: 'detachVolume', name }, signal),
+    findImage: (digest) => store.find(digest),
+
+    create(pool, volume, from, { disk, ...rest } = {}) {
+      const shape = disk !== undefined && allowsRawDisks() ? { ...rest, disk } : rest;
+      const request = { on: volume, doing: making, wake: () => onEnd?.(volume) };
+      return jobs.ensure(request, async (report, signal) => {
+        const place = await requirePlace(pool);
+        const origin = await findOrigin(pool, from);
+        if (origin.kind === 'remote') {
+          if ((await find(pool, volume, signal)) === undefined)
+            await copyRemote(place, { ...shape, volume, open: origin.open }, signal, report);
+          return;
+        }
+        const wanted = { name: volume, from: origin, ...shape };
+        await place.driver.apply(place.pool, { action: 'createVolume', volume: wanted }, signal, report);
+      });
+    },
+
+    async receive(pool, reception, signal, report) {
+      const place = await requirePlace(pool);
+      await place.driver.receive(place.pool, withLayout(reception), signal, report);
+    },
+
+    copyToPool(volume, { from, to, ...size }, { after, ...request }) {
+      removedSpares.delete(volume);
+      if (!jobs.isBusy(volume)) replacements.set(volume, request.doing);
+      return jobs.ensure({ on: volume, ...request }, async (report, signal) => {
+        const [origin, place] = [await requirePlace(from), await requirePlace(to)];
+        const source: VolumeSource = (call, until, input) =>
+          origin.driver.send(origin.pool, { volume, call, input }, until);
+        const tag = tagReceiver(volume);
+        const reception = { volume, source, tag, offer: await readOffer(source, signal), ...size };
+        try {
+          await place.driver.receive(
+            place.pool,
+            withLayout({ ...reception, isChanging: false }),
+            signal,
+            report,
+          );
+        } catch (error) {
+          await removeCopy(to, volume, signal);
+          throw error;
+        } finally {
+          await endTransfer(source, tag);
+        }
+        await after?.();
+      });
+    },
+
+    removeSpare(volume, pool, wake) {
+      const isRemoved = removedSpares.get(volume) === pool;
+      removedSpares.delete(volume);
+      if (isRemoved) return undefined;
+      const request = { on: spareOf(volume), doing: `removing its copy in pool ${pool}`, wake };
+      return jobs.ensure(request, async (_report, signal) => {
+        await removeCopy(pool, volume, signal);
+        removedSpares.set(volume, pool);
+      });
+    },
+
+    isRemovingSpare: (volume) => jobs.isBusy(spareOf(volume)),
+
+    isBusy: (volume) => jobs.isBusy(volume),
+
+    async limit(pool, volume, sizeBytes, signal) {
+      const size = sizeBytes === undefined ? {} : { sizeBytes };
+      await apply(pool, { action: 'limitVolume', name: volume, ...size }, signal);
+    },
+
+    async ensureSpace(name, volume, capacity, signal) {
+      if (capacity === undefined) return;
+      const { driver, pool } = await requirePlace(name);
+      await driver.ensureSpace?.(pool, volume, capacity, signal);
+    },
+
+    grow: (pool, name, sizeBytes, signal) => apply(pool, { action: 'growDisk', name, sizeBytes }, signal),
+
+    async hasSnapshot(pool, { volume, snapshot }, signal) {
+      const place = await requirePlace(pool);
+      const { snapshots } = await look(place, signal);
+      return snapshots.some((known) => known.volume === volume && known.snapshot === snapshot);
+    },
+
+    changeSnapshot(pool, step, { after, around = (work) => work(), ...request }) {
+      const isReplacement = step.action === 'restoreSnapshot' || step.action === 'rebuildVolume';
+      if (isReplacement && !jobs.isBusy(step.volume)) replacements.set(step.volume, request.doing);
+      return jobs.ensure({ on: step.volume, ...request }, async (report, signal) => {
+        const place = await requirePlace(pool);
+        await around(() => place.driver.apply(place.pool, step, signal, report), signal);
+        await after?.();
+      });
+    },
+
+    takeSnapshots([on = '', ...alsoOn], request, work) {
+      jobs.ensure({ on, alsoOn, ...request }, (_report, signal) =>
+        work((pool, snapshot) => apply(pool, { action: 'createSnapshot', ...snapshot }, signal), signal),
+      );
+    },
+
+    findReplacement(volume) {
+      const doing = replacements.get(volume);
+      const progress =
+        doing !== undefined && jobs.isBusy(volume) ? jobs.find({ on: volume, doing }) : undefined;
+      if (progress === undefined) replacements.delete(volume);
+      return progress;
+    },
+
+    giveUp: (volume) => jobs.cancel(volume),
+
+    isAtWork: (volume, doing) => jobs.find({ on: volume, doing }) !== undefined,
+
+    async packSnapshot(name, snapshot, signal) {
+      const { driver, pool } = await requirePlace(name);
+      if (driver.pack !== undefined) return driver.pack(pool, snapshot, signal);
+      throw new HostError('NotSupported', `packing a snapshot: pool ${name} has no files to pack`);
+    },
+
+    isShared: async (pool) => isSharedDriver((await records.get(pool))?.driver ?? 'dir'),
+
+    async isPoolMade(pool) {
+      const record = await records.get(pool);
+      return record !== undefined && record.isBeingMade !== true;
+    },
+
+    async remove(volume, poolName, signal, { isForAll, isForsaken } = { isForAll: false }) {
+      const removal = { on: volume, doing: removing, wake: () => onEnd?.(volume) };
+      // Its name may be gone already, and not what it holds.
+      if (jobs.find(removal) !== undefined) return 'UnderWay';
+      await jobs.cancel(volume);
+      await jobs.cancel(spareOf(volume));
+      replacements.delete(volume);
+      removedSpares.delete(volume);
+      const names = poolName === undefined ? await records.list() : [poolName];
+      const { reached, isComplete } = await lookAround(names, signal);
+      const shared = reached.filter(({ driver }) => isSharedDriver(driver.name));
+      for (const { pool } of shared) await apply(pool.name, { action: 'detachVolume', name: volume }, signal);
+      const work = reached
+        .filter((place) => isForAll || !shared.includes(place))
+        .flatMap(({ driver, pool, observed }) =>
+          planVolumeRemoval(volume, observed).map((step) => ({ driver, pool, step })),
+        );
+      // It has ids before it has a name and until after: whoever made or removed it may have been killed in between.
+      if (work.length === 0 && isComplete) await ids?.release(volume);
+      if (work.length === 0) return isComplete ? 'Done' : 'Unreachable';
+      jobs.ensure(removal, async (_report, until) => {
+        for (const { driver, pool, step } of work) {
+          await driver.apply(pool, step, until).catch(async (error: unknown) => {
+            if (isForsaken !== true || !isHostError(error, 'InUse')) throw error;
+            await driver.apply(pool, { action: 'attachVolume', name: volume, isTakeover: true }, until);
+            await driver.apply(pool, step, until);
+          });
+        }
+      });
+      return 'UnderWay';
+    },
+
+    async listOf(hostName, signal) {
+      return (await listVolumes(signal)).filter((name) => ownerOfVolume(name) === hostName);
+    },
+
+    async listOwners(signal) {
+      return [...new Set((await listVolumes(signal)).map(ownerOfVolume))];
+    },
+  };
+}
+
+/** Makes a volume of one snapshot of another member or pool. */
+async function copyRemote(
+  { driver, pool }: LocatedPool,
+  {
+    volume,
+    open,
+    isShared,
+    idCount = 0,
+    ...size
+  }: Pick<VolumeSpec, 'disk' | 'idCount' | 'isShared' | 'sizeBytes'> & {
+    readonly volume: string;
+    readonly open: () => Omit<RemoteSource, 'machine'>;
+  },
+  signal: AbortSignal,
+  report: ReportProgress,
+): Promise<void> {
+  using remote = open();
+  const { source } = remote;
+  const tag = tagReceiver(volume);
+  const found = await readOffer(source, signal);
+  const offer = {
+    ...found,
+    snapshots: [],
+    isShared: isShared === true,
+    idCount: Math.max(idCount, found.idCount ?? 0),
+  };
+  try {
+    await driver.receive(pool, { volume, source, tag, offer, ...size, isChanging: false }, signal, report);
+  } finally {
+    await endTransfer(source, tag);
+  }
+}
