@@ -50,7 +50,9 @@ export async function startGanesha(options: GaneshaOptions): Promise<TestNfsServ
 
 function formatConfig({ address, directory, leaseSeconds, port }: GaneshaOptions): string {
   return `
-NFS_CORE_PARAM { Protocols = 4; Bind_addr = ${address}; NFS_Port = ${port}; Enable_UDP = false; Enable_NLM = false; Enable_RQUOTA = false; }
+NFS_CORE_PARAM { Protocols = 4; Bind_addr = ${address}; NFS_Port = ${port}; Enable_UDP = false; Enable_NLM = false; Enable_RQUOTA = false;
+  # The tests' client does not reconnect.
+  RPC_Idle_Timeout_S = 3600; }
 NFS_KRB5 { Active_krb5 = false; }
 NFSV4 { Lease_Lifetime = ${leaseSeconds}; Graceless = true; Only_Numeric_Owners = true; RecoveryRoot = "${directory}"; }
 EXPORT {
