@@ -47,7 +47,9 @@ describe('long: the tiny guest', function () {
     await writeFile(file('app.ovf'), describeOvf({ ...parts, hardware }));
     await sh(`qemu-img convert -f raw -O vmdk -o subformat=streamOptimized disk.raw disk.vmdk; gzip -k disk.vmdk
       echo "SHA1(disk.vmdk.gz)= $(sha1sum <app.ovf | cut -c 1-40)" >app.mf; tar -cf bad.ova app.ovf disk.vmdk.gz app.mf
-      echo "SHA256(disk.vmdk.gz)= $(sha256sum <disk.vmdk.gz | cut -c 1-64)" >app.mf; tar -cf app.ova app.ovf app.mf disk.vmdk.gz`);
+      echo "SHA256(disk.vmdk.gz)= $(sha256sum <disk.vmdk.gz | cut -c 1-64)" >app.mf
+      iconv -t UTF-16 app.ovf >wide.ovf; echo attributes >._wide.ovf
+      tar -cf app.ova ._wide.ovf app.mf disk.vmdk.gz wide.ovf`);
     await assert.rejects(muster(`import ${file('bad.ova')}`), /does not match the checksum/);
     await muster(`import ${file('app.ova')} app`);
     const { spec } = await cluster().get(instances, 'app');

@@ -69,7 +69,11 @@ async function examineVm(
 ): Promise<readonly Finding[]> {
   if (members.length === 0)
     return [
-      bad('VM boot', 'not tried: the members cannot be listed', 'use the kubeconfig of an administrator'),
+      bad(
+        'VM boot',
+        'not tried: the members cannot be listed',
+        'it needs a running cluster and the kubeconfig of an administrator',
+      ),
     ];
   using interrupt = deferSignals(endingSignals);
   const chosen = chooseMembers(members, ownName);

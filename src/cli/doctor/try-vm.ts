@@ -45,8 +45,8 @@ export async function tryVm(
   interrupt: AbortSignal,
 ): Promise<readonly Finding[]> {
   if (source === undefined) {
-    const help = 'install qemu-system-x86, qemu-utils and ovmf, and check that the member is not evacuated';
-    return [bad('VM boot', 'not tried: the member cannot run VMs', help)];
+    const help = 'restore or start the member, or install qemu-system-x86, qemu-utils and ovmf on it';
+    return [bad('VM boot', 'not tried: the member is evacuated, offline or without QEMU', help)];
   }
   const name = `doctor-${randomBytes(3).toString('hex')}`;
   const findings: Finding[] = [];
@@ -56,13 +56,15 @@ export async function tryVm(
     const signal = AbortSignal.any([interrupt, AbortSignal.timeout(stepMs)]);
     const help = `see the Events of ${name} in "kubectl get events", and the member's log`;
     const finding = await step({ ...connection, name, signal }).catch((error: unknown) =>
-      bad(subject, describeError(error), help),
+      interrupt.aborted
+        ? bad(subject, 'interrupted', 'run it again')
+        : bad(subject, describeError(error), help),
     );
     findings.push(finding);
     return finding.state !== 'bad';
   };
   if (await attempt('VM boot', (trial) => boot(trial, source))) {
-    const message = `not tried: no other member runs VMs with ${source.status?.virtualMachines ?? ''}`;
+    const message = `not tried: no other member is online, not evacuated, and runs VMs with ${source.status?.virtualMachines ?? ''}`;
     if (target === undefined) findings.push({ subject: 'VM live move', state: 'unknown', message });
     else await attempt('VM live move', (trial) => moveLive(trial, target.metadata.name));
   }
@@ -143,7 +145,7 @@ async function poll(trial: Trial, isDone: (seen: Instance) => Promise<boolean> |
     }
   } catch (error) {
     if (!trial.signal.aborted) throw error;
-    throw new Error(`interrupted, or not done after ${stepMs / 1_000} s: ${said}`, { cause: error });
+    throw new Error(`not done after ${stepMs / 1_000} s: ${said}`, { cause: error });
   }
 }
 

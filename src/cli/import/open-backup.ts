@@ -6,7 +6,7 @@ import { lxdIndexEntry, openLxdBackup } from './lxd/open-lxd-backup.ts';
 import { mostYamlBytes } from './lxd/parse-index.ts';
 import { openContent, type Source } from './open-content.ts';
 import { openMachineDisk } from './open-machine-disk.ts';
-import { mostOvfBytes, openOva } from './open-ova.ts';
+import { openOva } from './open-ova.ts';
 import { openFiles, openRootFileSystem, openVzdump, pctConfigEntry } from './open-tarball.ts';
 import { readText, type Entry } from '../../base/tar/entry.ts';
 import { isTarHeader } from '../../base/tar/header.ts';
@@ -55,8 +55,8 @@ async function recognise(source: Source, wanted: 'instance' | 'volume'): Promise
   const first = await findTelling(readEntries(content.reader), content.compression === 'squashfs');
   if (first?.name === lxdIndexEntry) return await openLxdBackup(source, await readText(first, mostYamlBytes));
   if (first?.name === pctConfigEntry) return openVzdump(source, name, await readText(first, 1024 ** 2));
-  if (wanted === 'instance' && first !== undefined && /^[^/]+\.ovf$/i.test(first.name))
-    return openOva(source, name, await readText(first, mostOvfBytes));
+  if (wanted === 'instance' && /^[^/]+\.(ovf|mf|cert|vmdk)$/i.test(first?.name ?? ''))
+    return await openOva(source, name);
   if (!/^backup\/(disk|index\.json|snapshots\/[^/]+)$/.test(first?.name ?? ''))
     return wanted === 'instance' ? openRootFileSystem(source, name) : openFiles(source, name);
   if (content.compression === undefined) return undefined;

@@ -12,14 +12,33 @@ import { openContent, type Source } from './open-content.ts';
 import { parseOvf, type Appliance } from './parse-ovf.ts';
 import { spoolAll } from './scratch-file.ts';
 
-export const mostOvfBytes = 4 * 1024 ** 2;
+const mostOvfBytes = 4 * 1024 ** 2;
 const algorithms = ['sha1', 'sha256', 'sha512'];
 
 /** The disk is sent as it is: qemu-img reads it in the jail of a member, and never here. */
-export function openOva(source: Source, name: string, descriptor: string): Backup {
-  const { instance, disk, left } = parseOvf(descriptor, name);
+export async function openOva(source: Source, name: string): Promise<Backup> {
+  const { instance, disk, left } = parseOvf(await readDescriptor(source), name);
   const read = async (reading: Reading) => new Map([['', await readDisk(source, disk, reading)]]);
   return { what: 'an OVA', instance, snapshots: [], left, read };
+}
+
+/** It should be the first file, but not every tar command puts it there. */
+async function readDescriptor(source: Source): Promise<string> {
+  await using content = await openContent(source);
+  for await (const entry of readEntries(content.reader)) {
+    if (!hasExtension(entry, 'ovf')) continue;
+    if (entry.sizeBytes > mostOvfBytes) throw new Error('its OVF descriptor is larger than 4 MiB');
+    const bytes = Buffer.alloc(entry.sizeBytes);
+    for await (const piece of entry.content) piece.bytes.copy(bytes, piece.at);
+    const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)];
+    return new TextDecoder(encoding).decode(bytes);
+  }
+  throw new Error('it has no OVF descriptor; extract its disk with tar, and import that');
+}
+
+/** macOS adds a file "._NAME" for each one that has attributes. */
+function hasExtension({ name }: Entry, extension: string): boolean {
+  return name.toLowerCase().endsWith(`.${extension}`) && !name.startsWith('._');
 }
 
 async function readDisk(source: Source, disk: Appliance['disk'], { spool, report }: Reading): Promise<Disk> {
@@ -39,7 +58,7 @@ async function readDisk(source: Source, disk: Appliance['disk'], { spool, report
   let range: Range | undefined;
   let manifest = '';
   for await (const entry of readEntries(content.reader)) {
-    if (/\.mf$/i.test(entry.name)) manifest = await readText(entry, mostOvfBytes);
+    if (hasExtension(entry, 'mf')) manifest = await readText(entry, mostOvfBytes);
     if (range !== undefined || !isNamed(entry, disk.name)) continue;
     const stored = readFile(entry);
     const reader = createByteReader(disk.isGzipped ? gunzip(stored) : stored);

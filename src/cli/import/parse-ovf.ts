@@ -1,5 +1,6 @@
 import { parseXml, XmlElement } from '@rgrove/parse-xml';
 import { machineDefaults } from '../../api/instance/machines.ts';
+import { describeError } from '../../base/describe-error.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import { showText } from '../../base/tar/entry.ts';
 import type { LxdInstance, Values } from '../../lxd/lxd-objects.ts';
@@ -20,7 +21,7 @@ const unitBytes: Readonly<Record<string, number>> = { kilo: 2 ** 10, mega: 2 ** 
 
 /** Translates an OVF descriptor (DSP0243, versions 0.9 to 2) into LXD's terms. Exporters differ in their prefixes, so those are ignored. */
 export function parseOvf(text: string, fileName: string): Appliance {
-  const envelope = parseXml(text).root ?? undefined;
+  const envelope = parseEnvelope(text);
   const systems = findAll(envelope, 'VirtualSystem');
   const [system] = systems;
   if (system === undefined || systems.length > 1)
@@ -37,7 +38,7 @@ export function parseOvf(text: string, fileName: string): Appliance {
     type: 'virtual-machine',
     profiles: ['default'],
     config: {
-      ...(cpu && { 'limits.cpu': `${readQuantity(cpu)}` }),
+      ...(cpu && { 'limits.cpu': `${readQuantity(cpu, 'number of CPUs')}` }),
       ...(memory && { 'limits.memory': `${Math.ceil(readMemoryBytes(memory) / mebibyte)}MiB` }),
       ...describeFirmware(system),
     },
@@ -65,6 +66,16 @@ export function parseOvf(text: string, fileName: string): Appliance {
     ...(findAll(system, 'Property').length > 0 ? ['its OVF properties, which the guest does not get'] : []),
   ];
   return { instance, disk: { name: root.name, isGzipped: root.isGzipped }, left };
+}
+
+function parseEnvelope(text: string): XmlElement | undefined {
+  try {
+    return parseXml(text).root ?? undefined;
+  } catch (error) {
+    const [why = ''] = describeError(error).split('\n');
+    // Not as the cause, which quotes the file.
+    throw new Error(`its OVF descriptor is not valid XML: ${showText(why)}`);
+  }
 }
 
 /** Of the first hardware section, in the default deployment option, and without the bounds of ranges. */
@@ -137,13 +148,13 @@ function describeFirmware(system: XmlElement): Values {
 }
 
 function readMemoryBytes(item: XmlElement): number {
-  return readQuantity(item) * readUnit(textOf(item, 'AllocationUnits') ?? 'MegaBytes');
+  return readQuantity(item, 'memory size') * readUnit(textOf(item, 'AllocationUnits') ?? 'MegaBytes');
 }
 
-function readQuantity(item: XmlElement): number {
+function readQuantity(item: XmlElement, what: string): number {
   const text = textOf(item, 'VirtualQuantity') ?? '';
   if (/^[1-9]\d{0,15}$/.test(text)) return Number(text);
-  throw new Error(`its number of CPUs or its memory size is "${showText(text.slice(0, 40))}"`);
+  throw new Error(`its ${what} is "${showText(text.slice(0, 40))}"`);
 }
 
 /** DSP0004's "byte * 2^20", or the older "MegaBytes". */

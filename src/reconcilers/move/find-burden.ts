@@ -14,7 +14,7 @@ export interface MovingDisks {
 export function findBurden({ status = {} }: Instance, disks: MovingDisks): string | undefined {
   const { carried, shared, newPool } = disks;
   const { rawDisk, sharedPool } = status;
-  if (newPool !== undefined) return `its disk on the way to pool ${newPool}`;
+  if (newPool !== undefined) return `a disk that changes to pool ${newPool}`;
   if (sharedPool !== undefined && rawDisk !== true)
     return `its disk in the shared pool ${sharedPool}, which is a file until it is moved to another pool,`;
   const files = shared.filter((volume) => volume.status?.rawDisk !== true);

@@ -48,7 +48,7 @@ async function requireLocalPools(
   const pool = (await listIfAllowed(connection, storagePools, ''))?.find((one) => one.metadata.name === name);
   if (status?.sharedPool !== undefined || (pool !== undefined && isSharedDriver(pool.spec.driver)))
     throw new UsageError(
-      `${metadata.name} can enter or leave a shared pool only by moving to another member; add --target MEMBER`,
+      `${metadata.name} can enter or leave a shared pool only by moving to another member; add --target with another member than ${status?.member ?? 'its own'}`,
     );
   if (pool !== undefined && status?.member !== undefined && !isCreatedOn(pool, status.member))
     throw new UsageError(`member ${status.member} does not have pool ${name}; add --target MEMBER`);
