@@ -12,9 +12,10 @@ export const guestModules = [
   'virtio_blk',
   'virtio_net',
   'virtio_console',
-  'virtio_scsi',
+  // Before the controller, so that each drive is named as soon as it is found.
   'sd_mod',
   'sr_mod',
+  'virtio_scsi',
   'virtiofs',
   'ext4',
   'isofs',

@@ -37,7 +37,10 @@ export async function writeGuestKernel(
     '/bin/busybox --install -s /bin',
     'mkdir /proc && mount -t proc proc /proc',
     'mount -t devtmpfs dev /dev',
-    ...files.map((file) => `insmod /${path.basename(file)}`),
+    // In an asynchronous scan, disks race for their names.
+    ...files.map(
+      (file) => `insmod /${path.basename(file)}${file.includes('/scsi_mod.') ? ' scan=sync' : ''}`,
+    ),
     script,
   ];
   await writeFile(path.join(tree, 'init'), lines.join('\n'), { mode: 0o755 });

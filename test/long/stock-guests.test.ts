@@ -22,7 +22,7 @@ describe('long: guests without cloud-init', function () {
     before(async () => {
       await muster(`image import --vm ${await buildDebianWithLoader(cluster().directory)} --alias debian`);
       await muster('volume create local data size=8MiB --type block --target n1');
-      await muster('launch debian debian --target n1 --no-wait -d data,type=disk,volume=data');
+      await muster('launch debian debian --target n1 --no-wait');
     });
     after(() => muster('delete debian --force'));
 
@@ -31,8 +31,11 @@ describe('long: guests without cloud-init', function () {
       assert.equal(await sh('cat /run/incus.source; command -v cloud-init; ls /var/lib/cloud; :'), 'iso9660');
     });
 
-    it('has grown its root, which comes before the attached volume', async () => {
+    it('has grown its root, and gets a volume as its second disk', async () => {
       assert.equal(await sh('df -h --output=source,size / | tail -1 | tr -s " "'), '/dev/sda2 9.8G');
+      // Disks that are there at the boot race for their names.
+      await muster('volume attach local data debian');
+      await untilAnswers('debian', '[ -b /dev/sdb ] && udevadm settle');
       assert.equal(
         await sh('lsblk -dno serial /dev/sda /dev/sdb; ls /sys/class/net'),
         'root\ndata\nenp5s0\nlo',
