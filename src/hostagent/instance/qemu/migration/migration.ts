@@ -57,8 +57,9 @@ export async function readMigration(
     'error-desc': told,
   } = await monitor.read('query-migrate', signal);
   if (status === 'failed' || status === 'cancelled') {
-    const why = told ?? (status === 'failed' ? await readLastError(home) : undefined) ?? status;
-    throw new HostError('CommandFailed', `copying the memory: ${String(why).slice(0, 500)}`);
+    const logged = status === 'failed' ? await readLastError(home) : undefined;
+    const why = typeof told === 'string' ? told : (logged ?? status);
+    throw new HostError('CommandFailed', `copying the memory: ${why.slice(0, 500)}`);
   }
   if (!isJsonObject(ram)) return { status, progress: 'starting the memory copy' };
   const left = `${humanizeBytes(Number(ram['remaining']))} of memory left in round ${Number(ram['dirty-sync-count'])}`;
