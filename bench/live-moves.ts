@@ -1,4 +1,4 @@
-// `npm run bench:live-moves`: how long a busy VM is paused when it moves [--moves 20] [--pools dir,ceph,nfs] [--out FILE].
+// `npm run bench:live-moves`: how long a busy VM is paused when it moves [--moves 10] [--pools dir,ceph,nfs] [--out FILE].
 import { writeFile } from 'node:fs/promises';
 import { availableParallelism, loadavg } from 'node:os';
 
@@ -13,7 +13,7 @@ import { formatFigure, formatMarkdownTable } from './kit/markdown-table.ts';
 import { measureMoves, type Samples } from './live-moves/measure-moves.ts';
 
 const flags = readFlags({
-  moves: { type: 'string', default: '20' },
+  moves: { type: 'string', default: '10' },
   pools: { type: 'string', default: 'dir,ceph,nfs' },
   out: { type: 'string', default: 'docs/benchmarks/live-moves.md' },
 });

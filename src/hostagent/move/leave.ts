@@ -1,3 +1,4 @@
+import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { isHandedOver, joinsDisks } from '../../api/placement/move.ts';
@@ -5,6 +6,9 @@ import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitStatus, uidOf } from '../agent-tools.ts';
 import { hostNameOf, volumeName } from '../instance/names.ts';
 import { lookAfterUnknown, type StrayDeps } from '../instance/strays/look-after-strays.ts';
+
+const resumeMs = 2_000;
+const resumeRecheckMs = 200;
 
 /**
  * The source's part after the hand-over. Its copy is kept until the end of the move, which brings the key back. A deletion
@@ -35,6 +39,10 @@ async function releaseDisks(
   const record = await deps.records.get(volumeName(name, uidOf(stored)));
   if (!isHandedOver(stored.status?.move) || typeof record !== 'object' || record.move !== 'leaving')
     return undefined;
+  // The release causes load on the pool and the store, while the guest is still paused.
+  const sinceMs = deps.clock.now() - Date.parse(stored.status?.move?.handedOverAt ?? '');
+  if (!isTrue(stored.status, 'Running') && Math.abs(sinceMs) < resumeMs)
+    return { recheckMs: resumeRecheckMs };
   if ((await deps.driver.observe(name, signal))?.state === 'Running')
     await deps.driver.apply({ action: 'kill', name }, signal);
   return lookAfterUnknown(deps, stored.metadata, signal);

@@ -13,6 +13,8 @@ export const lookMs = 20;
 const bytesPerSecond = 100 * 1024 ** 3;
 // What QEMU leaves for the pause. The hand-over comes on top of it.
 const pauseMs = 100;
+// The guest is paused during this wait.
+const lastLookMs = 3;
 
 /** Has QEMU write its memory and the state of its devices to the answer. One that runs is slowed down until that catches up, and then waits, paused. */
 export async function beginSending(
@@ -42,7 +44,8 @@ export async function beginReceiving({ monitor }: MachineTools, signal: AbortSig
 }
 
 export async function awaitMigration(tools: MachineTools, signal: AbortSignal): Promise<void> {
-  while ((await readMigration(tools, signal)).status !== 'completed') await tools.clock.sleep(lookMs, signal);
+  while ((await readMigration(tools, signal)).status !== 'completed')
+    await tools.clock.sleep(lastLookMs, signal);
 }
 
 /** Throws when it has failed. */
