@@ -18,6 +18,7 @@ import { parseLayout, type Layout } from './layout.ts';
 import { readFrames, type Frame } from './live-frames.ts';
 import { awaitMigration, beginReceiving } from './migration.ts';
 import { createStandIn } from './stand-in.ts';
+import { beginReceipts } from './window.ts';
 
 const lastMs = 30_000;
 const windowNode = 'root-window';
@@ -47,13 +48,13 @@ export async function receiveMachine(
   await plugDrivesAt(tools, start, layout.drives, signal);
   const disk = isDiskShared ? undefined : await serveDisk(tools, layout, signal);
   const memory = await beginReceiving(tools, signal);
-  // The source waits for a first byte.
-  if (disk === undefined) answers.write('\n');
-  else disk.pipe(answers);
+  const confirm = disk === undefined ? beginReceipts(answers) : undefined;
+  disk?.pipe(answers);
   for await (const { kind, bytes } of frames) {
     const stream = { disk, memory, layout: undefined, progress: undefined }[kind];
     if (stream === undefined) report(bytes.toString());
     else await write(stream, kind, bytes);
+    if (kind === 'memory') confirm?.(bytes.length);
   }
   memory.end();
   using deadline = createDeadline(clock, lastMs, 'loading the memory', signal);

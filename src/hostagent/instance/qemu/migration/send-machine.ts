@@ -12,6 +12,7 @@ import { awaitMigration, beginSending, lookMs, readMigration } from './migration
 import { endMirror, giveUpSending, startMirror } from './mirror.ts';
 import { takeBack } from './saved-memory.ts';
 import { SpeedLimit } from './speed-limit.ts';
+import { openWindow, type Window } from './window.ts';
 
 const longestMs = 12 * 3_600_000;
 const reportEveryMs = 1_000;
@@ -64,9 +65,10 @@ async function send(
   const say = (kind: Frame['kind'], text: string): boolean =>
     frames.write(formatFrame({ kind, bytes: Buffer.from(text) }));
   const speed = new SpeedLimit(clock, limits.bytesPerSecond);
-  const pass = async (kind: Frame['kind'], stream: AsyncIterable<Buffer>): Promise<void> => {
+  const pass = async (kind: Frame['kind'], stream: AsyncIterable<Buffer>, window?: Window): Promise<void> => {
     for await (const bytes of stream) {
       await speed.take(bytes.length, signal);
+      await window?.(bytes.length, signal);
       if (!frames.write(formatFrame({ kind, bytes }))) await once(frames, 'drain', { signal });
     }
   };
@@ -84,8 +86,7 @@ async function send(
   await once(answers, 'readable', { signal });
   // Only now: the greeting shows that the target has given up what it got before.
   await takeBack(tools, run.start.spec, signal);
-  if (isDiskShared) answers.resume();
-  else {
+  if (!isDiskShared) {
     const disk = answers.pipe(await monitor.openStream('mirror', signal));
     pass('disk', disk).catch(() => undefined); // the mirror fails with it
     await startMirror(tools, signal, report);
@@ -99,7 +100,7 @@ async function send(
     await monitor.ask('stop', {}, signal);
   }
   const memory = await beginSending(tools, true, signal);
-  const passed = pass('memory', memory);
+  const passed = pass('memory', memory, isDiskShared ? openWindow(answers) : undefined);
   passed.catch(() => undefined); // heard below
   const dueMs = (await awaitPause(tools, limits.pauseMs, report, signal)) + limits.pauseMs;
   speed.lift();

@@ -1,0 +1,35 @@
+import { once } from 'node:events';
+import type { Readable, Writable } from 'node:stream';
+
+// QEMU pauses the guest when it has written nearly all of the memory, so whatever is still in the buffers of the connection
+// lengthens the pause. With a shared disk, the answers are free to carry receipts, which keep that backlog small.
+
+/** One byte of the answers confirms this much memory. */
+const receiptBytes = 128 * 1024;
+const windowBytes = 1024 ** 2;
+
+/** Waits until that many more bytes may be sent. */
+export type Window = (bytes: number, signal: AbortSignal) => Promise<void>;
+
+/** For the source. */
+export function openWindow(answers: Readable): Window {
+  let openBytes = windowBytes;
+  answers.on('data', (receipts: Buffer) => (openBytes += receipts.length * receiptBytes));
+  return async (bytes, signal) => {
+    while (openBytes <= 0) await once(answers, 'data', { signal });
+    openBytes -= bytes;
+  };
+}
+
+/** For the target. The first receipt tells the source that it is ready. Returns a function that confirms more bytes. */
+export function beginReceipts(answers: Writable): (bytes: number) => void {
+  let unconfirmedBytes = receiptBytes;
+  const confirm = (bytes: number): void => {
+    unconfirmedBytes += bytes;
+    if (unconfirmedBytes >= receiptBytes)
+      answers.write(Buffer.alloc(Math.floor(unconfirmedBytes / receiptBytes)));
+    unconfirmedBytes %= receiptBytes;
+  };
+  confirm(0);
+  return confirm;
+}
