@@ -154,6 +154,8 @@ export function testSharedLiveMoves(
   it('keeps the UEFI variables and the TPM state in its volume after a move', async () => {
     const { target } = await findSides();
     await muster(`move vm --target ${target.name}`);
+    // The command returns when the VM is ready, which is before the move has ended.
+    await assertAloneOn(target.name);
     const descriptors = `/proc/${(await untilReady()).status?.pid}/fd`;
     const files = await Promise.all(
       (await readdir(descriptors)).map((one) => readlink(path.join(descriptors, one)).catch(() => '')),
