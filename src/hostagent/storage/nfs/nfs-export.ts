@@ -52,8 +52,8 @@ export async function mountExport(tools: NfsTools): Promise<void> {
   const { files, mountPoint, pool, signal } = tools;
   if ((await findMount(tools)) !== undefined && !(await isStale(tools))) return;
   await unmountExport(tools);
-  const { mountOptions = [], ...place } = pool.settings?.nfs ?? { server: '', path: '' };
-  const source = formatNfsExport(place);
+  const { mountOptions = [], server, path } = pool.settings?.nfs ?? { server: '', path: '' };
+  const source = formatNfsExport({ server, path });
   await mkdir(mountPoint, { recursive: true, mode: 0o711 });
   try {
     await files
