@@ -321,7 +321,7 @@ export function createInstanceDisks({
         .flatMap(({ driver, pool, observed }) =>
           planVolumeRemoval(volume, observed).map((step) => ({ driver, pool, step })),
         );
-      // It has ids before it has a name and until after: whoever made or removed it may have been killed in between.
+      // Its IDs are allocated before it is created and released after it is removed, and a crash can come in between.
       if (work.length === 0 && isComplete) await ids?.release(volume);
       if (work.length === 0) return isComplete ? 'Done' : 'Unreachable';
       jobs.ensure(removal, async (_report, until) => {
