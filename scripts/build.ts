@@ -5,6 +5,7 @@ import path from 'node:path';
 import { build } from 'esbuild';
 
 import { bundleOptions } from './bundle-options.ts';
+import { lazyBuiltins } from './lazy-builtins.ts';
 import { root } from './root.ts';
 
 const appDirectory = path.join(root, 'build', 'app');
@@ -31,7 +32,12 @@ const programs = {
     // the end: a busy member kept 60 MB of holes. Blocks from 256 KiB on stand alone, and go back when they are freed.
     environment: ['MALLOC_ARENA_MAX=1', 'MALLOC_MMAP_THRESHOLD_=262144', 'MALLOC_TRIM_THRESHOLD_=8388608'],
   },
-  muster: { entries: { muster: 'src/cli/main.ts' }, nodeFlags: [], environment: [] },
+  // Most commands then end before the first garbage collection.
+  muster: {
+    entries: { muster: 'src/cli/main.ts' },
+    nodeFlags: ['--min-semi-space-size=16'],
+    environment: [],
+  },
 } as const;
 type ProgramName = keyof typeof programs;
 
@@ -43,7 +49,7 @@ function launcherOf(name: ProgramName): string {
   const node = `"$here/../../node_modules/.bin/node"`;
   const command = [...environment, 'exec', node, ...nodeFlags, `"$here/../app/${name}.js"`, '"$@"'].join(' ');
   return `#!/bin/sh
-here=$(dirname "$(readlink -f "$0")")
+here=$(readlink -f "$0") && here=\${here%/*}
 ${command}
 `;
 }
@@ -52,6 +58,9 @@ async function buildProgram(name: ProgramName): Promise<void> {
   const { entries } = programs[name];
   await build({
     ...bundleOptions,
+    plugins: [lazyBuiltins],
+    // V8 keeps the source in memory. Names stay, for stack traces.
+    ...{ minifyWhitespace: true, minifySyntax: true, lineLimit: 240 },
     absWorkingDir: root,
     outdir: appDirectory,
     entryPoints: { ...entries },

@@ -31,14 +31,17 @@ export async function formatCopyright(tree: string, release: string): Promise<st
   return [preface, ...new Set(notices)].join(`\n${'-'.repeat(78)}\n`);
 }
 
-/** esbuild writes the name of each source above its code. */
+/** The source map of each file in the release names its sources. */
 async function listInPrograms(tree: string, release: string): Promise<readonly string[]> {
+  const app = path.join(tree, 'build/app');
   const directories: string[] = [];
-  for await (const file of glob(path.join(release, 'build/app/*.js'))) {
-    const sources = (await readFile(file, 'utf8')).matchAll(
-      /^\/\/ (\S*node_modules\/(?:@[^/]+\/)?[^/]+)\//gm,
-    );
-    for (const [, directory = ''] of sources) directories.push(path.join(tree, directory));
+  for await (const file of glob('*.js', { cwd: path.join(release, 'build/app') })) {
+    const text = await readFile(path.join(app, `${file}.map`), 'utf8');
+    const { sources } = JSON.parse(text) as { readonly sources: readonly string[] }; // esbuild's own file
+    for (const source of sources) {
+      const [directory] = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(source) ?? [];
+      if (directory !== undefined) directories.push(path.join(app, directory));
+    }
   }
   return directories;
 }

@@ -5,7 +5,6 @@ import { createClusterApi } from '../runtime/create-cluster-api.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { readKubeconfigAccess, type KubeconfigAccess } from '../membership/client/read-kubeconfig.ts';
 import { linkEndpoint } from '../runtime/link-connection.ts';
-import { createExecCredentials } from './exec-credentials.ts';
 import { linkVariable } from './link-variable.ts';
 import { findKubeconfigFiles } from './kubeconfig-files.ts';
 import { UsageError } from './usage-error.ts';
@@ -59,6 +58,7 @@ export async function signIn(files: readonly string[], context?: string): Promis
     await first.credentialSource?.get();
     return { endpoints, namespace };
   }
+  const { createExecCredentials } = await import('./exec-credentials.ts');
   const key = JSON.stringify(plugin);
   const credentialSource = pluginSources.get(key) ?? createExecCredentials(plugin, systemClock);
   pluginSources.set(key, credentialSource);

@@ -1,10 +1,12 @@
 // Only the command line runs a kubeconfig's exec plugin. musterd may not import this directory, so it cannot.
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import type { RequestOptions } from 'node:https';
 import { isatty } from 'node:tty';
+import { KubeConfig } from '@kubernetes/client-node';
 import type { Clock } from '../base/clock.ts';
-import { asObject, parseJson } from '../base/json-object.ts';
+import { asObject, knownOf, parseJson } from '../base/json-object.ts';
 import type { ExecPlugin } from '../membership/client/kubeconfig-user.ts';
-import { createExecAuthenticator, type KubeconfigPlugin } from '../membership/client/read-kubeconfig.ts';
+import type { KubeconfigPlugin } from '../membership/client/read-kubeconfig.ts';
 import type { Credentials, CredentialSource } from '../runtime/api-connection.ts';
 import { superviseChild, type ChildOutcome } from './supervise-child.ts';
 
@@ -52,6 +54,24 @@ export function createExecCredentials(plugin: KubeconfigPlugin, clock: Clock): C
       if (pending === undefined && token === latest?.token && certPem === latest?.certPem)
         authenticate = createExecAuthenticator(spec);
     },
+  };
+}
+
+/** Returns a function that has client-node run the program, unless the credentials from its last run are still valid. */
+function createExecAuthenticator(
+  exec: Pick<ExecPlugin, 'args' | 'command' | 'env'>,
+): () => Promise<Credentials> {
+  const kubeConfig = new KubeConfig();
+  // Only the credentials are taken from the options, so the server is never contacted.
+  const cluster = { name: 'unused', server: 'https://unused.invalid', skipTLSVerify: false };
+  kubeConfig.loadFromClusterAndUser(cluster, { name: 'plugin', exec });
+  return async () => {
+    const headers: Record<string, string> = {};
+    const options: RequestOptions = { headers };
+    await kubeConfig.applyToHTTPSOptions(options);
+    const asText = (pem: unknown): string | undefined => (typeof pem === 'string' ? pem : undefined);
+    const token = headers['Authorization']?.replace(/^Bearer /, '');
+    return knownOf({ token, certPem: asText(options.cert), keyPem: asText(options.key) });
   };
 }
 

@@ -5,8 +5,7 @@ import { formatYaml } from './yaml.ts';
 import { formatTable } from '../base/format-table.ts';
 import { plainLines } from '../base/plain-line.ts';
 
-export const outputForms = ['table', 'wide', 'name', 'csv', 'json', 'yaml'] as const;
-export type OutputForm = (typeof outputForms)[number];
+export type OutputForm = 'csv' | 'json' | 'name' | 'table' | 'wide' | 'yaml';
 
 export interface Column<T> {
   readonly title: string;

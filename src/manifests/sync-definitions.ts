@@ -47,24 +47,26 @@ export function createCrdSync({ clusterApi, logger, featureLevel }: SyncCrdsDeps
   return async (definitions, signal) => {
     const { items } = await clusterApi.list(customResourceDefinitions, {}, signal);
     const stored = new Map(items.map((item) => [item.metadata.name, item]));
-    for (const definition of definitions) {
+    const sync = async (definition: CustomResourceDefinition): Promise<void> => {
       const { name } = definition.metadata;
       const found = stored.get(name);
       const { resourceVersion: before, annotations } = found?.metadata ?? {};
-      if (before !== undefined && before === applied.get(name)) continue;
-      if (Number(annotations?.[levelAnnotation] ?? 0) > featureLevel) continue;
+      if (before !== undefined && before === applied.get(name)) return;
+      if (Number(annotations?.[levelAnnotation] ?? 0) > featureLevel) return;
       const desired = withAnnotations(definition, featureLevel);
       // To apply all of them keeps a new leader busy just when everybody waits for it.
       if (containsAll(found, desired)) {
         applied.set(name, before);
-        continue;
+        return;
       }
       const options = { fieldManager, isForced: true };
       const { metadata } = await clusterApi.apply(customResourceDefinitions, desired, options, signal);
       applied.set(name, metadata.resourceVersion);
-      if (metadata.resourceVersion === before) continue;
+      if (metadata.resourceVersion === before) return;
       logger.info({ definition: name }, before === undefined ? 'defined a kind' : 'changed a kind');
-    }
+    };
+    // Together, so that they share commits.
+    await Promise.all(definitions.map(sync));
   };
 }
 

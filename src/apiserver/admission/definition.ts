@@ -1,7 +1,7 @@
 import { apiError } from '../../api/api-error.ts';
 import type { ConditionUpdate } from '../../api/conditions.ts';
 import type { Condition } from '../../api/meta.ts';
-import type { StoreReader } from '../../consensus/store/store.ts';
+import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
 import { asDefinition, isEstablished } from '../registry/definition-kinds.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { resourceDetails } from '../registry/refusals.ts';
@@ -83,16 +83,35 @@ function refusedConditions(clash: Clash): readonly ConditionUpdate[] {
 function findNameClash({ metadata, spec }: Definition, store: StoreReader): Clash | undefined {
   const others = store
     .range(definitionPrefix)
-    .entries.map((entry) => asDefinition(decodeStoredJson(entry.value) as JsonObject))
-    .filter((other) => other.metadata.name !== metadata.name && other.spec.group === spec.group)
-    .filter(isEstablished);
-  const resources = new Set(others.flatMap((other) => resourceNames(other.spec.names)));
+    .entries.map(readClaim)
+    .filter((other) => other.isEstablished && other.name !== metadata.name && other.group === spec.group);
+  const resources = new Set(others.flatMap((other) => resourceNames(other.names)));
   const clash = resourceNames(spec.names).find((name) => resources.has(name));
   if (clash !== undefined) return { reason: 'NameConflict', message: `"${clash}" is already in use` };
-  const kinds = new Set(others.flatMap((other) => kindNames(other.spec.names)));
+  const kinds = new Set(others.flatMap((other) => kindNames(other.names)));
   const kindClash = kindNames(spec.names).find((name) => kinds.has(name));
   if (kindClash === undefined) return undefined;
   return { reason: 'KindConflict', message: `"${kindClash}" is already in use` };
+}
+
+interface Claim {
+  readonly name: string;
+  readonly group: string;
+  readonly names: DefinitionNames;
+  readonly isEstablished: boolean;
+}
+
+/** Otherwise each new definition would decode the schemas of all the others. */
+const claims = new WeakMap<StoredEntry, Claim>();
+
+function readClaim(entry: StoredEntry): Claim {
+  const known = claims.get(entry);
+  if (known !== undefined) return known;
+  const definition = asDefinition(decodeStoredJson(entry.value) as JsonObject);
+  const { group, names } = definition.spec;
+  const claim = { name: definition.metadata.name, group, names, isEstablished: isEstablished(definition) };
+  claims.set(entry, claim);
+  return claim;
 }
 
 function resourceNames({ plural, singular = plural, shortNames = [] }: DefinitionNames): readonly string[] {

@@ -1,6 +1,7 @@
 import type { Logger } from '../../base/logger.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { compareText } from '../../base/compare-text.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
 import { builtInKinds } from '../schema/builtin/built-in-kinds.ts';
 import { reviewKinds } from '../schema/builtin/reviews.ts';
@@ -74,7 +75,7 @@ interface DefinitionKinds {
 /** Two definitions with the same identity are served alike. */
 function identityOf(definition: Definition): string {
   const { deletionTimestamp } = definition.metadata;
-  return encodeJson([definition.spec, isEstablished(definition), deletionTimestamp ?? '']);
+  return sha256Hex(encodeJson([definition.spec, isEstablished(definition), deletionTimestamp ?? '']));
 }
 
 interface KindIndex {

@@ -1,7 +1,9 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import type { Configured, ConfiguredKind } from '../instances/configured.ts';
-import { outputForms, type OutputForm } from '../output.ts';
+import type { OutputForm } from '../output.ts';
+
+const outputForms: readonly OutputForm[] = ['table', 'wide', 'name', 'csv', 'json', 'yaml'];
 
 export interface GlobalFlags {
   readonly kubeconfig?: string;

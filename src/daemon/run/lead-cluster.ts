@@ -9,7 +9,6 @@ import type { leaderLoops } from '../../controllers/loops.ts';
 import { reconcileNotifiers } from '../../controllers/notifier/reconcile-notifiers.ts';
 import { reconcileRepositories } from '../../manifests/git/reconcile-repositories.ts';
 import { reconcileManifests } from '../../manifests/reconcile-manifests.ts';
-import { createCrdSync, readCrds } from '../../manifests/sync-definitions.ts';
 import { openDnsHook } from '../../membership/acme/dns-hook.ts';
 import { reconcileAcme } from '../../membership/acme/reconcile-acme.ts';
 import { createAuthorityControl } from '../../membership/authority/authority-control.ts';
@@ -27,6 +26,7 @@ import { createClusterApi, type ClusterApiConnection } from '../../runtime/creat
 import { leaderHeaders } from '../../runtime/leader-run.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import { runBackups } from '../backup/run-backups.ts';
+import { keepDefinitions } from './keep-definitions.ts';
 import type { MemberContext } from './member-context.ts';
 import { openClusters } from './open-clusters.ts';
 import { runTogether } from './run-together.ts';
@@ -63,9 +63,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       ...endpoint,
       extraHeaders: { ...leaderHeaders(term), 'Impersonate-User': user },
     });
-  const syncCrds = createCrdSync({ ...common, featureLevel: featureLevels.newest });
-  const syncDefinitions = async (until: AbortSignal): Promise<void> =>
-    syncCrds(await readCrds(paths.crds), until);
+  const syncDefinitions = keepDefinitions({ ...common, featureLevel: featureLevels.newest }, paths.crds);
   await syncDefinitions(signal);
   await createEssentialObjects(clusterApi, peers, signal);
   await createGivenPool(clusterApi, { dataDir, logger: context.logger }, signal);

@@ -1,4 +1,3 @@
-// The fields of a kubeconfig's user that client-node drops, reads under another name, or does not validate.
 import path from 'node:path';
 import { isJsonObject } from '../../base/json-object.ts';
 
@@ -26,6 +25,7 @@ export interface ExecPlugin {
 }
 
 export interface UserSettings {
+  readonly token: string | undefined;
   readonly tokenFile: string | undefined;
   readonly plugin: ExecPlugin | undefined;
   readonly impersonation: Readonly<Record<string, string>> | undefined;
@@ -44,9 +44,11 @@ export function parseUserSettings(user: Fields, directory: string): UserSettings
     ...unsupportedImpersonation,
   }))
     if (isSet(user[field])) throw new Error(`${field} is not supported; ${advice}`);
-  const tokenFile = readText(user, 'tokenFile');
+  // token-file is client-node's spelling.
+  const tokenFile = readText(user, 'tokenFile') ?? readText(user, 'token-file');
   const { exec } = user;
   return {
+    token: readText(user, 'token'),
     tokenFile: tokenFile === undefined ? undefined : path.resolve(directory, tokenFile),
     plugin: hasLogin || exec === undefined || exec === null ? undefined : parsePlugin(exec, directory),
     impersonation: parseImpersonation(user),
@@ -95,7 +97,7 @@ function parseVariables(list: unknown): ExecPlugin['env'] {
   });
 }
 
-function readText(fields: Fields, name: string, prefix = ''): string | undefined {
+export function readText(fields: Fields, name: string, prefix = ''): string | undefined {
   const value = fields[name] ?? '';
   if (typeof value !== 'string') throw new Error(`${prefix}${name} must be a string`);
   return value === '' ? undefined : value;

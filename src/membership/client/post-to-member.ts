@@ -1,9 +1,12 @@
-import { TLSSocket } from 'node:tls';
-import { Agent, buildConnector, request } from 'undici';
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { systemClock } from '../../base/clock.ts';
+import { createDeadline } from '../../base/deadline.ts';
 import { asObject, parseJson } from '../../base/json-object.ts';
-import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
 import { memberServerName } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { openApiConnection } from '../../runtime/api-connection.ts';
 import { isMemberOf } from '../pki/is-member-of.ts';
 
 /** A host's credentials for a member, and the CAs and keys that it trusts. */
@@ -58,19 +61,35 @@ export async function postToMember(
   { connectMs, replyMs }: PostLimits,
   signal?: AbortSignal,
 ): Promise<MemberReply> {
-  const connector = createConnector(credentials, connectMs);
-  const dispatcher = new Agent({ connect: connector, headersTimeout: replyMs, bodyTimeout: replyMs });
+  const { authorities, knownKeys = [], certPem, keyPem } = credentials;
+  // The CA vouches for the member; the address may be one that only the caller's network uses.
+  const isServer = isMemberOf({
+    authorities: () => authorities,
+    isKnownKey: (publicKeySha256) => knownKeys.includes(publicKeySha256),
+  });
+  const server = `https://${address}`;
+  using connection = openApiConnection({
+    server,
+    serverName: memberServerName,
+    caPem: '',
+    certPem,
+    keyPem,
+    isServer,
+  });
+  using replying = createDeadline(systemClock, connectMs + replyMs, `waiting for ${address}`, signal);
+  using connecting = createDeadline(systemClock, connectMs, `connecting to ${address}`, replying.signal);
+  const headers = { 'content-type': 'application/json', accept: 'application/json' };
   try {
-    const { statusCode, body } = await request(`https://${address}${path}`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json', accept: 'application/json' },
-      body: JSON.stringify(content),
-      dispatcher,
-      ...(signal === undefined ? {} : { signal }),
-    });
-    return readReply(statusCode, asObject(parseJson(await body.text())));
-  } finally {
-    await dispatcher.destroy();
+    const request = connection
+      .begin({ method: 'POST', path, headers }, connecting.signal)
+      .once('socket', (socket) => socket.once('secureConnect', () => connecting.lift()))
+      .on('error', () => undefined)
+      .end(JSON.stringify(content));
+    const [response] = (await once(request, 'response')) as [IncomingMessage]; // what the event carries
+    return readReply(response.statusCode ?? 0, asObject(parseJson(await text(response))));
+  } catch (error) {
+    connecting.signal.throwIfAborted();
+    throw error;
   }
 }
 
@@ -78,39 +97,4 @@ function readReply(code: number, body: MemberReply['body']): MemberReply {
   const { message, leaderAddress } = body;
   const reply = { code, body, message: typeof message === 'string' ? message : `it answered ${code}` };
   return code === 307 && typeof leaderAddress === 'string' ? { ...reply, leaderAddress } : reply;
-}
-
-/** The CA vouches for the member; the address may be one that only the caller's network uses. */
-function createConnector(
-  { authorities, knownKeys = [], certPem: cert, keyPem: key }: MemberCredentials,
-  timeout: number,
-): buildConnector.connector {
-  const isMember = isMemberOf({
-    authorities: () => authorities,
-    isKnownKey: (publicKeySha256) => knownKeys.includes(publicKeySha256),
-  });
-  const connect = buildConnector({
-    cert,
-    key,
-    timeout,
-    // One request and one answer; undici's HTTP/2 has sent frames without end to servers that were cut off.
-    allowH2: false,
-    servername: memberServerName,
-    rejectUnauthorized: false,
-  });
-  return (options, callback) => {
-    connect({ ...options, servername: memberServerName }, (error, socket) => {
-      if (error !== null) {
-        callback(error, null);
-        return;
-      }
-      const certificate = socket instanceof TLSSocket ? readPeerCertificate(socket) : undefined;
-      if (certificate !== undefined && isMember(certificate)) {
-        callback(null, socket);
-        return;
-      }
-      socket.destroy();
-      callback(new Error('the certificate that it presents is not that of a member'), null);
-    });
-  };
 }

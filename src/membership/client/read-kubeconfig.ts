@@ -1,13 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import type { RequestOptions } from 'node:https';
 import path from 'node:path';
-import { bufferFromFileOrString, KubeConfig, loadYaml } from '@kubernetes/client-node';
+import { load } from 'js-yaml';
 import { defaultNamespace } from '../../api/names.ts';
-import { isJsonObject } from '../../base/json-object.ts';
 import { decodeLeniently } from '../../documents/decode-text.ts';
-import type { ApiEndpoint, Credentials, CredentialSource } from '../../runtime/api-connection.ts';
-import { parseUserSettings, type ExecPlugin, type UserSettings } from './kubeconfig-user.ts';
+import type { ApiEndpoint, CredentialSource } from '../../runtime/api-connection.ts';
+import { parseUserSettings, readText, type ExecPlugin, type UserSettings } from './kubeconfig-user.ts';
+import {
+  listNamed,
+  mergeKubeconfigs,
+  type KubeconfigEntry,
+  type MergedKubeconfig,
+} from './merge-kubeconfigs.ts';
 
 export interface KubeconfigPlugin extends ExecPlugin {
   /** `spec.cluster` of the ExecCredential, for a plugin with `provideClusterInfo`. */
@@ -23,36 +27,29 @@ export interface KubeconfigAccess {
   readonly plugin?: KubeconfigPlugin;
 }
 
-/** An entry of `users` or `clusters` as it is written, with the directory of its file. */
-interface RawEntry {
-  readonly fields: Readonly<Record<string, unknown>>;
-  readonly directory: string;
-}
+type Server = Pick<ApiEndpoint, 'caPem' | 'server' | 'serverName'>;
 
 const execExtension = 'client.authentication.k8s.io/exec';
-
-type FindRaw = (kind: 'cluster' | 'user', name: string | undefined) => RawEntry | undefined;
+const noEntry: KubeconfigEntry = { fields: {}, directory: '' };
 
 export function readKubeconfigAccess(files: readonly string[], chosen?: string): KubeconfigAccess {
-  const { kubeConfig, findRaw } = loadFiles(files);
-  if (chosen !== undefined && kubeConfig.getContextObject(chosen) === null)
-    throw new Error(`it has no context "${chosen}"`);
-  if (chosen !== undefined) kubeConfig.setCurrentContext(chosen);
-  const { current, plugin } = readCurrent(kubeConfig, findRaw, files);
-  const { user, namespace } = kubeConfig.getContextObject(kubeConfig.getCurrentContext()) ?? {};
-  const others = kubeConfig.getContexts().flatMap((context) => {
-    const cluster = kubeConfig.getCluster(context.cluster);
-    if (context.user !== user || cluster === null) return [];
-    if (findPem(cluster.caFile, cluster.caData) !== current.caPem) return [];
-    const { serverName: _own, ...rest } = current;
-    return [{ ...rest, server: cluster.server, ...defined({ serverName: cluster.tlsServerName }) }];
-  });
-  const further = new Map(others.map((one) => [one.server, one]));
-  further.delete(current.server);
+  const { clusters, contexts, users, currentContext } = loadFiles(files);
+  if (chosen !== undefined && !contexts.has(chosen)) throw new Error(`it has no context "${chosen}"`);
+  const context = (contexts.get(chosen ?? currentContext) ?? noEntry).fields;
+  const cluster = clusters.get(context['cluster']) ?? noEntry;
+  const own = readServer(cluster);
+  if (own === undefined)
+    throw new Error(`${files.join(', ')}: no current context with a server and a certificate authority`);
+  const { login, plugin } = readUser(users.get(context['user']) ?? noEntry, context['user']);
+  const others = [...contexts.values()]
+    .filter(({ fields }) => fields['user'] === context['user'])
+    .flatMap(({ fields }) => findServer(clusters.get(fields['cluster']) ?? noEntry) ?? [])
+    .filter(({ caPem, server }) => caPem === own.caPem && server !== own.server);
+  const further = new Map(others.map((one) => [one.server, { ...one, ...login }]));
   return {
-    endpoints: [current, ...further.values()],
-    namespace: namespace ?? defaultNamespace,
-    ...(plugin && { plugin }),
+    endpoints: [{ ...own, ...login }, ...further.values()],
+    namespace: readText(context, 'namespace') ?? defaultNamespace,
+    ...(plugin && { plugin: { ...plugin, cluster: describeCluster(own, cluster) } }),
   };
 }
 
@@ -64,112 +61,64 @@ export function readKubeconfig(file: string): ApiEndpoint {
   return endpoints[0];
 }
 
-/** Returns a function that has client-node run the program, unless the credentials from its last run are still valid. */
-export function createExecAuthenticator(
-  exec: Pick<ExecPlugin, 'args' | 'command' | 'env'>,
-): () => Promise<Credentials> {
-  const kubeConfig = new KubeConfig();
-  // Only the credentials are taken from the options, so the server is never contacted.
-  const cluster = { name: 'unused', server: 'https://unused.invalid', skipTLSVerify: false };
-  kubeConfig.loadFromClusterAndUser(cluster, { name: 'plugin', exec });
-  return async () => {
-    const headers: Record<string, string> = {};
-    const options: RequestOptions = { headers };
-    await kubeConfig.applyToHTTPSOptions(options);
-    const asText = (pem: unknown): string | undefined => (typeof pem === 'string' ? pem : undefined);
-    const token = headers['Authorization']?.replace(/^Bearer /, '');
-    return defined({ token, certPem: asText(options.cert), keyPem: asText(options.key) });
-  };
-}
-
 /** PowerShell's `>` writes UTF-16, which kubectl reads. */
 export function readKubeconfigText(file: string): string {
   return decodeLeniently(readFileSync(file)).text;
 }
 
-/** As kubectl merges them: the first file that says something is right. */
-function loadFiles(files: readonly string[]): { readonly kubeConfig: KubeConfig; readonly findRaw: FindRaw } {
-  const texts = files.map((file) => {
-    const text = readKubeconfigText(file);
-    // An empty file says nothing, as does /dev/null.
-    return { text: text.trim() === '' ? '{}' : text, directory: path.dirname(file) };
-  });
-  const all = texts.map(({ text, directory }) => loadText(text, directory));
-  const documents = texts.map(({ text, directory }) => ({ content: loadYaml<unknown>(text), directory }));
-  const findRaw: FindRaw = (kind, name) =>
-    documents.flatMap(({ content, directory }) => {
-      const entry = findNamed(content, `${kind}s`, name);
-      return entry === undefined ? [] : [{ fields: isJsonObject(entry[kind]) ? entry[kind] : {}, directory }];
-    })[0];
-  const merged = new KubeConfig();
-  merged.loadFromOptions({
-    clusters: firstOfEachName(all.flatMap((one) => one.getClusters())),
-    contexts: firstOfEachName(all.flatMap((one) => one.getContexts())),
-    users: firstOfEachName(all.flatMap((one) => one.getUsers())),
-    currentContext: all.map((one) => one.getCurrentContext()).find((name) => name),
-  });
-  return { kubeConfig: merged, findRaw };
+function loadFiles(files: readonly string[]): MergedKubeconfig {
+  return mergeKubeconfigs(
+    files.map((file) => {
+      const text = readKubeconfigText(file);
+      // An empty file is valid, as is /dev/null.
+      return { content: text.trim() === '' ? {} : load(text), directory: path.dirname(file) };
+    }),
+  );
 }
 
-function findNamed(parent: unknown, field: string, name: string | undefined): RawEntry['fields'] | undefined {
-  const list = isJsonObject(parent) ? parent[field] : undefined;
-  if (name === undefined || !Array.isArray(list)) return undefined;
-  return list.filter(isJsonObject).find((entry) => entry['name'] === name);
+function readServer(cluster: KubeconfigEntry): Server | undefined {
+  const server = readText(cluster.fields, 'server')?.replace(/\/$/, '');
+  const caPem = readPem(cluster, 'certificate-authority');
+  if (server === undefined || caPem === undefined) return undefined;
+  return { server, caPem, ...defined({ serverName: readText(cluster.fields, 'tls-server-name') }) };
 }
 
-function loadText(text: string, directory: string): KubeConfig {
-  const kubeConfig = new KubeConfig();
-  // What is wrong with an entry matters to whoever uses it, and to nobody else.
-  kubeConfig.loadFromString(text, { onInvalidEntry: 'filter' });
-  kubeConfig.makePathsAbsolute(directory);
-  return kubeConfig;
-}
-
-function firstOfEachName<T extends { readonly name: string }>(all: readonly T[]): T[] {
-  return all.filter(({ name }, index) => all.findIndex((one) => one.name === name) === index);
-}
-
-function readCurrent(
-  kubeConfig: KubeConfig,
-  findRaw: FindRaw,
-  files: readonly string[],
-): { readonly current: ApiEndpoint; readonly plugin?: KubeconfigPlugin } {
-  const cluster = kubeConfig.getCurrentCluster();
-  const caPem = readPem(cluster?.caFile, cluster?.caData);
-  if (cluster === null || caPem === undefined) {
-    throw new Error(`${files.join(', ')}: no current context with a server and a certificate authority`);
+/** Of a context that is not the current one: its files may be gone with its cluster. */
+function findServer(cluster: KubeconfigEntry): Server | undefined {
+  try {
+    return readServer(cluster);
+  } catch {
+    return undefined;
   }
-  const { server, tlsServerName } = cluster;
-  const { tokenFile, plugin, impersonation } = readUserSettings(kubeConfig, findRaw);
-  const credentials = readCredentials(kubeConfig);
-  const current = {
-    ...{ server, caPem, ...credentials, ...defined({ serverName: tlsServerName }) },
-    ...(tokenFile === undefined ? {} : { credentialSource: followTokenFile(tokenFile) }),
-    ...(impersonation && { extraHeaders: impersonation }),
-  };
-  if (plugin === undefined) return { current };
-  return {
-    current,
-    plugin: { ...plugin, cluster: describeCluster(current, findRaw('cluster', cluster.name)) },
-  };
 }
 
-function describeCluster({ server, serverName, caPem }: ApiEndpoint, raw: RawEntry | undefined): object {
+function describeCluster({ server, serverName, caPem }: Server, { fields }: KubeconfigEntry): object {
   return {
     server,
     'tls-server-name': serverName,
     'certificate-authority-data': Buffer.from(caPem).toString('base64'),
-    config: findNamed(raw?.fields, 'extensions', execExtension)?.['extension'] ?? null,
+    config: listNamed(fields, 'extensions').find(({ name }) => name === execExtension)?.['extension'] ?? null,
   };
 }
 
-function readUserSettings(kubeConfig: KubeConfig, findRaw: FindRaw): UserSettings {
-  const name = kubeConfig.getContextObject(kubeConfig.getCurrentContext())?.user;
-  const { fields = {}, directory = '' } = findRaw('user', name) ?? {};
+function readUser(
+  user: KubeconfigEntry,
+  name: unknown,
+): { readonly login: Omit<ApiEndpoint, keyof Server>; readonly plugin: ExecPlugin | undefined } {
+  const { token, tokenFile, plugin, impersonation } = readUserSettings(user, name);
+  const login = {
+    ...defined({ certPem: readPem(user, 'client-certificate'), keyPem: readPem(user, 'client-key'), token }),
+    ...(tokenFile === undefined ? {} : { credentialSource: followTokenFile(tokenFile) }),
+    ...(impersonation && { extraHeaders: impersonation }),
+  };
+  return { login, plugin };
+}
+
+function readUserSettings({ fields, directory }: KubeconfigEntry, name: unknown): UserSettings {
   try {
     return parseUserSettings(fields, directory);
   } catch (cause) {
-    throw new Error(`user "${name ?? ''}"`, { cause });
+    throw new Error(`user "${String(name)}"`, { cause });
   }
 }
 
@@ -184,25 +133,12 @@ function followTokenFile(file: string): CredentialSource {
   };
 }
 
-function readCredentials(kubeConfig: KubeConfig): Credentials {
-  const user = kubeConfig.getCurrentUser();
-  if (user === null) return {};
-  const certPem = readPem(user.certFile, user.certData);
-  const keyPem = readPem(user.keyFile, user.keyData);
-  return { ...defined({ certPem }), ...defined({ keyPem }), ...defined({ token: user.token }) };
-}
-
-function readPem(file: string | undefined, base64: string | undefined): string | undefined {
-  return bufferFromFileOrString(file, base64)?.toString();
-}
-
-/** Of a context that is not the current one: its files may be gone with its cluster. */
-function findPem(file: string | undefined, base64: string | undefined): string | undefined {
-  try {
-    return readPem(file, base64);
-  } catch {
-    return undefined; // Then it is no way into this cluster.
-  }
+/** From the file that `field` names, or else from `field`-data. */
+function readPem({ fields, directory }: KubeconfigEntry, field: string): string | undefined {
+  const file = readText(fields, field);
+  if (file !== undefined) return readFileSync(path.resolve(directory, file), 'utf8');
+  const data = readText(fields, `${field}-data`);
+  return data === undefined ? undefined : Buffer.from(data, 'base64').toString();
 }
 
 /** Leaves out what is undefined, as exact optional properties want it. */

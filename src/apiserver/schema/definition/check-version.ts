@@ -1,6 +1,9 @@
 import type { StatusCause } from '../../../api/api-error.ts';
+import type { CustomResourceDefinitionVersion } from '../../../api/builtin.ts';
+import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { checkRules } from '../../cel/rules/check-rules.ts';
 import { childSchema } from '../child-schema.ts';
+import { encodeJson } from '../encode-json.ts';
 import { fieldCause } from '../field-cause.ts';
 import { checkDnsLabel } from '../name-syntax.ts';
 import type { OpenApiSchema } from '../open-api-schema.ts';
@@ -14,6 +17,13 @@ const selectablePath = /^(?:\.[A-Za-z0-9_-]+)+$/u;
 /** What a printer column may look like; the table layer reads it with more patience than this. */
 const columnPath = /^\.(?!\.)/u;
 
+const ownSchemas = new Set<string>();
+
+/** The schemas of this release are checked by its tests. Checking them again would take a sixth of a new cluster's start. */
+export function trustSchemas(versions: readonly CustomResourceDefinitionVersion[]): void {
+  for (const { schema } of versions) ownSchemas.add(sha256Hex(encodeJson(schema?.openAPIV3Schema ?? {})));
+}
+
 export function* checkVersion(version: DefinitionVersion, path: string): Generator<StatusCause> {
   const schema = version.schema?.openAPIV3Schema;
   const at = `${path}.schema.openAPIV3Schema`;
@@ -24,13 +34,15 @@ export function* checkVersion(version: DefinitionVersion, path: string): Generat
     yield fieldCause.required(at, 'schemas are required');
     return;
   }
-  const malformed = findMalformedNodes(schema, at);
-  yield* malformed;
-  if (malformed.length > 0) return;
-  const wrongShape = checkStructural(schema, at);
-  yield* wrongShape;
-  // Defaults and rules can only be checked against a schema that makes sense.
-  if (wrongShape.length === 0) yield* [...checkDefaults(schema, at), ...checkRules(schema, at)];
+  if (!ownSchemas.has(sha256Hex(encodeJson(schema)))) {
+    const malformed = findMalformedNodes(schema, at);
+    yield* malformed;
+    if (malformed.length > 0) return;
+    const wrongShape = checkStructural(schema, at);
+    yield* wrongShape;
+    // Defaults and rules can only be checked against a schema that makes sense.
+    if (wrongShape.length === 0) yield* [...checkDefaults(schema, at), ...checkRules(schema, at)];
+  }
   yield* checkColumns(version, path);
   yield* checkSelectableFields(version, schema, `${path}.selectableFields`);
   yield* checkScale(version, `${path}.subresources.scale`);

@@ -3,7 +3,7 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { Client } from 'undici';
+import type { Client } from 'undici';
 import { orAborted } from '../../or-aborted.ts';
 import { hostOf, portOf, type HttpProxy } from './choose-proxy.ts';
 import { connectTcp } from './connect-tcp.ts';
@@ -24,7 +24,7 @@ export async function dial(url: URL, { proxy, addresses }: Route, signal: AbortS
   }
   const path = `${url.hostname}:${portOf(url)}`;
   const connection = await dialProxy(proxy, signal);
-  const client = createClient(connection);
+  const client = await createClient(connection);
   try {
     const headers = { host: path, ...authorizeAt(proxy) };
     const { statusCode, socket } = await client.connect({ path, headers, signal }).catch((cause: unknown) => {
@@ -76,7 +76,9 @@ export async function secure(
 }
 
 /** An HTTP/1.1 client that uses this connection and never opens another. Its callers set the deadlines. */
-export function createClient(socket: Socket): Client {
+export async function createClient(socket: Socket): Promise<Client> {
+  // Loaded on first use: it is over a megabyte of code, and many members never call out.
+  const { Client } = await import('undici');
   const unused = [socket];
   return new Client('http://connected', {
     ...{ allowH2: false, headersTimeout: 0, bodyTimeout: 0 },

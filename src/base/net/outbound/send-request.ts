@@ -44,7 +44,7 @@ export async function sendRequest(url: URL, request: OutboundRequest): Promise<O
   // Plain HTTP is forwarded, not tunnelled: proxies usually allow CONNECT only to port 443.
   const forwarder = url.protocol === 'http:' ? request.proxy : undefined;
   const socket = await connect(url, request, idleMs);
-  const client = createClient(socket);
+  const client = await createClient(socket);
   const close = (): void => {
     void client.destroy();
     socket.destroy();

@@ -1,0 +1,136 @@
+// An object uses a small part of its kind's schema, and kinds have parts in common (metadata, conditions, devices).
+// Compiling a whole schema takes up to a second and tens of megabytes, so each part is compiled when a value first needs it.
+import { hash } from 'node:crypto';
+import { Ajv, type ErrorObject } from 'ajv';
+import { RE2JS } from 're2js';
+import { asObject, isJsonObject, type JsonObject } from '../../base/json-object.ts';
+import { integerFormats, stringFormats } from './value-formats.ts';
+
+type Validate = (value: unknown) => readonly ErrorObject[];
+
+/** Replaces `properties`. Its one error holds those of the properties, because ajv rewrites the errors of a keyword. */
+const lazyKeyword = 'x-muster-lazy-properties';
+const maxCached = 4_096;
+const cache = new Map<string, Validate>();
+/** By `allErrors`. They keep all that they have compiled, so they are dropped together with the cache. */
+const compilers = new Map<boolean, Ajv>();
+
+/** `schema` comes from `toJsonSchema`. The errors are those that ajv would report for the whole schema. */
+export function compileLazily(schema: JsonObject, allErrors: boolean): Validate {
+  const key = hash('sha256', JSON.stringify([allErrors, schema]), 'base64');
+  if (cache.size >= maxCached) {
+    cache.clear();
+    compilers.clear();
+  }
+  const validate = cache.get(key) ?? compile(schema, allErrors);
+  cache.set(key, validate);
+  return validate;
+}
+
+function compile(schema: JsonObject, allErrors: boolean): Validate {
+  const ajv = compilers.get(allErrors) ?? buildAjv(allErrors);
+  compilers.set(allErrors, ajv);
+  const validate = ajv.compile(deferProperties(schema));
+  return (value) => {
+    if (validate(value)) return [];
+    const errors = validate.errors ?? [];
+    // They hold on to the value.
+    validate.errors = null;
+    return errors.flatMap(unwrap);
+  };
+}
+
+function deferProperties({ properties, ...schema }: JsonObject): JsonObject {
+  const { additionalProperties, items } = schema;
+  const names = Object.keys(asObject(properties));
+  return {
+    ...schema,
+    ...(names.length > 0 && { [lazyKeyword]: properties }),
+    ...(isJsonObject(additionalProperties) && {
+      // They decide which properties are additional.
+      properties: Object.fromEntries(names.map((name) => [name, true])),
+      additionalProperties: deferProperties(additionalProperties),
+    }),
+    ...(isJsonObject(items) && { items: deferProperties(items) }),
+  };
+}
+
+function unwrap(error: ErrorObject): readonly ErrorObject[] {
+  if (error.keyword !== lazyKeyword) return [error];
+  const parent = error.schemaPath.slice(0, -lazyKeyword.length);
+  return (error.params['found'] as readonly Found[]).flatMap(({ name, errors }) => {
+    const step = name.replaceAll('~', '~0').replaceAll('/', '~1');
+    return errors.map((inner) => ({
+      ...inner,
+      instancePath: `${error.instancePath}/${step}${inner.instancePath}`,
+      schemaPath: `${parent}properties/${encodeURIComponent(step)}${inner.schemaPath.slice('#'.length)}`,
+    }));
+  });
+}
+
+interface Found {
+  readonly name: string;
+  readonly errors: readonly ErrorObject[];
+}
+
+type Check = ((object: JsonObject) => boolean) & { errors?: Partial<ErrorObject>[] };
+
+function compileProperties(properties: Readonly<Record<string, JsonObject>>, allErrors: boolean): Check {
+  const parts = Object.entries(properties).map(
+    ([name, schema]): { name: string; schema: JsonObject; validate?: Validate } => ({ name, schema }),
+  );
+  const check: Check = (object) => {
+    const found: Found[] = [];
+    for (const part of parts) {
+      const { name } = part;
+      if (object[name] === undefined || !Object.hasOwn(object, name)) continue;
+      const errors = (part.validate ??= compileLazily(part.schema, allErrors))(object[name]);
+      if (errors.length === 0) continue;
+      found.push({ name, errors });
+      if (!allErrors) break;
+    }
+    if (found.length > 0) check.errors = [{ keyword: lazyKeyword, params: { found } }];
+    return found.length === 0;
+  };
+  return check;
+}
+
+function buildAjv(allErrors: boolean): Ajv {
+  const ajv = new Ajv({
+    allErrors,
+    verbose: true,
+    // `translateAjvErrors` writes them.
+    messages: false,
+    strict: false,
+    // A definition's schema is checked when it is written.
+    validateSchema: false,
+    meta: false,
+    // Types come from the CRD as they are; nothing may be changed to fit.
+    coerceTypes: false,
+    ownProperties: true,
+    // The optimizer takes as long as the rest of the compiler, and V8 does the same work.
+    code: { regExp: compilePattern, optimize: false },
+    keywords: [
+      {
+        ...{ keyword: lazyKeyword, type: 'object', before: 'properties' },
+        compile: (properties: Readonly<Record<string, JsonObject>>) =>
+          compileProperties(properties, allErrors),
+      },
+    ],
+  });
+  for (const [name, validate] of Object.entries(stringFormats))
+    ajv.addFormat(name, { type: 'string', validate });
+  for (const [name, validate] of Object.entries(integerFormats))
+    ajv.addFormat(name, { type: 'number', validate });
+  return ajv;
+}
+
+/** RE2, as in Kubernetes: the same dialect, and linear time whatever pattern a CRD brings. */
+const compilePattern = Object.assign(
+  (pattern: string) => {
+    const compiled = RE2JS.compile(pattern);
+    // ajv tells patterns apart by their text: without it every pattern of a schema would be the first one.
+    return { test: (text: string) => compiled.matcher(text).find(), toString: () => pattern };
+  },
+  { code: 're2' },
+);
