@@ -10,11 +10,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/evp.h>
+#include <malloc.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "complain.h"
@@ -24,6 +26,7 @@
 #include "voters.h"
 
 #define READ_BYTES 4096
+#define TRIM_EVERY_SECONDS 30
 /* Four pulses of musterd. Waited in two halves, so that a pause of the whole host counts for no more than one. */
 #define HUNG_MS 12000
 /* With fewer, there is no majority without the leader. */
@@ -195,6 +198,19 @@ static bool can_fail_over(const char *socket_path)
 	return (voters < 0 ? members_count() : (size_t)voters) >= VOTERS_FOR_FAILOVER;
 }
 
+/* malloc keeps what a busy moment has freed; see KEPT_HEAP_BYTES. */
+static void trim_heap_now_and_then(void)
+{
+	static time_t trimmed;
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	if (now.tv_sec - trimmed < TRIM_EVERY_SECONDS)
+		return;
+	trimmed = now.tv_sec;
+	malloc_trim(0);
+}
+
 void orders_follow(const sigset_t *signals, const char *socket_path)
 {
 	struct pollfd watched[3] = {
@@ -210,6 +226,7 @@ void orders_follow(const sigset_t *signals, const char *socket_path)
 				continue;
 			return;
 		}
+		trim_heap_now_and_then();
 		silences = ready == 0 ? silences + 1 : 0;
 		if (silences >= 2 && can_fail_over(socket_path)) {
 			complain("musterd has stood still for %d s: stopping, so that another member can lead", HUNG_MS / 1000);

@@ -33,8 +33,8 @@
 #define DIAL_LIMIT_MS 2000
 #define HANDSHAKE_LIMIT_MS 10000
 #define MAX_HANDSHAKES 64
-#define ACKNOWLEDGE_EVERY_MS 250
-/* Ten heartbeats without an answer; longer than a pause of the other side. */
+#define ACKNOWLEDGE_EVERY_MS 1000
+/* Three acknowledgements that did not come; longer than a pause of the other side. */
 #define STALL_LIMIT_MS 3000
 /* A peer that stopped without a word is noticed by the kernel after this and ten probes a second apart. */
 #define KEEP_ALIVE_SECONDS 5

@@ -4,7 +4,7 @@ import { createDeadline } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Consensus, ConsensusOptions, NextHandler } from './consensus.ts';
 import { ConsensusError } from './consensus-error.ts';
-import { startEngine, type Engine } from './engine/engine.ts';
+import { defaultLatencyMs, startEngine, type Engine } from './engine/engine.ts';
 import { startLink, type Link } from './link/link.ts';
 import type { MemberListenerRoutes } from './link/member-listener.ts';
 import type { HostPort } from './link/split-address.ts';
@@ -36,10 +36,11 @@ const databaseName = 'dqlite';
 const reserveName = 'reserve';
 // Who belongs to the cluster, and who does no more.
 const internalPrefix = '/muster/';
-const defaultLatencyMs = 20; // the same as the engine's own default
-const defaultPatienceMs = 3_000; // five elections
+const defaultPatienceMs = 3_000; // two elections
 // A third of the shortest election: a new leader waits a lease out, but has seldom to wait for it alone.
 const leaseLatencies = 5;
+// That of releases before 0.3.0, whose leader would not wait out a longer lease.
+const leaseLatencyMs = 20;
 // A cluster of up to nine members has no second hop, which costs a millisecond and saves little there.
 const defaultDirectSpares = 4;
 const bootstrapLimitMs = 30_000;
@@ -132,7 +133,7 @@ class MemberConsensus implements Consensus {
     this.#onClose(() => this.disk.close());
     await this.disk.start();
 
-    const parts = this.#connect(engine, peers, latencyMs);
+    const parts = this.#connect(engine, peers);
     peers.follow(state);
     this.#onClose(mirrorPeers(peersPath, peers, logger));
     parts.keeper.start();
@@ -151,14 +152,16 @@ class MemberConsensus implements Consensus {
   }
 
   /** Makes what follows the leader, or leads; nothing of it works yet. */
-  #connect(engine: Engine, peers: PeerDirectory, latencyMs: number): Connected {
+  #connect(engine: Engine, peers: PeerDirectory): Connected {
     const { self, tls, clock, logger } = this.#options;
     const { database } = engine;
     const state = this.#state;
     const targets = this.#targets;
     const keeper = new LeadershipManager({
       ...{ self, database, state, targets, clock, logger, counters: this.#counters },
-      leaseMs: this.#options.timing?.readLeaseMs ?? latencyMs * leaseLatencies,
+      leaseMs:
+        this.#options.timing?.readLeaseMs ??
+        (this.#options.timing?.networkLatencyMs ?? leaseLatencyMs) * leaseLatencies,
       compaction: this.#compactionLimits,
       findRefusal: (transaction, read) => this.#started.guard.findRefusal(transaction, read),
       restartNode: () => engine.restart(),

@@ -42,8 +42,11 @@ export interface EngineTiming {
   readonly lockWaitMs: number;
 }
 
+/** A heartbeat every 75 ms, and an election 0.75 s to 1.5 s after the last. Heartbeats are most of an idle member's CPU time. */
+export const defaultLatencyMs = 50;
+
 const defaultTiming: EngineTiming = {
-  networkLatencyMs: 20, // a dead leader costs 0.4 s to 0.6 s; 5 ms would take a busy machine for a dead one
+  networkLatencyMs: defaultLatencyMs,
   // Up to both together stay in memory, 4 kB to 300 kB each. A member that was away for longer than the trailing ones
   // gets the whole database. Always set together: trailing alone would mean a snapshot for each entry.
   snapshotThreshold: 512,

@@ -23,7 +23,7 @@ export interface PeerTiming {
   readonly silenceLimitMs: number;
 }
 
-export const defaultPeerTiming: PeerTiming = { pingMs: 500, silenceLimitMs: 1_600 };
+export const defaultPeerTiming: PeerTiming = { pingMs: 1_000, silenceLimitMs: 2_200 };
 
 // A follower that leaves this much unread is cut off; it comes back and fetches what it missed.
 const unreadBytesLimit = 64 * 1024 * 1024;
@@ -35,7 +35,7 @@ export interface PeerConnectionOptions {
   readonly clock: Clock;
   readonly timing: PeerTiming;
   readonly handlers: PeerHandlers;
-  /** One side pings and the other answers some of the pings, so that each wakes only once. */
+  /** One side pings and the other answers, so that each wakes only once. */
   readonly leadsPings: boolean;
 }
 
@@ -57,7 +57,6 @@ export class PeerConnection {
   #nextId = 1;
   #flushesSoon = false;
   #heardMs: number;
-  #pings = 0;
   #closeReason: Error | undefined;
   #cancelPing: () => void = () => undefined;
 
@@ -196,7 +195,7 @@ export class PeerConnection {
         return;
       case 'ping':
         if (this.#leadsPings) return;
-        if (frame.header['isAnswered'] !== false) this.#write(encodeFrame(ping));
+        this.#write(encodeFrame(ping));
         this.#cancelPing();
         this.#schedulePing(this.#usualPingMs());
         return;
@@ -225,21 +224,6 @@ export class PeerConnection {
     return this.#leadsPings ? inStep(this.#clock, pingMs, pingMs) : pingMs * answererPings;
   }
 
-  /**
-   * The side that waits for pings has to notice soon that none comes. The side that sends them can wait longer, and each
-   * answer wakes it once more: the other one answers few. A member of an earlier release answers all of them.
-   */
-  #nextPing(): Header {
-    const isAnswered = this.#pings % answeredPings === 0;
-    if (this.#leadsPings) this.#pings += 1;
-    return isAnswered ? ping : unansweredPing;
-  }
-
-  /** For how much longer than from one ping to the next the other side may say nothing. */
-  get #patienceMs(): number {
-    return this.#leadsPings ? this.#timing.pingMs * (answeredPings - 1) : 0;
-  }
-
   #schedulePing(ms: number): void {
     const dueMs = this.#clock.monotonicMs() + ms;
     this.#cancelPing = this.#clock.after(ms, () => {
@@ -247,25 +231,22 @@ export class PeerConnection {
       const silentMs = nowMs - this.#heardMs;
       // After a pause of this process what the other side sent is still unread: it was not silent.
       const isLate = nowMs - dueMs > this.#timing.pingMs / 2;
-      if (silentMs > this.#timing.silenceLimitMs + this.#patienceMs && !isLate) {
+      if (silentMs > this.#timing.silenceLimitMs && !isLate) {
         this.close(new Error(`the other member was silent for ${Math.round(silentMs)} ms`));
         return;
       }
-      if (silentMs > this.#timing.pingMs * quietPings + this.#patienceMs) this.#handlers.quiet?.();
-      this.#write(encodeFrame(this.#nextPing()));
+      if (silentMs > this.#timing.pingMs * quietPings) this.#handlers.quiet?.();
+      this.#write(encodeFrame(ping));
       this.#schedulePing(this.#leadsPings ? this.#usualPingMs() : this.#timing.pingMs);
     });
   }
 }
 
 const ping: Header = { kind: 'ping' };
-const unansweredPing: Header = { kind: 'ping', isAnswered: false };
-// A voter that was silent for 3 s gets no role: an answer each 1.5 s leaves room for one that is late.
-const answeredPings = 3;
-// Pings of both sides drift against one another; one and a half of them never lie between two.
-const quietPings = 1.5;
+// Pings of both sides drift against one another; they are never this far apart.
+const quietPings = 1.2;
 // A little more than that: the first look after a ping that did not come finds the other side quiet.
-const answererPings = 1.6;
+const answererPings = 1.3;
 
 function notSent(cause: Error): ConsensusError {
   return new ConsensusError('NotLeader', 'asking the leader over a closed connection', { cause });

@@ -32,7 +32,9 @@ export interface LeadershipManagerOptions {
 }
 
 // Nearly all changes are noticed otherwise: a write fails, a connection ends or falls silent.
-const pollMs = 1_000;
+const pollMs = { leading: 1_000, following: 5_000 };
+// A hint often comes before the election that it announces.
+const afterHint = { pollMs: 100, forMs: 1_500 };
 // While nobody leads, each poll that comes sooner ends the outage sooner.
 const leaderlessPollMs = 25;
 // An election that lasts this long waits for members to come back, which nobody can hurry.
@@ -64,6 +66,7 @@ export class LeadershipManager {
   #votersCountedMs = -Infinity;
   #wake: (() => void) | undefined;
   #isLookWanted = false;
+  #hintedMs = -Infinity;
   #leaderlessSinceMs: number | undefined;
   #lookers: (() => void)[] = [];
   #running: Promise<void> | undefined;
@@ -94,6 +97,7 @@ export class LeadershipManager {
   /** Asks the database who leads without waiting for the next poll: something hints at a change. */
   lookNow(): void {
     this.#isLookWanted = true;
+    this.#hintedMs = this.#options.clock.monotonicMs();
     this.#wake?.();
   }
 
@@ -186,13 +190,20 @@ export class LeadershipManager {
     const wake = (): void => {
       if (!isLeaderless || signal.aborted) resolve(undefined);
     };
-    const waitMs = isLeaderless ? this.#leaderlessPollMs() : inStep(clock, pollMs);
+    const waitMs = isLeaderless ? this.#leaderlessPollMs() : this.#usualPollMs();
     const cancel = clock.after(waitMs, () => resolve(undefined));
     if (!isLeaderless) this.#leaderlessSinceMs = undefined;
     this.#wake = wake;
     await promise;
     cancel();
     this.#wake = undefined;
+  }
+
+  #usualPollMs(): number {
+    const { clock } = this.#options;
+    if (this.#term !== undefined) return inStep(clock, pollMs.leading);
+    if (clock.monotonicMs() - this.#hintedMs < afterHint.forMs) return afterHint.pollMs;
+    return inStep(clock, pollMs.following);
   }
 
   #leaderlessPollMs(): number {

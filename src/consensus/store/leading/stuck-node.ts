@@ -73,7 +73,7 @@ const limits: readonly (readonly [keyof Spells, number, string])[] = [
   ['failing', 10_000, 'it reports that it is the leader, but accepts no writes'],
   ['deaf', 15_000, 'it knows of no leader, although this member follows one'],
   // A few elections: a node that could not write says so to nobody.
-  ['afterFull', 3_000, 'its disk was full, and it has found no leader since space was freed'],
+  ['afterFull', 5_000, 'its disk was full, and it has found no leader since space was freed'],
   // Where most nodes have stopped there is no leader to follow. Once, since most often it is the others that are gone.
   ['forlorn', 60_000, 'it has had no leader for too long'],
 ];

@@ -89,13 +89,13 @@ async function pass(clock: FakeClock, ms: number): Promise<void> {
 }
 
 describe('pings between members', () => {
-  it('are sent by one side, and every third is answered by the other', async () => {
+  it('are sent by one side, and answered by the other', async () => {
     const clock = new FakeClock();
     const { leading, answering, close } = connect(clock);
     await pass(clock, 10_000);
     close();
     assert.equal(answering.pings, 20);
-    assert.equal(leading.pings, 7);
+    assert.equal(leading.pings, 20);
     assert.deepEqual([leading.quiet, answering.quiet], [0, 0]);
   });
 
@@ -117,11 +117,11 @@ describe('pings between members', () => {
     close();
   });
 
-  it('of a member of an earlier release are all answered', async () => {
+  it('that ask for no answer, as those of an earlier release do, are answered too', async () => {
     const clock = new FakeClock();
     const { far, end } = followAlone(clock);
     for (let count = 0; count < 4; count += 1) {
-      far.write(encodeFrame({ kind: 'ping' }));
+      far.write(encodeFrame({ kind: 'ping', isAnswered: false }));
       await pass(clock, timing.pingMs);
     }
     assert.deepEqual(end(), ['ping', 'ping', 'ping', 'ping']);
