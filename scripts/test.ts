@@ -1,12 +1,24 @@
 import { glob } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 
+import { readArguments } from './read-flags.ts';
 import { root } from './root.ts';
 import { levels } from './test/levels.ts';
+import { openPassedRuns } from './test/passed-runs.ts';
 import { planRuns, type Run } from './test/plan-runs.ts';
 import { findFailures, runMocha, type Outcome } from './test/run-mocha.ts';
 
-const wanted = process.argv.slice(2);
+const { values: flags, positionals: wanted } = readArguments('[LEVEL...]', {
+  // Most tests wait more than they work: one more than there are CPUs keeps those busy.
+  lanes: { type: 'string', default: String(availableParallelism() + 1) },
+  // Of the long level: run what has passed too, or count what has passed since that commit.
+  again: { type: 'boolean', default: false },
+  since: { type: 'string' },
+});
+if (!/^[1-9]\d?$/.test(flags.lanes)) {
+  console.error('test: --lanes must be a number from 1 to 99');
+  process.exit(2);
+}
 const unknown = wanted.filter((name) => !levels.some((level) => level.name === name));
 if (unknown.length > 0) {
   const known = levels.map((level) => level.name).join(', ');
@@ -23,12 +35,23 @@ const files = await Array.fromAsync(glob('test/**/*.test.ts', { cwd: root }));
 const chosen = levels.filter(({ name, isLong = false }) =>
   wanted.length === 0 ? !isLong : wanted.includes(name),
 );
-const runs = planRuns(chosen, files);
+const passedRuns = chosen.some(({ isLong }) => isLong) ? await openPassedRuns(root, flags.since) : undefined;
+if (passedRuns === undefined && (flags.again || flags.since !== undefined)) {
+  console.error('test: --again and --since apply only to the level "long"');
+  process.exit(2);
+}
 const outcomes = new Map<string, Outcome>();
-// Most tests wait more than they work: one more than there are CPUs keeps those busy.
+const planned = planRuns(chosen, files);
+for (const { name } of flags.again ? [] : planned) {
+  const { passed, state } = passedRuns?.find(name) ?? {};
+  if (passed === undefined || state === undefined) continue;
+  outcomes.set(name, { passed, failed: 0, output: '' });
+  console.log(`${name} has passed at ${state.slice(0, 8)}`);
+}
+const runs = planned.filter(({ name }) => !outcomes.has(name));
 await runAll(
   runs.filter(({ level }) => level.isTimed !== true),
-  availableParallelism() + 1,
+  Number(flags.lanes),
 );
 await runAll(
   runs.filter(({ level }) => level.isTimed === true),
@@ -49,10 +72,12 @@ async function runAll(waiting: readonly Run[], atOnce: number): Promise<void> {
       const started = performance.now();
       const outcome = await runMocha(run);
       outcomes.set(run.name, outcome);
+      if (run.level.isLong === true)
+        await passedRuns?.record(run.name, outcome.failed === 0 ? outcome.passed : undefined);
       const seconds = ((performance.now() - started) / 1000).toFixed(1);
       // All at once, so that what one run says stays together.
       console.log(
-        `\n${run.name}: ${run.level.what}\n${outcome.output.trimEnd()}\n${run.name} took ${seconds} s`,
+        `\n${run.name}: ${run.level.what}\n${outcome.output.trimEnd()}\n${run.name} took ${seconds} s (${outcomes.size} of ${planned.length})`,
       );
     }
   });
