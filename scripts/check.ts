@@ -5,6 +5,8 @@ import { tryCommand } from './lab/run-command.ts';
 import { root } from './root.ts';
 
 const bin = (name: string) => path.join(root, 'node_modules', '.bin', name);
+// Two packages have a `tsc`: this is the native one.
+const tsc = path.join(root, 'node_modules', '@typescript', 'native', 'bin', 'tsc');
 
 interface Check {
   readonly name: string;
@@ -13,10 +15,10 @@ interface Check {
 }
 
 const checks: readonly Check[] = [
-  { name: 'types', command: [bin('tsc')] },
-  { name: 'types of the web page', command: [bin('tsc'), '--project', 'web'] },
+  { name: 'types', command: [tsc, '--project', 'tsconfig.source.json'] },
+  { name: 'types of the web page', command: [tsc, '--project', 'web'] },
   { name: 'generated files', command: [process.execPath, 'scripts/generate.ts', '--check'] },
-  { name: 'lint', command: [bin('eslint'), '.', '--quiet'] },
+  { name: 'lint', command: [bin('oxlint'), '--quiet', '--format', 'unix'] },
   {
     name: 'import rules',
     command: [

@@ -3,7 +3,7 @@ declare module '*.css';
 
 // noVNC comes without types; this is what we use of it.
 declare module '@novnc/novnc' {
-  // eslint-disable-next-line no-restricted-syntax -- the package's own form
+  // oxlint-disable-next-line muster/no-default-export -- the package's own form
   export default class Rfb extends EventTarget {
     constructor(target: HTMLElement, channel: object);
     scaleViewport: boolean;

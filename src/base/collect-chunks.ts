@@ -1,7 +1,7 @@
 import { mebibyte } from './sizes.ts';
 
 const collectEveryBytes = 8 * mebibyte;
-// eslint-disable-next-line no-restricted-syntax -- all streams share one heap
+// oxlint-disable-next-line muster/no-module-state -- all streams share one heap
 let streamedBytes = 0;
 
 /**

@@ -2,7 +2,7 @@
 export { ApiError } from '../api/api-error.ts';
 export { configMaps, events, namespaces, secrets } from '../api/builtin.ts';
 export type { ConfigMap, Event, Namespace, Secret } from '../api/builtin.ts';
-// eslint-disable-next-line no-restricted-syntax -- generated: one type and one resource for each file of crds/
+// oxlint-disable-next-line muster/no-barrel -- generated: one type and one resource for each file of crds/
 export * from '../api/generated/kinds.ts';
 export type { Condition, KubernetesObject, ObjectMeta } from '../api/meta.ts';
 export type { ObjectName, Resource } from '../api/resource.ts';

@@ -1,4 +1,4 @@
-/* eslint-disable @typescript-eslint/no-unsafe-class-instance-assignment -- client-node declares plain objects as classes */
+/* oxlint-disable typescript/no-unsafe-class-instance-assignment -- client-node declares plain objects as classes */
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import {

@@ -16,6 +16,6 @@ describe('hostile images', function () {
     const property = fc.asyncProperty(wave, async (archives) => {
       await Promise.all(archives.map((one) => host.use(one)));
     });
-    await fc.assert(property, { seed, numRuns: 60, interruptAfterTimeLimit: 60_000 });
+    await fc.assert(property, { seed, numRuns: 60, plugins: [fc.interruptAfterTimeLimit(60_000)] });
   });
 });

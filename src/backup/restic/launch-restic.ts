@@ -40,7 +40,7 @@ export async function launchRestic(launch: Launch, stack: AsyncDisposableStack):
 }
 
 export async function findRestic(): Promise<string> {
-  // eslint-disable-next-line no-restricted-syntax -- the jail needs the program's path, so this does the search that spawn would
+  // oxlint-disable-next-line muster/no-environment -- the jail needs the program's path, so this does the search that spawn would
   const directories = [...(process.env['PATH'] ?? '').split(':'), '/usr/bin'].filter((one) =>
     one.startsWith('/'),
   );

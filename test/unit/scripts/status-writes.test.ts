@@ -1,38 +1,47 @@
 import assert from 'node:assert/strict';
-import { ESLint, Linter } from 'eslint';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+
+import config from '../../../oxlint.config.ts';
+import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { root } from '../../../scripts/root.ts';
 
 describe('lint: a client never writes a status', function () {
   this.timeout(60_000);
-  const eslint = new ESLint({ cwd: root });
 
-  /** Runs only this rule, as configured for the file, so that no types have to be loaded. */
-  async function countComplaints(file: string, code: string): Promise<number> {
-    const { rules } = (await eslint.calculateConfigForFile(file)) as Linter.Config; // it is declared as any
-    const config = { rules: { 'no-restricted-syntax': rules?.['no-restricted-syntax'] ?? 'off' } };
-    const messages = new Linter().verify(code, config);
-    assert.deepEqual(
-      messages.filter(({ fatal }) => fatal),
-      [],
-    );
-    return messages.filter(({ message }) => message.includes('never writes a status')).length;
+  /** Lints the lines as this file of an empty checkout, without types. Returns the numbers of the rejected lines. */
+  async function findRejected(file: string, lines: readonly string[]): Promise<number[]> {
+    const tree = await mkdtemp(path.join(tmpdir(), 'muster-lint-'));
+    try {
+      const jsPlugins = [path.join(root, 'scripts/lint/plugin.ts')];
+      await writeFile(path.join(tree, 'lint.json'), JSON.stringify({ ...config, jsPlugins, options: {} }));
+      await mkdir(path.join(tree, path.dirname(file)), { recursive: true });
+      await writeFile(path.join(tree, file), lines.join('\n'));
+      const args = ['-c', path.join(tree, 'lint.json'), '--format', 'unix', path.join(tree, file)];
+      const { stdout } = await tryCommand(path.join(root, 'node_modules/.bin/oxlint'), args);
+      return Array.from(stdout.matchAll(/:(\d+):\d+: A client never writes a status/g), ([, line]) =>
+        Number(line),
+      );
+    } finally {
+      await rm(tree, { recursive: true });
+    }
   }
 
-  const writes = [
+  const lines = [
     "api.mergePatch(instances, name, patch, { subresource: 'status' });",
     "send('PUT', '/apis/muster.dev/v1alpha1/members/n1/status');",
     "send('PATCH', `${path}/status?fieldManager=me`);",
     "import { commit } from '../runtime/commit.ts';",
+    "const { status } = await api.get(name, { subresource: 'peer' }); command('status');",
   ];
-  const others = "const { status } = await api.get(name, { subresource: 'peer' }); command('status');";
 
   for (const file of ['src/cli/main.ts', 'web/views/sections.ts', 'src/membership/client/address.ts'])
     it(`rejects each way to write one in ${file}`, async () => {
-      for (const code of writes) assert.equal(await countComplaints(file, code), 1, code);
-      assert.equal(await countComplaints(file, others), 0);
+      assert.deepEqual(await findRejected(file, lines), [1, 2, 3, 4]);
     });
 
   it('allows them in controllers', async () => {
-    assert.equal(await countComplaints('src/controllers/member.ts', writes.join('\n')), 0);
+    assert.deepEqual(await findRejected('src/controllers/member.ts', lines), []);
   });
 });

@@ -66,5 +66,5 @@ export function setCordon({ spec, metadata, ...rest }: Member, isRequested: bool
   }
   const { scheduling: _manual, evacuated: _evacuated, evacuation: _how, ...free } = spec;
   const restored = before === 'group' ? { ...free, scheduling: before } : free;
-  return { ...rest, metadata: { ...metadata, annotations }, spec: restored } as Member;
+  return { ...rest, metadata: { ...metadata, annotations }, spec: restored };
 }

@@ -11,6 +11,6 @@ export function useProxySettings(read: () => ProxySettings): Disposable {
 
 /** Returns the proxy for `url` under the current settings, or undefined for a direct connection. */
 export function findProxy(url: URL): HttpProxy | undefined {
-  // eslint-disable-next-line no-restricted-syntax -- by convention, the proxy variables apply to a whole process
+  // oxlint-disable-next-line muster/no-environment -- by convention, the proxy variables apply to a whole process
   return chooseProxy(url, [...sources].at(-1)?.() ?? {}, process.env);
 }

@@ -31,7 +31,8 @@ export class Departure {
     // Within the cluster, the target joins the volumes. It rejects the VM if their list differs from its own.
     const isLinked = target.run !== undefined;
     refuseTies({ devices: devices.filter(({ type }) => isLinked || type !== 'drive') }, 'moving it live');
-    const sent = (this.#sent = { run: target.run, isWhole: false as boolean, isEnded: false });
+    this.#sent = { run: target.run, isWhole: false, isEnded: false };
+    const sent = this.#sent;
     yield* sendMachine(
       this.#tools,
       run,
