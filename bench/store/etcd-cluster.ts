@@ -39,6 +39,11 @@ export async function fetchEtcd(report: (line: string) => void): Promise<void> {
   await rename(directory, path.join(root, 'build', 'etcd'));
 }
 
+/** Such as "etcd 3.4.23". */
+export async function describeEtcd(): Promise<string> {
+  return `etcd ${/Version: (\S+)/.exec(await runCommand(program, ['--version']))?.[1] ?? ''}`;
+}
+
 export async function startEtcdCluster(
   members: readonly LabMember[],
   directory: string,

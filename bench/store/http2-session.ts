@@ -32,7 +32,9 @@ export class Http2Session {
     });
     this.#session.setMaxListeners(0);
     this.#session.on('error', (error: Error) => (this.#failure = error));
-    this.#session.on('connect', () => this.#session.setLocalWindowSize(64 * 1024 * 1024));
+    this.#session.on('connect', () => {
+      if (!this.#session.destroyed) this.#session.setLocalWindowSize(64 * 1024 * 1024);
+    });
   }
 
   get isClosed(): boolean {

@@ -1,0 +1,89 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { startBenchCluster } from '../kit/bench-cluster.ts';
+import { medianOf } from '../kit/latencies.ts';
+import type { LoadResult } from '../kit/load.ts';
+import { formatFigure } from '../kit/markdown-table.ts';
+import { runLoad } from '../kit/run-load.ts';
+import { takeTurns } from '../kit/take-turns.ts';
+import { waitUntilIdle } from '../kit/wait-until-idle.ts';
+import { createNamespaces, type InstanceTarget } from './instance-load.ts';
+import { type ApiSystem, fetchKubeApiserver, startKubeApiserver } from './kube-apiserver.ts';
+import { leaderTarget } from './measure-calls.ts';
+
+export interface Turn extends LoadResult {
+  /** Includes the work that follows the calls. */
+  readonly cpuMsPerCall: number;
+}
+
+export interface PeerRow {
+  readonly call: 'apply' | 'create';
+  readonly clients: number;
+  readonly ours: readonly Turn[];
+  readonly theirs: readonly Turn[];
+}
+
+export interface PeerFigures {
+  readonly peer: string;
+  readonly rows: readonly PeerRow[];
+}
+
+const module = new URL('./instance-load.ts', import.meta.url);
+// An unresolved Instance gets its Warning Event after two seconds, which must not fall into the peer's turn.
+const eventDelayMs = 1_200;
+
+/** Uses a cluster of its own, so that the created objects do not affect the other measurements. */
+export async function measurePeer(
+  { rounds, durationMs }: { readonly rounds: number; readonly durationMs: number },
+  report: (line: string) => void,
+): Promise<PeerFigures> {
+  await fetchKubeApiserver(report);
+  await using stack = new AsyncDisposableStack();
+  const cluster = stack.use(await startBenchCluster({ name: 'bapi', subnet: 93, members: 3, report }));
+  const kube = await startKubeApiserver(stack, cluster);
+  const muster: ApiSystem = {
+    name: 'Muster',
+    at: await leaderTarget(cluster),
+    async readCpuSeconds() {
+      const usages = await Promise.all(cluster.members.map((member) => cluster.usage(member)));
+      return usages.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
+    },
+  };
+  const systems = [muster, kube];
+  for (const { at } of systems) await createNamespaces(at);
+
+  async function runTurn(system: ApiSystem, target: Omit<InstanceTarget, 'at'>, clients: number): Promise<Turn> {
+    const warmUpMs = 500;
+    const before = await system.readCpuSeconds();
+    const result = await runLoad(module, { ...target, at: system.at }, { clients, durationMs, warmUpMs });
+    if (result.failures > 0) throw new Error(`a call to ${system.name} failed: ${result.firstFailure}`);
+    if (system === muster) {
+      if (target.call === 'create') await delay(eventDelayMs);
+      await waitUntilIdle(cluster, report);
+    }
+    const calls = (result.perSecond * (durationMs + warmUpMs)) / 1_000;
+    return { ...result, cpuMsPerCall: (((await system.readCpuSeconds()) - before) * 1_000) / calls };
+  }
+
+  const calls = ['create', 'apply'] as const;
+  // Lets V8 compile the write path, and both systems fill their caches.
+  for (const call of calls) for (const system of systems) await runTurn(system, { call, run: `warm-${call}` }, 64);
+
+  const rows: PeerRow[] = [];
+  for (const clients of [1, 64]) {
+    for (const call of calls) {
+      const runs = Array.from({ length: rounds }, (_, round) => `${call}-${clients}-${round}`);
+      const [ours = [], theirs = []] = await takeTurns(systems, runs, (system, run) =>
+        runTurn(system, { call, run }, clients),
+      );
+      rows.push({ call, clients, ours, theirs });
+      report(`${call}, ${clients} clients: Muster ${summarize(ours)}; kube-apiserver ${summarize(theirs)}`);
+    }
+  }
+  return { peer: kube.name, rows };
+}
+
+function summarize(turns: readonly Turn[]): string {
+  const rates = turns.map(({ perSecond }) => formatFigure(perSecond)).join(' ');
+  return `${rates} per second, ${formatFigure(medianOf(turns.map((turn) => turn.cpuMsPerCall)))} ms of CPU per call`;
+}
