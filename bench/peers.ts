@@ -8,6 +8,7 @@ import { describeTestDirectory } from '../scripts/lab/checkout.ts';
 import { readFlags } from '../scripts/read-flags.ts';
 import { medianOf } from './kit/latencies.ts';
 import { formatFigure } from './kit/markdown-table.ts';
+import { Attempts } from './peers/attempts.ts';
 import { formLxdApiPeer, formPeers } from './peers/form-peers.ts';
 import { measureLeaderLoss, measureList, measureWrites } from './peers/measure-api.ts';
 import {
@@ -52,22 +53,13 @@ if (chosen.some((name) => !allNames.includes(name)))
 const launch = { image: 'busybox', pool: 'btrfs' };
 const directory = describeTestDirectory('bench-peers');
 const reports = path.join(import.meta.dirname, '../docs/benchmarks');
-const failed: string[] = [];
-
-/** A part that fails does not cost the figures of the others. */
-async function attempt<T>(name: string, work: () => Promise<T>): Promise<T | undefined> {
-  console.log(`${Math.round(performance.now() / 1_000)} s: ${name}`);
-  try {
-    return await work();
-  } catch (error) {
-    console.error(error);
-    failed.push(name);
-    return undefined;
-  }
-}
+const attempts = new Attempts(console.log);
 
 async function compare(imageFile: string): Promise<{ names: readonly string[]; rows: readonly Row[] }> {
-  await using clusters = new AsyncDisposableStack();
+  const clusters = new AsyncDisposableStack();
+  // A failed clean-up must neither hide why the comparison ended nor discard its figures.
+  await using removal = new AsyncDisposableStack();
+  removal.defer(() => attempts.run('removing the clusters', () => clusters.disposeAsync()));
   console.log('forming the clusters');
   const isFormingChosen = chosen.includes('forming');
   const { peers, rows: forming } = await formPeers(clusters, isFormingChosen && !quick ? 3 : 1);
@@ -81,13 +73,11 @@ async function compare(imageFile: string): Promise<{ names: readonly string[]; r
     }),
   );
   for (const [name, measure] of Object.entries(parts).filter(([one]) => chosen.includes(one))) {
-    const trial = {
-      peers: partsWithLxdApi.includes(name) ? [...peers, ...more] : peers,
-      launch,
-      directory,
-      isQuick: quick,
-    };
-    const measured = (await attempt(name, () => measure(trial))) ?? [];
+    const measured = await attempts.measure(
+      name,
+      partsWithLxdApi.includes(name) ? [...peers, ...more] : peers,
+      (present) => measure({ peers: present, launch, directory, isQuick: quick }),
+    );
     for (const { what, samples } of measured)
       console.log(`  ${what}: ${samples.map((own) => formatFigure(medianOf(own))).join(' · ')}`);
     for (const { samples, ...row } of measured) {
@@ -105,7 +95,7 @@ cleanUp.defer(() => rm(directory, { recursive: true }));
 const [loadBefore = 0] = loadavg();
 const imageFile = await buildBenchImage(directory, 2);
 const timeline = chosen.includes('timeline')
-  ? await attempt('timeline', () => traceLaunch(launch, imageFile, quick))
+  ? await attempts.run('timeline', () => traceLaunch(launch, imageFile, quick))
   : undefined;
 if (timeline !== undefined) console.log(timeline);
 const { names, rows } = only === 'timeline' ? { names: [], rows: [] } : await compare(imageFile);
@@ -114,7 +104,7 @@ const figures = `${formatFigures(names, rows)}
 
 ![Each row of the table as Muster's figure divided by that of LXD and of Incus](peers.svg)
 
-On ${availableParallelism()} CPUs, in ${Math.round(performance.now() / 60_000)} minutes; the host's load average before the run was ${loadBefore.toFixed(1)}.${failed.map((name) => ` The part "${name}" failed.`).join('')}`;
+On ${availableParallelism()} CPUs, in ${Math.round(performance.now() / 60_000)} minutes; the host's load average before the run was ${loadBefore.toFixed(1)}.${attempts.problems.map((problem) => ` ${problem}`).join('')}`;
 const before = await readFile(path.join(reports, 'peers.md'), 'utf8');
 const page = replaceRegion(
   replaceRegion(before, 'figures', figures),
@@ -128,4 +118,4 @@ await writeFile(path.join(target, 'peers.md'), page);
 await writeFile(path.join(target, 'peers.svg'), drawFigures(names, rows));
 console.log(`\n${figures}\n\nwritten into ${path.relative('.', target)}/peers.md`);
 for (const what of findUnexplained(page, rows)) console.log(`it needs a paragraph that has **${what}**`);
-process.exitCode = failed.length === 0 ? 0 : 1;
+process.exitCode = attempts.problems.length === 0 ? 0 : 1;
