@@ -1,21 +1,26 @@
-// `npm run bench:api`: the Kubernetes API of a cluster of three members, as clients see it.
+// `npm run bench:api`: the Kubernetes API of a cluster of three members, as clients see it, and beside kube-apiserver.
+// --peer-only prints the comparison, and writes no page.
 import { setTimeout as delay } from 'node:timers/promises';
 import { createNamespaces, fillInstances, type InstanceCall, removeCreated } from './api/instance-load.ts';
 import { type CallFigures, leaderTarget, measureCalls } from './api/measure-calls.ts';
 import { measureFanOut } from './api/measure-fan-out.ts';
 import { type KubectlFigures, measureKubectl } from './api/measure-kubectl.ts';
+import { measurePeer } from './api/measure-peer.ts';
 import { type MemoryFigures, writeApiReport } from './api/write-report.ts';
 import { startBenchCluster } from './kit/bench-cluster.ts';
 import { readFlags } from '../scripts/read-flags.ts';
 import { waitUntilIdle } from './kit/wait-until-idle.ts';
 
-const flags = readFlags({ quick: { type: 'boolean', default: false } });
-const full = { objects: 10_000, clients: [1, 16, 64], times: { durationMs: 4_000, warmUpMs: 500 } };
+const flags = readFlags({
+  quick: { type: 'boolean', default: false },
+  'peer-only': { type: 'boolean', default: false },
+});
+const full = { objects: 10_000, clients: [1, 16, 64], times: { durationMs: 3_000, warmUpMs: 500 } };
 const quick = { objects: 2_000, clients: [1, 64], times: { durationMs: 1_500, warmUpMs: 500 } };
 const plan = flags.quick ? quick : full;
 const { times } = plan;
 /** Writes: what only reads leaves nothing behind. */
-const operationsWanted = flags.quick ? 10_000 : 100_000;
+const operationsWanted = flags.quick ? 10_000 : 50_000;
 /** What Muster aims at, as the report names it. */
 const wanted = {
   list: 'p50 at most 15 ms',
@@ -33,6 +38,8 @@ const reads = new Set<InstanceCall>(['get', 'list', 'table']);
 const changes: readonly InstanceCall[] = ['get', 'create', 'create-plain', 'update', 'patch', 'apply'];
 
 if (process.getuid?.() !== 0) throw new Error('network namespaces need root: sudo npm run bench:api');
+const peer = await measurePeer({ rounds: flags.quick ? 1 : 3, durationMs: times.durationMs }, report);
+if (flags['peer-only']) process.exit();
 await using muster = await startBenchCluster({ name: 'bapi', subnet: 93, members: 3, report });
 await createNamespaces(await leaderTarget(muster));
 const done = { operations: 0 };
@@ -98,7 +105,7 @@ const later = [
   await measure({ what: 'get', call: 'get', clients: 64, run: 'later' }),
 ];
 memory.push(await readMemory('with what was created since'));
-const figures = { calls, lists, later, kubectl, fanOut, memory, operations: done.operations };
+const figures = { peer, calls, lists, later, kubectl, fanOut, memory, operations: done.operations };
 report(`wrote ${await writeApiReport(figures, flags.quick ? 'api-quick' : 'api')}`);
 
 async function measureCommand(command: string, when: string, aim = ''): Promise<KubectlFigures> {

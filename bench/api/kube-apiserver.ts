@@ -54,7 +54,10 @@ export async function fetchKubeApiserver(report: (line: string) => void): Promis
  * One kube-apiserver with Muster's Instance CRD, on three etcd. They share the members' hosts, disk and certificates,
  * and the API server runs beside etcd's leader, as Muster's is beside its own.
  */
-export async function startKubeApiserver(stack: AsyncDisposableStack, muster: BenchCluster): Promise<ApiSystem> {
+export async function startKubeApiserver(
+  stack: AsyncDisposableStack,
+  muster: BenchCluster,
+): Promise<ApiSystem> {
   const directory = describeTestDirectory('bench-kube');
   stack.defer(() => rm(directory, { recursive: true, force: true, maxRetries: 5 }));
   const etcd = await startEtcdCluster(muster.members, directory);
@@ -68,7 +71,10 @@ export async function startKubeApiserver(stack: AsyncDisposableStack, muster: Be
   await writeFile(keyFile, privateKey.export({ type: 'sec1', format: 'pem' }));
   const logFile = path.join(directory, 'kube-apiserver.log');
   const log = openSync(logFile, 'a');
-  const [command, ...args] = onHostOf(member, [program, ...listFlags(member, etcd.target(index).url, keyFile)]);
+  const [command, ...args] = onHostOf(member, [
+    program,
+    ...listFlags(member, etcd.target(index).url, keyFile),
+  ]);
   const child = spawn(command, args, { stdio: ['ignore', log, log] });
   const exited = once(child, 'exit');
   stack.defer(async () => {

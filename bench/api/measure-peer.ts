@@ -52,7 +52,11 @@ export async function measurePeer(
   const systems = [muster, kube];
   for (const { at } of systems) await createNamespaces(at);
 
-  async function runTurn(system: ApiSystem, target: Omit<InstanceTarget, 'at'>, clients: number): Promise<Turn> {
+  async function runTurn(
+    system: ApiSystem,
+    target: Omit<InstanceTarget, 'at'>,
+    clients: number,
+  ): Promise<Turn> {
     const warmUpMs = 500;
     const before = await system.readCpuSeconds();
     const result = await runLoad(module, { ...target, at: system.at }, { clients, durationMs, warmUpMs });
@@ -67,7 +71,8 @@ export async function measurePeer(
 
   const calls = ['create', 'apply'] as const;
   // Lets V8 compile the write path, and both systems fill their caches.
-  for (const call of calls) for (const system of systems) await runTurn(system, { call, run: `warm-${call}` }, 64);
+  for (const call of calls)
+    for (const system of systems) await runTurn(system, { call, run: `warm-${call}` }, 64);
 
   const rows: PeerRow[] = [];
   for (const clients of [1, 64]) {

@@ -2,11 +2,13 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { cpus } from 'node:os';
 import path from 'node:path';
 import { format, resolveConfig } from 'prettier';
+import { medianOf } from '../kit/latencies.ts';
 import { drawPlots, type PlotPanel } from '../kit/line-plot.ts';
 import { formatFigure, formatMarkdownTable } from '../kit/markdown-table.ts';
 import type { CallFigures } from './measure-calls.ts';
 import type { FanOutFigures } from './measure-fan-out.ts';
 import type { KubectlFigures } from './measure-kubectl.ts';
+import type { PeerFigures, Turn } from './measure-peer.ts';
 
 export interface MemoryFigures {
   readonly when: string;
@@ -16,6 +18,7 @@ export interface MemoryFigures {
 }
 
 export interface ApiFigures {
+  readonly peer: PeerFigures;
   readonly calls: readonly CallFigures[];
   readonly lists: readonly CallFigures[];
   readonly later: readonly CallFigures[];
@@ -46,11 +49,15 @@ Written by \`npm run bench:api\` on ${new Date().toISOString().slice(0, 10)}; ${
 members, their controllers and host agents, and the load.
 Every request goes over HTTPS to the leader, with a client certificate, authorization, admission, validation and three replicas on disk.
 The load generator is a separate process that uses HTTP/2, with up to 64 callers per connection. The Instances name an image that does not exist,
-so the controllers reconcile them but no host starts them. "Wanted" is the target.
+so the controllers reconcile them but no host starts them. "Wanted" is the target. [Growth](growth.md) compares 1,000 instances with 10,000.
 
-![Calls per second and latency by number of clients](${name}.svg)
+## Compared with kube-apiserver
+
+${describePeer(figures.peer)}
 
 ## Single objects
+
+![Calls per second and latency by number of clients](${name}.svg)
 
 An update is a GET and a PUT. Creating an Instance also makes the controllers write a status and an Event; creating a ConfigMap causes no further writes.
 A single client waits for each commit to reach the disks of two members. Concurrent writes share a commit.
@@ -104,6 +111,39 @@ ${formatMarkdownTable(
   ]),
 )}
 `;
+}
+
+function describePeer({ peer, rows }: PeerFigures): string {
+  const rateOf = (turns: readonly Turn[]): number => medianOf(turns.map(({ perSecond }) => perSecond));
+  const cpuOf = (turns: readonly Turn[]): string =>
+    formatFigure(medianOf(turns.map((turn) => turn.cpuMsPerCall)));
+  const formatRates = (turns: readonly Turn[]): string => {
+    const rates = turns.map(({ perSecond }) => perSecond);
+    return `${formatFigure(rateOf(turns))} (${formatFigure(Math.min(...rates))} to ${formatFigure(Math.max(...rates))})`;
+  };
+  const table = formatMarkdownTable(
+    [
+      'call',
+      'clients',
+      'Muster per second',
+      'peer per second',
+      'ratio',
+      'wanted',
+      'Muster CPU ms',
+      'peer CPU ms',
+    ],
+    rows.map(({ call, clients, ours, theirs }) => [
+      ...[call, String(clients), formatRates(ours), formatRates(theirs)],
+      ...[(rateOf(ours) / rateOf(theirs)).toFixed(2), `at least ${clients === 1 ? '1.2' : '2.5'}`],
+      ...[cpuOf(ours), cpuOf(theirs)],
+    ]),
+  );
+  return `The peer is one ${peer} with three members, on the same hosts and disk, with the same certificates, client and objects.
+It has Muster's Instance CRD, without two CEL rules that exceed its cost budget. It runs no controllers, while Muster's write a status
+for each change and an Event for each new Instance. The systems take turns; each figure is the median, with the range.
+CPU is per call, for all processes of a system, and includes the work that follows the call.
+
+${table}`;
 }
 
 function callTable(calls: readonly CallFigures[]): string {
