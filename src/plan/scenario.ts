@@ -5,6 +5,7 @@ import { viewStore, type StoreView } from '../apiserver/admission/store-view.ts'
 import { prefixOf, storageKey } from '../apiserver/registry/storage-key.ts';
 import { decodeStoredJson } from '../apiserver/schema/decode-json.ts';
 import { encodeJson } from '../apiserver/schema/encode-json.ts';
+import { memoize } from '../base/memoize.ts';
 import type { StoredEntry } from '../consensus/store/store.ts';
 import { describeRef, formatRef, refOf } from '../manifests/object-ref.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
@@ -27,6 +28,8 @@ export class Scenario {
   readonly store: OverlayStore;
   readonly before: StoreView;
   readonly #affected = new Map<string, Affected>();
+  /** Each stage lists the transitions again. */
+  readonly #decode = memoize(({ value }: StoredEntry) => decodeStoredJson(value));
 
   constructor(store: OverlayStore) {
     this.store = store;
@@ -42,7 +45,7 @@ export class Scenario {
   listTransitions<T extends KubernetesObject>(resource?: Resource<T>): readonly Transition<T>[] {
     const prefix = resource === undefined ? '/registry/' : prefixOf(resource);
     const read = (entry: StoredEntry | undefined): T | undefined => {
-      const object = entry && (decodeStoredJson(entry.value) as T); // validated when written
+      const object = entry && (this.#decode(entry) as T); // validated when written
       return object !== undefined && isDeleting(object.metadata) ? undefined : object;
     };
     return [...this.store.entries]

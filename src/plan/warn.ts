@@ -54,7 +54,17 @@ function mayDisrupt({ stored, object }: PendingWrite): boolean {
   if (!asText(object['apiVersion']).startsWith(`${musterGroup}/`)) return false;
   if (stored === undefined)
     return object['kind'] !== instances.kind || valueAt(object, ['spec', 'renamedFrom']) !== undefined;
+  if (isUnplaced(stored) && isUnplaced(object)) return false;
   return !isDeepStrictEqual(readRequest(stored), readRequest(object));
+}
+
+/** Such an instance has no disk and does not run. Owners are excepted, because they can delete or replace it. */
+function isUnplaced(object: JsonObject): boolean {
+  return (
+    object['kind'] === instances.kind &&
+    valueAt(object, ['status', 'member']) === undefined &&
+    metadataOf(object).ownerReferences === undefined
+  );
 }
 
 function readRequest(object: JsonObject): object {

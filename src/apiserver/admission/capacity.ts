@@ -26,6 +26,10 @@ import {
   Reservations,
   type Claim,
 } from '../../api/placement/reservations.ts';
+import { parseKey } from '../../api/resource.ts';
+import type { StoreReader } from '../../consensus/store/store.ts';
+import { mentions } from '../builtin-controllers/ownership-index.ts';
+import { instancePrefix } from '../quota/prefixes.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
 import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
@@ -57,7 +61,7 @@ export const admitCapacity: AdmissionRule = ({ kind, place, object, stored, subr
   const raises = findRaises(listConcerned(before, plural, place), listConcerned(after, plural, place));
   if (raises.length === 0) return undefined;
   const reservations = new Reservations();
-  for (const instance of after.list(instances)) reservations.count(readClaim(instance, after), 1);
+  for (const instance of listCounted(raises, store, after)) reservations.count(readClaim(instance, after), 1);
   for (const volume of after.list(storageVolumes)) reservations.count(claimOfVolume(volume), 1);
   for (const raise of raises) {
     const lack = findLack(raise, reservations, after);
@@ -73,6 +77,22 @@ export const admitCapacity: AdmissionRule = ({ kind, place, object, stored, subr
     companions: [{ kind: 'put', key: lastRaiseKey, value: Buffer.from('{}') }],
   };
 };
+
+/** Decodes only the instances that name one of the members, unless a shared pool is counted across all. */
+function listCounted(raises: readonly Raise[], store: StoreReader, view: StoreView): readonly Instance[] {
+  if (raises.some(({ measure, pool }) => measure === 'diskBytes' && isSharedPool(pool, view)))
+    return view.list(instances);
+  const marks = [...new Set(raises.map(({ member }) => JSON.stringify(member)))];
+  return store
+    .range(instancePrefix)
+    .entries.filter((entry) => marks.some((mark) => mentions(entry, mark)))
+    .flatMap(({ key }) => view.get(instances, parseKey(key.slice(instancePrefix.length))) ?? []);
+}
+
+function isSharedPool(name: string, { get }: StoreView): boolean {
+  const driver = get(storagePools, { name })?.spec.driver;
+  return driver !== undefined && isSharedDriver(driver);
+}
 
 /** All that a claim is made of. Most writes start or stop something, and need no look at the store. */
 function pickDemanding(object: JsonObject | undefined): readonly unknown[] {
@@ -120,9 +140,9 @@ function findLack(raise: Raise, reservations: Reservations, view: StoreView): st
   return `${humanizeBytes(lack)} ${measure === 'memoryBytes' ? 'of memory' : `in storage pool ${pool}`}`;
 }
 
-function measurePool({ member, pool }: Raise, reservations: Reservations, { get }: StoreView) {
-  const { spec, status } = get(storagePools, { name: pool }) ?? {};
-  const isShared = spec !== undefined && isSharedDriver(spec.driver);
+function measurePool({ member, pool }: Raise, reservations: Reservations, view: StoreView) {
+  const { status } = view.get(storagePools, { name: pool }) ?? {};
+  const isShared = isSharedPool(pool, view);
   return {
     reserved: isShared ? reservations.inSharedPool(pool) : (reservations.on(member).diskBytes.get(pool) ?? 0),
     allocatable: status?.members?.find(({ name }) => name === member)?.totalBytes ?? 0,

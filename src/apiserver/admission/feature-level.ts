@@ -149,13 +149,17 @@ const novelties: readonly Novelty[] = [
   [4, restrictions, 'spec', 'interception'],
 ];
 
+const noveltiesByPlural = Map.groupBy(
+  novelties.map(([level, resource, ...path]) => ({ level, resource, path })),
+  ({ resource }) => resource.plural,
+);
+
 /** Refuses what not all members understand yet. What is there already may stay, and be taken away. */
 export const admitFeatureLevel: AdmissionRule = ({ kind, place, object, stored }, { store }) => {
   const { plural } = kind.served;
   const apiVersion = object?.['apiVersion'];
-  for (const [level, resource, ...path] of novelties) {
-    if (resource.plural !== plural || resource.apiVersion !== apiVersion || !isNew(stored, object, path))
-      continue;
+  for (const { level, resource, path } of noveltiesByPlural.get(plural) ?? []) {
+    if (resource.apiVersion !== apiVersion || !isNew(stored, object, path)) continue;
     // It never falls, so a stale one errs on the safe side. A cluster that has just been founded has none yet.
     const present = viewStore(store).get(clusters, { name: clusterName })?.status?.featureLevel ?? level;
     if (present >= level) continue;
@@ -176,8 +180,9 @@ function describePath(path: readonly PathStep[]): string {
 
 function isNew(stored: unknown, object: unknown, path: readonly PathStep[]): boolean {
   if (path.length === 0) return stored === undefined;
-  const before = listValues(stored, path);
-  return listValues(object, path).some((value) => !before.some((old) => isDeepStrictEqual(old, value)));
+  const values = listValues(object, path);
+  const before = values.length === 0 ? [] : listValues(stored, path);
+  return values.some((value) => !before.some((old) => isDeepStrictEqual(old, value)));
 }
 
 function listValues(value: unknown, [step, ...rest]: readonly PathStep[]): readonly unknown[] {

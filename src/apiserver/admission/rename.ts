@@ -2,7 +2,10 @@ import { isStopStateful } from '../../api/placement/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { controllersGroup } from '../../api/names.ts';
 import { isHeirOf } from '../../api/placement/is-heir-of.ts';
+import { memoize } from '../../base/memoize.ts';
+import type { StoredEntry } from '../../consensus/store/store.ts';
 import { checkRight } from '../authz/authorizer.ts';
+import { mentions } from '../builtin-controllers/ownership-index.ts';
 import { instancePrefix, snapshotPrefix } from '../quota/prefixes.ts';
 import type { Quota, Quotas } from '../quota/quotas.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
@@ -87,15 +90,16 @@ function findOverrun(quotas: Quotas, namespace: string): Quota | undefined {
     );
 }
 
+/** Each deletion asks this of all instances of its namespace, so an entry is searched only once. */
+const isRenamed = memoize((entry: StoredEntry) => mentions(entry, '"renamedFrom":'));
+
 /** Who renames an instance in a manifest has the new one applied and the former one pruned within the same moment. */
 function checkFormer({ kind, place, stored }: AdmissionRequest, { store }: WriteDeps): void {
   const former = stored as unknown as Instance; // validated when written
   if (former.status?.imageDigest === undefined || former.metadata.deletionTimestamp !== undefined) return;
-  // Of thousands, none is decoded.
-  const mark = `"renamedFrom":"${place.name}"`;
   const heir = store
     .range(`${instancePrefix}${place.namespace ?? ''}/`)
-    .entries.filter(({ value }) => Buffer.from(value.buffer, value.byteOffset, value.length).includes(mark))
+    .entries.filter((entry) => isRenamed(entry) && mentions(entry, `"renamedFrom":"${place.name}"`))
     .map(decode)
     .find((other) => isHeirOf(other, former));
   if (heir === undefined) return;

@@ -3,13 +3,22 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
 import { listReferencesWithProfiles, pluralOfSource } from '../../api/instance/inputs.ts';
 import { membersGroup, systemNamespace } from '../../api/names.ts';
-import type { StoreReader } from '../../consensus/store/store.ts';
+import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
+import { mentions } from '../builtin-controllers/ownership-index.ts';
 import { prefixOf, storageKey } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { Authorizer } from './authorizer.ts';
 import { isPathAttributes, type Attributes } from './policy-rule.ts';
 
 const userPrefix = 'system:member:';
+const mostWitnesses = 50_000;
+
+/**
+ * The key of the instance that last justified each read. It is checked again each time, and only spares the search for it:
+ * every open watch is authorized again every few seconds.
+ */
+type Witnesses = Map<string, string>;
+
 const readVerbs: readonly string[] = ['get', 'list', 'watch'];
 
 /**
@@ -17,19 +26,25 @@ const readVerbs: readonly string[] = ['get', 'list', 'watch'];
  * Kubernetes' node authorizer does; no role could express it.
  */
 export function withMemberReads(authorizer: Authorizer, store: StoreReader): Authorizer {
+  const witnesses: Witnesses = new Map();
   return {
     ...authorizer,
     decide(user, attributes) {
       const decision = authorizer.decide(user, attributes);
       if (decision.isAllowed || !user.groups.includes(membersGroup)) return decision;
-      return isReferencedOn(user.name.slice(userPrefix.length), attributes, store)
+      return isReferencedOn(user.name.slice(userPrefix.length), attributes, store, witnesses)
         ? { isAllowed: true, reason: 'an instance on this member references it' }
         : decision;
     },
   };
 }
 
-function isReferencedOn(member: string, attributes: Attributes, store: StoreReader): boolean {
+function isReferencedOn(
+  member: string,
+  attributes: Attributes,
+  store: StoreReader,
+  witnesses: Witnesses,
+): boolean {
   if (isPathAttributes(attributes)) return false;
   const { verb, group, resource, subresource, namespace, name } = attributes;
   if (!readVerbs.includes(verb) || group !== '' || subresource !== undefined) return false;
@@ -39,16 +54,21 @@ function isReferencedOn(member: string, attributes: Attributes, store: StoreRead
     const entry = store.get(storageKey(prefixOf(profiles), { namespace, name: profile }));
     return entry && (decodeStoredJson(entry.value) as Profile); // validated when written
   };
-  // Only the instances that name the member are decoded.
-  const mark = JSON.stringify(member);
-  return store.range(`${prefixOf(instances)}${namespace}/`).entries.some(({ value }) => {
-    if (!Buffer.from(value.buffer, value.byteOffset, value.length).includes(mark)) return false;
-    const { spec, status } = decodeStoredJson(value) as Instance; // validated when written
+  const isWitness = (entry: StoredEntry | undefined): boolean => {
+    // Only the instances that name the member are decoded.
+    if (entry === undefined || !mentions(entry, JSON.stringify(member))) return false;
+    const { spec, status } = decodeStoredJson(entry.value) as Instance; // validated when written
     return (
       [status?.member, status?.move?.to].includes(member) &&
       listReferencesWithProfiles(spec, getProfile).some(
         (reference) => pluralOfSource[reference.kind] === resource && reference.name === name,
       )
     );
-  });
+  };
+  const question = JSON.stringify([member, resource, namespace, name]);
+  if (isWitness(store.get(witnesses.get(question) ?? ''))) return true;
+  const found = store.range(`${prefixOf(instances)}${namespace}/`).entries.find(isWitness);
+  if (witnesses.size >= mostWitnesses) witnesses.clear();
+  if (found !== undefined) witnesses.set(question, found.key);
+  return found !== undefined;
 }

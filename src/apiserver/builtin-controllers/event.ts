@@ -35,11 +35,20 @@ export function createEventExpiry(
 ): EventExpiry {
   /** In the order in which they were told. */
   const seenMs = new Map<string, number>();
+  /** The same keys in the same order, by namespace. */
+  const crowds = new Map<string, Set<string>>();
   // No event is older; it may be younger than that when the oldest one is gone or was repeated.
   let oldestMs = Number.POSITIVE_INFINITY;
   const put = (key: string, entry: StoredEntry | undefined): void => {
+    const namespace = key.slice(0, key.indexOf('/', eventPrefix.length));
+    const crowd = crowds.get(namespace) ?? new Set();
     seenMs.delete(key);
-    if (entry === undefined) return;
+    crowd.delete(key);
+    if (entry === undefined) {
+      if (crowd.size === 0) crowds.delete(namespace);
+      return;
+    }
+    crowds.set(namespace, crowd.add(key));
     const ms = readLastSeenMs(decodeStoredJson(entry.value) as JsonObject);
     seenMs.set(key, ms);
     oldestMs = Math.min(oldestMs, ms);
@@ -47,6 +56,7 @@ export function createEventExpiry(
   const close = followPrefix(store, eventPrefix, {
     reset(entries) {
       seenMs.clear();
+      crowds.clear();
       oldestMs = Number.POSITIVE_INFINITY;
       for (const entry of entries.toSorted((one, other) => one.revision - other.revision))
         put(entry.key, entry);
@@ -67,7 +77,7 @@ export function createEventExpiry(
         );
       for (let count = 0; count < batch.perPass && seenMs.size > maxCount; count += 1) {
         const excess = Math.min(seenMs.size - maxCount, batch.size);
-        await forget([...findCrowd(seenMs.keys()).take(excess)]);
+        await forget([...findLargest(crowds.values()).values().take(excess)]);
       }
       const horizonMs = context.clock.now() - keptMs;
       if (oldestMs >= horizonMs) return;
@@ -78,13 +88,8 @@ export function createEventExpiry(
   };
 }
 
-/** The keys of the namespace with most of them, in their order. */
-function findCrowd(keys: Iterable<string>): IteratorObject<string> {
-  const byNamespace = Map.groupBy(keys, (key) => key.slice(0, key.indexOf('/', eventPrefix.length)));
-  return byNamespace
-    .values()
-    .reduce((most, those) => (those.length > most.length ? those : most), [])
-    .values();
+function findLargest(sets: IteratorObject<ReadonlySet<string>>): ReadonlySet<string> {
+  return sets.reduce((most, set) => (set.size > most.size ? set : most), new Set());
 }
 
 function readLastSeenMs(event: JsonObject): number {

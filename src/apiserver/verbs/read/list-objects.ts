@@ -99,7 +99,7 @@ function collectPage({ context, options, selection, prefix, range }: Page): List
   const decode = decoderFor(entries, codec);
   const matching: StoredEntry[] = [];
   for (const entry of entries) {
-    if (!selection.matches(decode(entry))) continue;
+    if (!selection.matches(entry, decode)) continue;
     const last = matching.at(-1);
     if (matching.length === limit && last !== undefined)
       return { ...page(matching, revision), ...rest(last) };

@@ -1,24 +1,37 @@
 import type { ObjectMeta } from '../../../api/meta.ts';
 import { metadataOf } from '../../registry/metadata-of.ts';
 import type { ResourceKind } from '../../registry/resource-kind.ts';
-import type { JsonObject } from '../../../base/json-object.ts';
-import { checkFieldSelector, matchesFields, parseFieldSelector } from '../../selectors/field-selector.ts';
+import type { StoredEntry } from '../../../consensus/store/store.ts';
+import { mentions } from '../../builtin-controllers/ownership-index.ts';
+import type { OpenApiSchema } from '../../schema/open-api-schema.ts';
+import type { ServedKind } from '../../schema/served-kind.ts';
+import { valueAt, type JsonObject } from '../../../base/json-object.ts';
+import {
+  checkFieldSelector,
+  type FieldSelector,
+  matchesFields,
+  parseFieldSelector,
+} from '../../selectors/field-selector.ts';
 import { matchesLabels, parseLabelSelector } from '../../selectors/label-selector.ts';
 
 /** The objects of a collection that a request selects. */
 export interface Selection {
   /** True when no selector was given: everything matches. */
   readonly isEverything: boolean;
-  matches(object: JsonObject): boolean;
+  /** Calls `decode` only if the stored bytes do not rule the object out. */
+  matches(entry: StoredEntry, decode: (entry: StoredEntry) => JsonObject): boolean;
 }
 
 export function parseSelection(query: URLSearchParams, kind: ResourceKind): Selection {
   const labels = parseLabelSelector(query.get('labelSelector') ?? '');
   const fields = parseFieldSelector(query.get('fieldSelector') ?? '');
   checkFieldSelector(fields, kind.served);
+  const marks = listMarks(fields, kind.served);
   return {
     isEverything: labels.length === 0 && fields.length === 0,
-    matches(object) {
+    matches(entry, decode) {
+      if (!marks.every((mark) => mentions(entry, mark))) return false;
+      const object = decode(entry);
       const metadata: ObjectMeta = metadataOf(object);
       return (
         matchesLabels(labels, metadata.labels) &&
@@ -26,4 +39,25 @@ export function parseSelection(query: URLSearchParams, kind: ResourceKind): Sele
       );
     },
   };
+}
+
+/**
+ * Texts that the stored JSON of every selected object contains. Each member watches the instances that name it, and would
+ * otherwise decode those of all other members too. A built-in kind may be stored in another form.
+ */
+function listMarks(fields: FieldSelector, { builtIn, schema }: ServedKind): readonly string[] {
+  return fields
+    .filter(
+      ({ field, isEqual, value }) =>
+        !builtIn && isEqual && value !== '' && isStoredText(schema, field.split('.')),
+    )
+    .map(({ value }) => JSON.stringify(value));
+}
+
+/** Whether the field is a string that no default can supply. */
+function isStoredText(schema: OpenApiSchema, [step, ...rest]: readonly string[]): boolean {
+  if (step === undefined) return schema.type === 'string' && schema.default === undefined;
+  const child = schema.properties?.[step];
+  const isDefaulted = valueAt(schema.default, [step, ...rest]) !== undefined;
+  return child !== undefined && !isDefaulted && isStoredText(child, rest);
 }

@@ -96,7 +96,7 @@ interface Feed {
 function feed({ store }: ReadDeps, { stream, options, selection, prefix, context }: Feed): () => void {
   const { codec } = context.kind;
   const isWanted = (entry: StoredEntry | undefined): boolean =>
-    entry !== undefined && (selection.isEverything || selection.matches(codec.decode(entry)));
+    entry !== undefined && (selection.isEverything || selection.matches(entry, codec.decode));
   let from = options.revision ?? 0;
   if (options.sendsInitialEvents) {
     const { entries, revision } = store.range(prefix);
