@@ -27,10 +27,11 @@ import { formatKey, keyOf, type Resource, keyBeside } from '../api/resource.ts';
 import type { InformerOptions } from '../runtime/create-informer.ts';
 import type { Informer, InformerChange } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
-import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
+import { isOtherSpec } from '../runtime/what-changed.ts';
 import type { AgentTools } from './agent-tools.ts';
-import { concernsNetworks, listConcernedNetworks } from './instance/spec/network-ports.ts';
-import { concernsInstancesOn, concernsPartOf } from './member-part-agent.ts';
+import { followNics, followReferences } from './follow-references.ts';
+import { listConcernedNetworks } from './instance/spec/network-ports.ts';
+import { concernsPartOf } from './member-part-agent.ts';
 import { concernsHost } from './member/member-agent.ts';
 
 /** A new informer each time; the agent starts it. */
@@ -72,28 +73,11 @@ export function createInformers(createInformer: InformerFactory, memberName: str
 }
 
 /** What an instance refers to, and which interfaces a network serves, changes with other objects than their own. */
-export function followRelations(
-  {
-    arriving,
-    arrivingVolumes,
-    leaving,
-    clusters,
-    clusterVolumes,
-    instances,
-    images,
-    profiles,
-    pools,
-    networks,
-    ports,
-    members,
-    namespaces,
-    snapshots,
-    volumes,
-  }: AgentInformers,
-  { clock, memberName }: AgentTools,
-) {
+export function followRelations(informers: AgentInformers, tools: AgentTools) {
+  const { arriving, arrivingVolumes, leaving, clusters, instances, networks, ports } = informers;
+  const { members, namespaces, snapshots, volumes } = informers;
+  const { clock, memberName } = tools;
   const concernsThis = concernsPartOf(memberName);
-  const servesThis = concernsInstancesOn(memberName);
   const onChangeOf = <T extends KubernetesObject>(
     changed: Informer<T>,
     own: Informer<KubernetesObject>,
@@ -102,9 +86,7 @@ export function followRelations(
     relatedKeys(changed, (change) => (matters(change) ? own.list().map(keyOf) : []), { quietMs, clock });
   return {
     instanceKeys: mergeKeys(
-      onChangeOf(images, instances, servesThis),
-      onChangeOf(profiles, instances, isOtherSpec),
-      onChangeOf(pools, instances, servesThis),
+      followReferences(informers, tools),
       // Who begins with a snapshot, or goes back to one, may have waited for it.
       relatedKeys(snapshots, ({ after }) =>
         after?.status?.takenAt === undefined
@@ -117,14 +99,11 @@ export function followRelations(
               })
               .map(keyOf),
       ),
-      onChangeOf(networks, instances, servesThis),
       relatedKeys(ports, ({ before, after: port = before }) =>
         port?.spec.member === memberName ? [keyBeside(port, port.spec.instance)] : [],
       ),
       ownKeys(arriving, ({ after }) => after?.status?.member !== memberName),
       ownKeys(leaving, ({ after }) => after?.status?.member !== memberName),
-      onChangeOf(volumes, instances, isNewsToUsers),
-      onChangeOf(clusterVolumes, instances, isNewsToUsers),
       onChangeOf(clusters, instances, isOtherSpec),
       onChangeOf(
         namespaces,
@@ -159,7 +138,7 @@ export function followRelations(
               .map(keyOf)
           : [],
       ),
-      onChangeOf(instances, networks, concernsNetworks),
+      followNics(informers, tools),
       relatedKeys(ports, (change) => listConcernedNetworks(change, memberName), { quietMs, clock }),
     ),
     // A bridge that is just being made looks like one of the host's own.

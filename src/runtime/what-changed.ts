@@ -31,3 +31,8 @@ function reportOf({ status }: Partial<Reported> = {}): object {
 export function differsIn<T>(view: (object: T) => unknown): (change: InformerChange<T>) => boolean {
   return ({ before, after }) => !isDeepStrictEqual(before && view(before), after && view(after));
 }
+
+/** The object before and after the change, where it exists. */
+export function bothSides<T>({ before, after }: InformerChange<T>): readonly T[] {
+  return [before, after].filter((one) => one !== undefined);
+}

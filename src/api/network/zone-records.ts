@@ -86,6 +86,22 @@ function createGuard({ metadata, spec }: NetworkZone): (name: string) => boolean
   return (name) => !taken.has(name);
 }
 
+/** The keys of the zones that have records for any of the ports. */
+export function listZonesOf(zones: readonly NetworkZone[], ports: readonly NetworkPort[]): readonly string[] {
+  return zones.filter((zone) => ports.some((port) => isIn(zone, port))).map(({ metadata }) => metadata.name);
+}
+
+/** The keys of the reverse zones whose pointers depend on any of these zones. */
+export function listReverseZones(
+  all: readonly NetworkZone[],
+  zones: readonly NetworkZone[],
+): readonly string[] {
+  const networks = zones.flatMap((zone) => (isReverse(zone) ? [] : (zone.spec.networks ?? [])));
+  return all
+    .filter((zone) => isReverse(zone) && zone.spec.networks?.some((name) => networks.includes(name)))
+    .map(({ metadata }) => metadata.name);
+}
+
 function isIn({ spec: { namespace, networks = [] } }: NetworkZone, { metadata, spec }: NetworkPort): boolean {
   return networks.includes(spec.network) && (namespace ?? metadata.namespace) === metadata.namespace;
 }

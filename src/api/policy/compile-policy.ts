@@ -2,12 +2,13 @@ import { compareText } from '../../base/compare-text.ts';
 import type { NetworkACL } from '../generated/network-acl.ts';
 import type { Network } from '../generated/network.ts';
 import { selects } from '../label-selector.ts';
+import type { KubernetesObject } from '../meta.ts';
 import { systemNamespace } from '../names.ts';
 import { keyOf } from '../resource.ts';
 import { allowed } from './allowance.ts';
 import { closedTier, compileTier, listRules, type TierTools } from './compile-tier.ts';
 import type { NicGroup, CompiledPolicy, Direction, PolicyNic, Tier } from './compiled-policy.ts';
-import { nameAfter, PeerSets, type PeerSources } from './peer-sets.ts';
+import { nameAfter, PeerSets, type Peer, type PeerSources } from './peer-sets.ts';
 
 export interface PolicySources extends PeerSources {
   /** The Network's `spec.acls`. */
@@ -61,6 +62,23 @@ export function isGuarded(
   return (
     acls.length + sources.networkAcls.length > 0 ||
     sources.acls.some((acl) => acl.metadata.namespace === namespace && selectsLabels(acl, labels))
+  );
+}
+
+/** Whether the NIC names the ACL, or the ACL selects it. */
+export function appliesTo(acl: NetworkACL, nic: Pick<PolicyNic, 'acls' | 'labels' | 'namespace'>): boolean {
+  const { name, namespace } = acl.metadata;
+  return namespace === nic.namespace && (nic.acls.includes(name) || selectsLabels(acl, nic.labels));
+}
+
+export function listPeers(acl: NetworkACL): readonly Peer[] {
+  return [...listRules(acl, 'ingress'), ...listRules(acl, 'egress')].flatMap(({ peers = [] }) => peers);
+}
+
+export function namesAddressSet(acl: NetworkACL, { metadata }: KubernetesObject): boolean {
+  return (
+    acl.metadata.namespace === metadata.namespace &&
+    listPeers(acl).some(({ addressSet }) => addressSet === metadata.name)
   );
 }
 

@@ -13,7 +13,7 @@ import { readHostFacts } from '../member/host-facts.ts';
 import { createMemberAgent } from '../member/member-agent.ts';
 import type { Jobs } from '../jobs.ts';
 import { concernsPartOf } from '../member-part-agent.ts';
-import { followPolicies } from '../network/policy-reconciler.ts';
+import { followPolicies } from '../network/follow-policies.ts';
 import { createRecordStore } from '../record-store.ts';
 import { createSmartCheck } from '../storage/health/smart-check.ts';
 import { createPoolAgent, type PoolRecord } from '../storage/pool-agent.ts';
@@ -126,7 +126,10 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
       keys: mergeKeys(ownKeys(informers.pools, concernsPartOf(memberName)), followCeph(informers)),
       records: poolRecords,
     },
-    networks: { ...ofNetworks, keys: mergeKeys(networkKeys, followPolicies(informers, deps)) },
+    networks: {
+      ...ofNetworks,
+      keys: mergeKeys(networkKeys, followPolicies(informers, host.networks.bridge, clock)),
+    },
     ovn: createOvnLoop(deps, informers, ofNetworks),
     ceph: createCephLoop(deps, informers),
     directories: createDirectoryLoop(deps, informers),

@@ -1,7 +1,10 @@
+import type { NetworkPort } from '../../api/generated/network-port.ts';
 import { isCreatedOn } from '../../api/is-created-on.ts';
 import { isJoinedBridge } from '../../api/network/network.ts';
 import { mayTearDown } from '../../api/pending-deletion.ts';
-import { burstKeys, mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
+import { keyOf } from '../../api/resource.ts';
+import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
+import { bothSides } from '../../runtime/what-changed.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { buildDirectory } from '../network/build-directory.ts';
@@ -28,14 +31,18 @@ export function createDirectoryLoop(deps: HostAgentDeps, { networks, ports }: Ag
     await host.networks.bridge.putDirectory?.(buildNetworkSpec(network, memberName), directory, signal);
     return { recheckMs: resyncMs };
   });
-  const listJoined = () =>
+  // A network also serves the names of its peers.
+  const listServing = ({ spec }: NetworkPort): readonly string[] =>
     networks
       .list()
       .filter(isJoinedBridge)
-      .map(({ metadata }) => metadata.name);
+      .filter(
+        ({ metadata, status }) => metadata.name === spec.network || status?.peers?.includes(spec.network),
+      )
+      .map(keyOf);
   const keys = mergeKeys(
     ownKeys(networks),
-    burstKeys(ports, () => true, listJoined, { quietMs, clock }),
+    relatedKeys(ports, (change) => bothSides(change).flatMap(listServing), { quietMs, clock }),
   );
   return { queue, keys };
 }

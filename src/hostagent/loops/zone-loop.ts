@@ -6,6 +6,7 @@ import { networkZones as resource } from '../../api/generated/resources.ts';
 import { clusterName, systemNamespace } from '../../api/names.ts';
 import { buildZoneContent, zoneKeysSecret } from '../../api/network/zone-records.ts';
 import { keyOf } from '../../api/resource.ts';
+import { followZoneContent } from '../../runtime/follow-zone-content.ts';
 import { burstKeys, mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
@@ -51,8 +52,7 @@ export function createZoneLoop(deps: HostAgentDeps, { clusters, ports, zones }: 
   const listKeys = () => zones.list().map(keyOf);
   const keys = mergeKeys(
     ownKeys(zones, concernsPartOf(memberName)),
-    burstKeys(zones, isOtherSpec, listKeys, { quietMs, clock }),
-    burstKeys(ports, () => true, listKeys, { quietMs, clock }),
+    followZoneContent(zones, ports, clock),
     burstKeys(clusters, isOtherSpec, listKeys, { quietMs, clock }),
   );
   return { queue: queueOf(deps, 'zones', 1, reconcile), records, keys };

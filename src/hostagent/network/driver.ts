@@ -30,6 +30,8 @@ export interface NetworkDriver {
 
   /** Applies ACLs and forwards locally. They are in force when this returns. */
   putPolicies?(network: NetworkSpec, plan: PlanPolicies, signal: AbortSignal): Promise<void>;
+  /** Returns the local NICs that `putPolicies` plans for, or undefined before its first call. */
+  readonly listNics?: (network: string) => readonly NicOwner[] | undefined;
 }
 
 export interface Directory {

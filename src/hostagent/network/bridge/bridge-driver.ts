@@ -103,6 +103,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
       const { openBook, policies } = toolsOf(network);
       await policies.put(network, await openBook(), plan, signal);
     },
+    listNics: (name) => keptPolicies.get(name)?.listOwners(),
     async putDirectory(network, { names, routes }, signal) {
       await toolsOf(network).dnsmasq.putNames(
         names.map(({ name, address }) => `${address} ${name}\n`).join(''),

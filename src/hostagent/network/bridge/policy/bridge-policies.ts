@@ -45,6 +45,7 @@ export class BridgePolicies {
   readonly #nics = new Map<string, NotedNic>();
   readonly #turns = new Turns();
   #last: ((signal: AbortSignal) => Promise<void>) | undefined;
+  #isRecalled = false;
   #written = '';
   #flows: readonly Flow[] = [];
   /** The IDs of the NICs that the loaded rules forward to. */
@@ -61,6 +62,11 @@ export class BridgePolicies {
 
   forget(id: string): void {
     this.#nics.delete(id);
+  }
+
+  /** Undefined until the NICs of an earlier process have been read. */
+  listOwners(): readonly NicOwner[] | undefined {
+    return this.#isRecalled ? [...this.#nics.values()] : undefined;
   }
 
   /** Asks for the plan when it is its turn: a later call never puts older rules. */
@@ -100,6 +106,7 @@ export class BridgePolicies {
     const { cards: nics = {}, flows = [] } = parseMemory(this.#written);
     for (const [id, nic] of Object.entries(nics)) if (!this.#nics.has(id)) this.#nics.set(id, nic);
     this.#flows = flows;
+    this.#isRecalled = true;
   });
 
   #listNics(book: Pick<AddressBook, 'get'>): readonly LocalNic[] {

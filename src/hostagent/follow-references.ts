@@ -1,0 +1,76 @@
+import { isTrue } from '../api/conditions.ts';
+import { instanceProfiles } from '../api/defaults.ts';
+import type { Instance, InstanceDevice } from '../api/generated/instance.ts';
+import { expandInstance } from '../api/instance/expand-instance.ts';
+import type { KubernetesObject, ObjectMeta } from '../api/meta.ts';
+import { keyBeside, keyOf } from '../api/resource.ts';
+import type { Informer, InformerChange } from '../runtime/informer.ts';
+import { mergeKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
+import { bothSides, isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
+import type { AgentTools } from './agent-tools.ts';
+import type { AgentInformers } from './informers.ts';
+import { concernsNetworks } from './instance/spec/network-ports.ts';
+import { concernsInstancesOn } from './member-part-agent.ts';
+
+type Tools = Pick<AgentTools, 'clock' | 'memberName'>;
+
+const quietMs = 50;
+
+/** The keys of this member's instances that use a changed object, and of those that may be waiting for anything. */
+export function followReferences(informers: AgentInformers, { clock, memberName }: Tools): KeyStream {
+  const { clusterVolumes, images, instances, networks, pools, profiles, volumes } = informers;
+  const servesThis = concernsInstancesOn(memberName);
+  const on = <T extends KubernetesObject>(
+    changed: Informer<T>,
+    matters: (change: InformerChange<T>) => boolean,
+    uses: (instance: Instance, used: ObjectMeta) => boolean,
+  ): KeyStream => {
+    const toKeys = (change: InformerChange<T>): readonly string[] => {
+      const used = bothSides(change)[0]?.metadata;
+      if (used === undefined || !matters(change)) return [];
+      return instances
+        .list()
+        .filter(({ metadata }) => (used.namespace ?? metadata.namespace) === metadata.namespace)
+        .filter((instance) => !isSettled(instance) || uses(instance, used))
+        .map(keyOf);
+    };
+    return relatedKeys(changed, toKeys, { quietMs, clock });
+  };
+  const hasDevice = (instance: Instance, matches: (device: InstanceDevice) => boolean): boolean =>
+    listDevices(instance, profiles)?.some(matches) ?? true;
+  const usesVolume = (instance: Instance, { name }: ObjectMeta): boolean =>
+    hasDevice(instance, ({ disk }) => disk?.volume === name);
+  return mergeKeys(
+    on(images, servesThis, ({ spec }, { name }) => spec.image === name),
+    on(profiles, isOtherSpec, ({ spec }, { name }) => instanceProfiles(spec).includes(name)),
+    on(pools, servesThis, () => true),
+    on(networks, servesThis, (one, { name }) => hasDevice(one, ({ nic }) => nic?.network === name)),
+    on(volumes, isNewsToUsers, usesVolume),
+    on(clusterVolumes, isNewsToUsers, usesVolume),
+  );
+}
+
+/** The keys of the networks that a changed instance has or had a NIC on, and of those whose deletion may be waiting for it. */
+export function followNics({ instances, networks, profiles }: AgentInformers, { clock }: Tools): KeyStream {
+  const toKeys = (change: InformerChange<Instance>): readonly string[] => {
+    if (!concernsNetworks(change)) return [];
+    const sides = bothSides(change).map((instance) => listDevices(instance, profiles));
+    const isUsed = (name: string): boolean =>
+      sides.some((devices) => devices?.some(({ nic }) => nic?.network === name) ?? true);
+    return networks
+      .list()
+      .filter(({ metadata }) => metadata.deletionTimestamp !== undefined || isUsed(metadata.name))
+      .map(keyOf);
+  };
+  return relatedKeys(instances, toKeys, { quietMs, clock });
+}
+
+/** Undefined while a profile is missing, because it may have had any device. */
+function listDevices(instance: Instance, profiles: AgentInformers['profiles']): InstanceDevice[] | undefined {
+  const expansion = expandInstance(instance, (name) => profiles.get(keyBeside(instance, name)));
+  return expansion.kind === 'expanded' ? [...expansion.instance.devices.values()] : undefined;
+}
+
+function isSettled({ metadata, status }: Instance): boolean {
+  return isTrue(status, 'Ready') && status?.move === undefined && metadata.deletionTimestamp === undefined;
+}

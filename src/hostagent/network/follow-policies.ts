@@ -1,0 +1,139 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { NetworkACL } from '../../api/generated/network-acl.ts';
+import type { NetworkPort } from '../../api/generated/network-port.ts';
+import type { Network } from '../../api/generated/network.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { systemNamespace } from '../../api/names.ts';
+import { appliesTo, isGuarded, listPeers, namesAddressSet } from '../../api/policy/compile-policy.ts';
+import { viewForward } from '../../api/policy/draining.ts';
+import { nicOfPort } from '../../api/policy/nic-of-port.ts';
+import { formatKey, keyOf } from '../../api/resource.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { Informer, InformerChange } from '../../runtime/informer.ts';
+import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { bothSides, differsIn, isOtherSpec } from '../../runtime/what-changed.ts';
+import type { AgentInformers } from '../informers.ts';
+import type { NetworkDriver } from './driver.ts';
+import type { NicOwner } from './policies.ts';
+
+const quietMs = 50;
+
+/** The keys of the bridges whose rules on this member may have to change. A pass runs several programs, so no other is named. */
+export function followPolicies(
+  informers: AgentInformers,
+  driver: Pick<NetworkDriver, 'listNics'>,
+  clock: Clock,
+): KeyStream {
+  const { acls, addressSets, forwards, instances, namespaces, ports, profiles } = informers;
+  const bridges = new Bridges(informers, driver);
+  const on = <T extends KubernetesObject>(
+    informer: Informer<T>,
+    matters: (change: InformerChange<T>) => boolean,
+    toKeys: (object: T) => readonly string[],
+  ): KeyStream =>
+    relatedKeys(informer, (change) => (matters(change) ? bothSides(change).flatMap(toKeys) : []), {
+      ...{ quietMs, clock },
+    });
+  const areUsed = (): boolean => acls.list().length + forwards.list().length > 0;
+  return mergeKeys(
+    on(acls, isOtherSpec, (acl) => bridges.enforcing([acl])),
+    on(addressSets, isOtherSpec, (set) =>
+      bridges.enforcing(acls.list().filter((acl) => namesAddressSet(acl, set))),
+    ),
+    on(namespaces, isRelabelled, () => bridges.enforcing(acls.list().filter(selectsNamespaces))),
+    on(
+      instances,
+      (change) => areUsed() && isRelabelled(change),
+      ({ metadata }) =>
+        bridges.withNic((nic) => nic.instance === metadata.name && nic.namespace === metadata.namespace),
+    ),
+    on(profiles, differsIn(aclsOf), ({ metadata }) =>
+      bridges.withNic(({ namespace }) => namespace === metadata.namespace),
+    ),
+    on(forwards, differsIn(viewForward), ({ spec }) => [spec.network]),
+    on(
+      ports,
+      (change) => areUsed() && isOtherNic(change),
+      ({ spec }) => (bridges.hasRules(spec.network) ? [spec.network] : []),
+    ),
+  );
+}
+
+/** Finds bridges by the NICs that this member has rules for. A bridge whose NICs are not known yet always matches. */
+class Bridges {
+  readonly #informers: AgentInformers;
+  readonly #driver: Pick<NetworkDriver, 'listNics'>;
+
+  constructor(informers: AgentInformers, driver: Pick<NetworkDriver, 'listNics'>) {
+    this.#informers = informers;
+    this.#driver = driver;
+  }
+
+  enforcing(acls: readonly NetworkACL[]): readonly string[] {
+    if (acls.length === 0) return [];
+    const ofCluster = acls.filter(({ metadata }) => metadata.namespace === systemNamespace);
+    return this.#find((nic, { spec }) =>
+      acls.some(
+        (acl) => appliesTo(acl, nic) || (ofCluster.includes(acl) && spec.acls?.includes(acl.metadata.name)),
+      ),
+    );
+  }
+
+  withNic(matches: (nic: NicOwner) => boolean): readonly string[] {
+    return this.#find(matches);
+  }
+
+  hasRules(name: string): boolean {
+    const network = this.#informers.networks.get(name);
+    if (network?.spec.type !== 'bridge') return false;
+    const sources = { acls: this.#informers.acls.list(), networkAcls: network.spec.acls ?? [] };
+    return this.#hasForwards(name) || (this.#listLocal(name)?.some((nic) => isGuarded(nic, sources)) ?? true);
+  }
+
+  #find(matches: (nic: NicOwner, network: Network) => boolean): readonly string[] {
+    return this.#informers.networks
+      .list()
+      .filter(({ spec }) => spec.type === 'bridge')
+      .filter((network) => this.#listNics(network)?.some((nic) => matches(nic, network)) ?? true)
+      .map(keyOf);
+  }
+
+  /** The targets of forwards are guarded on every member. */
+  #listNics(network: Network): readonly NicOwner[] | undefined {
+    const { name } = network.metadata;
+    const local = this.#listLocal(name);
+    if (local === undefined || !this.#hasForwards(name)) return local;
+    const ports = this.#informers.ports.list().filter(({ spec }) => spec.network === name);
+    return [...local, ...ports.map((port) => nicOfPort(port, network))];
+  }
+
+  /** With the current labels, as the rules are planned. */
+  #listLocal(network: string): readonly NicOwner[] | undefined {
+    return (this.#driver.listNics ?? (() => []))(network)?.map((nic) => {
+      const instance = this.#informers.instances.get(formatKey({ ...nic, name: nic.instance }));
+      return instance === undefined ? nic : { ...nic, labels: instance.metadata.labels ?? {} };
+    });
+  }
+
+  #hasForwards(network: string): boolean {
+    return this.#informers.forwards.list().some(({ spec }) => spec.network === network);
+  }
+}
+
+function selectsNamespaces(acl: NetworkACL): boolean {
+  return listPeers(acl).some(({ namespaceSelector }) => namespaceSelector !== undefined);
+}
+
+function isRelabelled({ before, after }: InformerChange<KubernetesObject>): boolean {
+  // A new instance enters its NICs by itself. A new namespace may be heard of after its first port.
+  if (before === undefined && after?.kind !== 'Namespace') return false;
+  return !isDeepStrictEqual(before?.metadata.labels, after?.metadata.labels);
+}
+
+const isOtherNic = differsIn((port: NetworkPort) => [nicOfPort(port, {}), port.spec.member]);
+
+function aclsOf(profile: Profile): readonly unknown[] | undefined {
+  const named = Object.entries(profile.spec.devices ?? {}).filter(([, { nic }]) => nic?.acls !== undefined);
+  return named.length === 0 ? undefined : named.map(([name, { nic }]) => [name, nic?.acls]);
+}

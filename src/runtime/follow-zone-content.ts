@@ -1,0 +1,24 @@
+import type { NetworkPort } from '../api/generated/network-port.ts';
+import type { NetworkZone } from '../api/generated/network-zone.ts';
+import { listReverseZones, listZonesOf } from '../api/network/zone-records.ts';
+import type { Clock } from '../base/clock.ts';
+import type { Informer } from './informer.ts';
+import { mergeKeys, relatedKeys, type KeyStream } from './key-stream.ts';
+import { bothSides, isOtherSpec } from './what-changed.ts';
+
+// The serial rises no faster than the clock, which a recreated zone begins with.
+const quietMs = 1_000;
+
+/** The keys of the zones whose records may have changed with a port or with another zone. */
+export function followZoneContent(
+  zones: Informer<NetworkZone>,
+  ports: Informer<NetworkPort>,
+  clock: Clock,
+): KeyStream {
+  return mergeKeys(
+    relatedKeys(zones, (change) =>
+      isOtherSpec(change) ? listReverseZones(zones.list(), bothSides(change)) : [],
+    ),
+    relatedKeys(ports, (change) => listZonesOf(zones.list(), bothSides(change))),
+  ).inWindows(quietMs, clock);
+}
