@@ -1,11 +1,11 @@
+import { findCondition } from '../api/conditions.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource } from '../api/generated/resources.ts';
 import { findHostAccess } from '../api/instance/host-access.ts';
-import { isAddressRefused } from '../api/instance/is-address-refused.ts';
 import { isHeirOf } from '../api/placement/is-heir-of.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { clusterName } from '../api/names.ts';
-import { formatKey, keyBeside } from '../api/resource.ts';
+import { formatKey, keyBeside, keyOf, parseKey } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
 import { isBeingCreated } from '../reconcilers/created-on-members.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
@@ -23,12 +23,13 @@ import { findProblem, resolved, type Lookup, type ResolvedDeps } from '../reconc
 import { withMove } from '../reconcilers/move/describe.ts';
 import type { MoveDeps } from '../reconcilers/move/move-deps.ts';
 import type { Informer } from '../runtime/informer.ts';
+import { burstKeys, type KeyStream } from '../runtime/key-stream.ts';
 import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listCarriedVolumes } from './views/carried-volumes.ts';
 import { onCapacity } from './views/on-capacity.ts';
 import { findSharedPool, listSharedVolumes } from './views/shared-storage.ts';
-import { isBeside, onAvailability, onChange, onRelief } from './views/wakers.ts';
+import { isBeside, onAvailability, onChange, onRelief, quietMs } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import { expandInstance } from '../api/instance/expand-instance.ts';
 
@@ -48,6 +49,7 @@ export function createInstanceController(world: World, tools: ControllerTools): 
     {
       resource,
       informer: instances,
+      gatherMs: 100,
       metadataSteps: [finalizer, unpin],
       statusSteps: [move, resolved, held, takeOver, withMove(placement), retryMove],
       deletionSteps: [deletion],
@@ -62,7 +64,7 @@ export function createInstanceController(world: World, tools: ControllerTools): 
           informers,
           instances,
           clock,
-          (instance, { key }) => isUnsettled(instance) || isBoundTo(instance, key),
+          (instance, { key }) => mayGoOn(instance) || isBoundTo(instance, key),
         ),
         onChange(informers.members, instances, clock, {
           when: (change) => change.after?.spec.evacuated === true && isOtherSpec(change),
@@ -80,34 +82,43 @@ export function createInstanceController(world: World, tools: ControllerTools): 
           when: ({ before, after }) => before === undefined || after === undefined,
           concerns: (instance, change) =>
             isBeside(instance, change) &&
-            [...world.references.devicesOf(instance).values()].some(({ nic }) => nic?.acls),
+            [...world.references.devicesOf(instance).values()].some(({ nic }) =>
+              nic?.acls?.includes(parseKey(change.key).name),
+            ),
         }),
-        onRelief(storagePools, instances, clock, { when: isNewsToUsers, waits: isUnsettled }),
-        onRelief(networks, instances, clock, { when: isNewsToUsers, waits: isUnsettled }),
+        onRelief(storagePools, instances, clock, { when: isNewsToUsers, waits: mayGoOn }),
+        onRelief(networks, instances, clock, { when: isNewsToUsers, waits: mayGoOn }),
         onRelief(storageVolumes, instances, clock, {
           when: isNewsToUsers,
-          waits: (instance) => isUnsettled(instance) || instance.status?.move?.volumes !== undefined,
+          waits: (instance) => mayGoOn(instance) || instance.status?.move?.volumes !== undefined,
         }),
-        onRelief(placementGroups, instances, clock, { when: isOtherSpec, waits: isUnsettled }),
-        onRelief(informers.restrictions, instances, clock, { when: isOtherSpec, waits: isUnsettled }),
-        onRelief(clusterGroups, instances, clock, { when: isNewsToUsers, waits: isUnsettled }),
+        onRelief(placementGroups, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
+        onRelief(informers.restrictions, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
+        onRelief(clusterGroups, instances, clock, { when: isNewsToUsers, waits: mayGoOn }),
         // Of those that run, their members see for themselves what they may have.
-        onRelief(clusters, instances, clock, { when: isOtherSpec, waits: isUnsettled }),
+        onRelief(clusters, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
         onRelief(snapshots, instances, clock, {
           when: ({ before, after }) => before?.status?.member !== after?.status?.member,
-          waits: isUnsettled,
+          waits: mayGoOn,
         }),
-        onRelief(instances, instances, clock, {
-          when: ({ before, after }) =>
-            before !== undefined &&
-            before.metadata.generation !== after?.metadata.generation &&
-            networksOf(world.references.devicesOf(before)).length > 0,
-          waits: isAddressRefused,
-        }),
+        onFreedAddress(world, clock),
         onCapacity(world, clock),
       ],
     },
     tools,
+  );
+}
+
+/** Keys of the instances whose address was taken, whenever an instance with a NIC changes or is deleted. */
+function onFreedAddress({ informers, indexes, references }: World, clock: Clock): KeyStream {
+  return burstKeys(
+    informers.instances,
+    ({ before, after }) =>
+      before !== undefined &&
+      before.metadata.generation !== after?.metadata.generation &&
+      networksOf(references.devicesOf(before)).length > 0,
+    () => indexes.addressRefused.list().map(keyOf),
+    { quietMs, clock },
   );
 }
 
@@ -199,6 +210,15 @@ function isUnsettled({ metadata, spec, status }: Instance): boolean {
   if ((spec.placement?.member ?? status?.member) !== status?.member) return true;
   if (findDesiredMember({ spec, status }) !== undefined) return true;
   return status?.member === undefined || isDeleting(metadata) || isUnresolved(status);
+}
+
+/** A missing image or profile is the first problem that is found, so no other kind can change the outcome. */
+function mayGoOn(instance: Instance): boolean {
+  const { metadata, status } = instance;
+  const reason = findCondition(status, 'Resolved')?.reason;
+  const isStuck =
+    status?.member === undefined && (reason === 'ImageNotFound' || reason === 'ProfileNotFound');
+  return isUnsettled(instance) && (!isStuck || isDeleting(metadata));
 }
 
 function isUnresolved({ conditions = [] }: NonNullable<Instance['status']> = {}): boolean {

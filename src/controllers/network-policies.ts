@@ -9,7 +9,7 @@ import { canonicalIp } from '../base/net/canonical-ip.ts';
 import { acceptance, type AcceptanceDeps } from '../reconcilers/policy/acceptance.ts';
 import { aclReady, addressSetReady } from '../reconcilers/policy/completeness.ts';
 import { takesConnections, targets, type TargetsDeps } from '../reconcilers/policy/targets.ts';
-import { differsIn, isOtherSpec } from '../runtime/what-changed.ts';
+import { bothSides, differsIn, isOtherSpec } from '../runtime/what-changed.ts';
 import { withoutPort } from '../base/net/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
@@ -17,6 +17,9 @@ import { isBeside, onChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
+import type { Labels } from '../api/label-selector.ts';
+import { namesAddressSet } from '../api/policy/compile-policy.ts';
+import { choosesInstance } from '../api/policy/forwards.ts';
 import { drainingLevel } from '../api/policy/draining.ts';
 import { isOnline } from '../reconcilers/member/availability.ts';
 import { isUp } from '../reconcilers/policy/plan-draining.ts';
@@ -35,7 +38,12 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
         informer: acls,
         statusSteps: [aclReady],
         depsFor: (acl) => ({ getAddressSet: (name: string) => addressSets.get(keyBeside(acl, name)) }),
-        alsoOn: [onChange(addressSets, acls, clock, { when: isOtherSpec, concerns: isBeside })],
+        alsoOn: [
+          onChange(addressSets, acls, clock, {
+            when: isOtherSpec,
+            concerns: (acl, change) => bothSides(change).some((set) => namesAddressSet(acl, set)),
+          }),
+        ],
       },
       tools,
     ),
@@ -56,11 +64,29 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
         depsFor: (forward) => depsFor(forward, world),
         summarize: (_stored, _draft, unsettled) => unsettled,
         alsoOn: [
-          onChange(networks, forwards, clock),
+          onChange(networks, forwards, clock, { concerns: ({ spec }, { key }) => spec.network === key }),
+          onChange(networks, forwards, clock, { when: holdsOtherAddresses }),
           onChange(members, forwards, clock, { when: isOtherMember }),
           onChange(clusters, forwards, clock, { when: isOtherSpec }),
-          onChange(instances, forwards, clock, { when: isOtherTarget, concerns: isBeside }),
-          onChange(networkPorts, forwards, clock, { concerns: isBeside }),
+          onChange(instances, forwards, clock, {
+            when: isOtherTarget,
+            concerns: (forward, change) =>
+              isBeside(forward, change) &&
+              bothSides(change).some(({ metadata }) => mayTarget(forward, metadata.name, metadata.labels)),
+          }),
+          onChange(networkPorts, forwards, clock, {
+            concerns: (forward, change) =>
+              isBeside(forward, change) &&
+              bothSides(change).some(
+                (port) =>
+                  port.spec.network === forward.spec.network &&
+                  mayTarget(
+                    forward,
+                    port.spec.instance,
+                    instances.get(keyBeside(port, port.spec.instance))?.metadata.labels,
+                  ),
+              ),
+          }),
           onChange(forwards, forwards, clock, {
             concerns: (forward, { before, after }) => hasAddressOf(after ?? before, forward),
           }),
@@ -98,6 +124,16 @@ function listForwardingMembers(network: Network | undefined, { clusters, members
   });
 }
 
+/** A pass over a forward reads every instance of its namespace, so it runs only for those that it can lead to. */
+function mayTarget(forward: NetworkForward, name: string, labels: Labels = {}): boolean {
+  const { draining = [], targets: current = [] } = forward.status ?? {};
+  return (
+    choosesInstance(forward, name, labels) ||
+    forward.spec.targets.some(({ address }) => address !== undefined) ||
+    [...current, ...draining].some(({ instance }) => instance === name)
+  );
+}
+
 function hasAddressOf(one: NetworkForward | undefined, other: NetworkForward): boolean {
   return one !== undefined && canonicalIp(one.spec.listenAddress) === canonicalIp(other.spec.listenAddress);
 }
@@ -115,4 +151,8 @@ function listClusterAddresses({ clusters, members }: ControllerInformers) {
 const isOtherTarget = differsIn((one: Instance) =>
   takesConnections(one) ? [one.metadata.labels, one.status?.member, one.status?.addresses] : isUp(one),
 );
+const holdsOtherAddresses = differsIn(({ metadata, status }: Network) => [
+  ...[metadata.uid, metadata.generation],
+  ...[status?.ipv4Address, status?.ipv6Address, status?.ovn],
+]);
 const isOtherMember = differsIn((one: Member) => [one.metadata.uid, one.metadata.generation, isOnline(one)]);

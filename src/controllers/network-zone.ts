@@ -1,18 +1,14 @@
 import type { NetworkZone } from '../api/generated/network-zone.ts';
 import { networkZones as resource } from '../api/generated/resources.ts';
 import { buildZoneContent } from '../api/network/zone-records.ts';
-import { keyOf } from '../api/resource.ts';
 import { ready, type ReadyDeps } from '../reconcilers/created-on-members.ts';
 import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
 import { published, type PublishedDeps } from '../reconcilers/networkzone/published.ts';
-import { burstKeys } from '../runtime/key-stream.ts';
+import { followZoneContent } from '../runtime/follow-zone-content.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { onAvailability, onChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
-
-// The serial rises no faster than the clock, which a zone that is made again begins with.
-const quietMs = 1_000;
 
 export function createNetworkZoneController(
   { informers, hasMember, listOnlineMembers }: World,
@@ -34,14 +30,11 @@ export function createNetworkZoneController(
       summarize: (_stored, _draft, unsettled) => unsettled,
       alsoOn: [
         onAvailability(informers, networkZones, clock),
-        onChange(networks, networkZones, clock, { when: isOtherSpec }),
-        onChange(networkZones, networkZones, clock, { when: isOtherSpec }),
-        burstKeys(
-          networkPorts,
-          () => true,
-          () => networkZones.list().map(keyOf),
-          { quietMs, clock },
-        ),
+        onChange(networks, networkZones, clock, {
+          when: isOtherSpec,
+          concerns: ({ spec }, { key }) => spec.networks?.includes(key) === true,
+        }),
+        followZoneContent(networkZones, networkPorts, clock),
       ],
     },
     tools,

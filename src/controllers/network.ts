@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
+import type { Profile } from '../api/generated/profile.ts';
 import { networks as resource } from '../api/generated/resources.ts';
 import { clusterName, systemNamespace } from '../api/names.ts';
 import { isJoinedBridge } from '../api/network/network.ts';
@@ -83,16 +84,17 @@ export function createNetworkController(world: World, tools: ControllerTools): C
       },
       alsoOn: [
         onAvailability(informers, networks, clock),
-        onRelief(informers.acls, networks, clock, {
-          when: isOtherSpec,
-          waits: ({ spec }) => spec.acls !== undefined,
+        onChange(informers.acls, networks, clock, {
+          when: ({ before, after }) => before === undefined || after === undefined,
+          concerns: ({ spec }, { key }) =>
+            spec.acls?.some((name) => key === `${systemNamespace}/${name}`) === true,
         }),
         onChange(informers.clusters, networks, clock, {
           when: isOtherSpec,
           concerns: ({ spec }) => spec.raw !== undefined,
         }),
         onUserCount(world, resource, clock),
-        onChange(profiles, networks, clock, { when: isOtherSpec }),
+        onChange(profiles, networks, clock, { when: isOtherWiring }),
         onChange(networks, networks, clock, {
           when: (change) => isOtherLayout(change) || isSubnetChange(change),
         }),
@@ -122,6 +124,9 @@ function isSubnetChange({ before, after }: InformerChange<Network>): boolean {
   const subnetsOf = (network: Network | undefined) => (network === undefined ? [] : claimsOf(network));
   return !isDeepStrictEqual(subnetsOf(before), subnetsOf(after));
 }
+
+/** A device can also hide a NIC of an earlier profile, and with it a user of any network. */
+const isOtherWiring = differsIn(({ spec }: Profile) => spec.devices);
 
 const isOtherAddress = differsIn(({ spec, status }: Member) => [
   spec.address,

@@ -19,7 +19,7 @@ const lookEveryMs = 30_000;
 
 /** The instances, each with the `spec.snapshots` that results from its profiles. */
 export function withProfileSchedules({
-  informers: { instances },
+  informers: { instances, profiles },
   references,
 }: World): Pick<Informer<Scheduled>, 'get' | 'list'> {
   const expand = (instance: Instance): Instance => {
@@ -31,7 +31,11 @@ export function withProfileSchedules({
       const instance = instances.get(key);
       return instance && expand(instance);
     },
-    list: () => instances.list().map(expand),
+    // Expanding thousands twice a minute would be most of what an idle leader does.
+    list: () =>
+      profiles.list().some(({ spec }) => spec.snapshots !== undefined)
+        ? instances.list().map(expand)
+        : instances.list(),
   };
 }
 

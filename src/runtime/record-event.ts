@@ -69,7 +69,8 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
 
   const queue = createWorkQueue({
     name: 'events',
-    workers: 2,
+    // Events that are due together then share a commit.
+    workers: 8,
     deadlineMs: 20_000,
     handle: write,
     clock,

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { profiles as profileResource } from '../../api/generated/resources.ts';
@@ -25,6 +26,8 @@ export interface Bookkeeping {
   readonly ledger: Ledger;
   readonly assumed: AssumedPlacements;
   readonly listUnplaced: () => readonly Instance[];
+  /** The unplaced instances for which no member was found, without those that lack something else. */
+  readonly listWaiting: () => readonly Instance[];
   readonly close: () => void;
 }
 
@@ -36,6 +39,7 @@ export function createBookkeeping(
   const ledger = new Ledger();
   const assumed = new Map<string, string>();
   const unplaced = new Set<string>();
+  const waiting = new Set<string>();
 
   function book(key: string): void {
     const instance = instances.get(key);
@@ -66,6 +70,8 @@ export function createBookkeeping(
     follow(instances, (change) => {
       if (isElsewhere(change)) assumed.delete(change.key);
       if (isOtherBooking(change)) book(change.key);
+      if (unplaced.has(change.key) && waitsForCapacity(change.after)) waiting.add(change.key);
+      else waiting.delete(change.key);
     }),
     follow(storageVolumes, ({ before, after }) => {
       if (before !== undefined) ledger.reservations.count(claimOfVolume(before), -1);
@@ -93,10 +99,16 @@ export function createBookkeeping(
       memberOf: (instance) => instance.status?.member ?? assumed.get(keyOf(instance)),
     },
     listUnplaced: () => [...unplaced].flatMap((key) => instances.get(key) ?? []),
+    listWaiting: () => [...waiting].flatMap((key) => instances.get(key) ?? []),
     close() {
       for (const stop of stops) stop();
     },
   };
+}
+
+/** An instance that has not been through placement yet is going to, and does not count. */
+export function waitsForCapacity(instance: Instance | undefined): boolean {
+  return (findCondition(instance?.status, 'Placed')?.status ?? 'True') !== 'True';
 }
 
 /** Anything but its count of instances and the progress of its evacuation, which change all the time. */

@@ -1,6 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { findOwningSet } from '../../api/instance/instance-set.ts';
+import { isAddressRefused } from '../../api/instance/is-address-refused.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { findActiveMove } from '../../reconcilers/maintenance/leave.ts';
@@ -21,6 +22,7 @@ export function createIndexes({
     instancesByHome: createObjectIndex(instances, ({ status }) => status?.evacuation?.from),
     movingByReason: createObjectIndex(instances, (instance) => findActiveMove(instance)?.reason),
     instancesByNamespace: createObjectIndex(instances, ({ metadata }) => metadata.namespace),
+    addressRefused: createObjectIndex(instances, (one) => (isAddressRefused(one) ? '' : undefined)),
     budgetsByNamespace: createObjectIndex(disruptionBudgets, ({ metadata }) => metadata.namespace),
     fenceDevicesByMember: createObjectIndex(fenceDevices, ({ spec }) => spec.member),
     portsByInstance: createObjectIndex(networkPorts, (port) => keyBeside(port, port.spec.instance)),

@@ -1,4 +1,3 @@
-import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -7,20 +6,20 @@ import { orderWaiting } from '../../reconcilers/placement/waiting-order.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { burstKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { isNewsToUsers, isOtherSpec } from '../../runtime/what-changed.ts';
-import { isOtherBooking, isOtherHost } from './bookkeeping.ts';
+import { isOtherBooking, isOtherHost, waitsForCapacity } from './bookkeeping.ts';
 import type { World } from './world.ts';
 
 // Shorter than that of the other wakers, which know no order: whoever is woken first is placed first.
 const quietMs = 40;
 
 /** Keys of the instances for which no member was found, in their order, whenever that may have changed. */
-export function onCapacity({ informers, listUnplaced }: World, clock: Clock): KeyStream {
+export function onCapacity({ informers, listWaiting }: World, clock: Clock): KeyStream {
   const on = <T extends KubernetesObject>(
     source: Informer<T>,
     when: (change: InformerChange<T>) => boolean,
     waits = waitsForCapacity,
   ): KeyStream =>
-    burstKeys(source, when, () => orderWaiting(listUnplaced().filter(waits)).map(keyOf), { quietMs, clock });
+    burstKeys(source, when, () => orderWaiting(listWaiting().filter(waits)).map(keyOf), { quietMs, clock });
   return mergeKeys(
     on(informers.members, isOtherHost),
     on(informers.clusters, isOtherSpec),
@@ -42,11 +41,6 @@ export function onCapacity({ informers, listUnplaced }: World, clock: Clock): Ke
       waitsForOthers,
     ),
   );
-}
-
-/** Who was not judged yet is going to be, which brings it back here. */
-function waitsForCapacity(instance: Instance | undefined): boolean {
-  return (findCondition(instance?.status, 'Placed')?.status ?? 'True') !== 'True';
 }
 
 /** Another instance that arrives may help it. */

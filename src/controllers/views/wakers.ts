@@ -12,7 +12,7 @@ import type { ControllerInformers } from '../informers.ts';
 import type { World } from './world.ts';
 
 // Long enough to merge what one `kubectl apply` or one lost member changes, too short to be felt.
-const quietMs = 50;
+export const quietMs = 50;
 const manyUsers = 4;
 const recountMs = 2_000;
 

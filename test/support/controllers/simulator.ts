@@ -103,6 +103,9 @@ export async function startSimulator(
       await Promise.all(all.slice(start, start + batch).map(write));
       await advance(batch);
     }
+    // The instance controller gathers a burst of requests for this long.
+    await advance(100);
+    await nextTurn();
   }
   await advance(3_000);
   return {

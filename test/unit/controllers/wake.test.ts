@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
 import type { ClusterGroup } from '../../../src/api/generated/cluster-group.ts';
 import type { Cluster } from '../../../src/api/generated/cluster.ts';
 import type { DisruptionBudget } from '../../../src/api/generated/disruption-budget.ts';
@@ -7,6 +8,11 @@ import type { InstanceSet } from '../../../src/api/generated/instance-set.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { MaintenanceReview } from '../../../src/api/generated/maintenance-review.ts';
 import type { Member } from '../../../src/api/generated/member.ts';
+import type { NetworkACL } from '../../../src/api/generated/network-acl.ts';
+import type { NetworkAddressSet } from '../../../src/api/generated/network-address-set.ts';
+import type { NetworkForward } from '../../../src/api/generated/network-forward.ts';
+import type { NetworkPort } from '../../../src/api/generated/network-port.ts';
+import type { NetworkZone } from '../../../src/api/generated/network-zone.ts';
 import type { Network } from '../../../src/api/generated/network.ts';
 import type { PlacementGroup } from '../../../src/api/generated/placement-group.ts';
 import type { Profile } from '../../../src/api/generated/profile.ts';
@@ -19,11 +25,29 @@ import { compilePlacementExpression } from '../../../src/apiserver/cel/placement
 import { silentLogger } from '../../../src/base/logger.ts';
 import type { Controller, ControllerTools } from '../../../src/controllers/controller.ts';
 import { createInstanceController } from '../../../src/controllers/instance.ts';
+import { createPolicyControllers } from '../../../src/controllers/network-policies.ts';
+import { createNetworkZoneController } from '../../../src/controllers/network-zone.ts';
+import { createNetworkController } from '../../../src/controllers/network.ts';
+import { withProfileSchedules } from '../../../src/controllers/snapshot-schedule.ts';
 import { createStorageVolumeController } from '../../../src/controllers/storage-volume.ts';
 import { createDatabaseView } from '../../../src/controllers/views/database-view.ts';
 import { onUserCount } from '../../../src/controllers/views/wakers.ts';
 import { createWorld, type World } from '../../../src/controllers/views/world.ts';
-import { buildCondition, buildImage, buildInstance, buildMember } from '../../support/build-objects.ts';
+import {
+  buildCondition,
+  buildImage,
+  buildInstance,
+  buildMember,
+  buildNetwork,
+  buildPool,
+} from '../../support/build-objects.ts';
+import {
+  buildAcl,
+  buildAddressSet,
+  buildForward,
+  buildPort,
+  buildZone,
+} from '../../support/policy/build-policies.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 import { InformerCache } from '../../support/controllers/informer-cache.ts';
 import type { Replicator } from '../../../src/api/generated/replicator.ts';
@@ -41,13 +65,13 @@ function createInformers() {
     cephDisks: new InformerCache<never>(),
     fenceDevices: new InformerCache<never>(),
     links: new InformerCache<never>(),
-    acls: new InformerCache<never>(),
+    acls: new InformerCache<NetworkACL>(),
     namespaces: new InformerCache<never>(),
-    addressSets: new InformerCache<never>(),
-    forwards: new InformerCache<never>(),
-    networkPorts: new InformerCache<never>(),
+    addressSets: new InformerCache<NetworkAddressSet>(),
+    forwards: new InformerCache<NetworkForward>(),
+    networkPorts: new InformerCache<NetworkPort>(),
     restrictions: new InformerCache<never>(),
-    networkZones: new InformerCache<never>(),
+    networkZones: new InformerCache<NetworkZone>(),
     clusterGroups: new InformerCache<ClusterGroup>(),
     placementGroups: new InformerCache<PlacementGroup>(),
     instances: new InformerCache<Instance>(),
@@ -80,12 +104,24 @@ function buildVolume(name: string): StorageVolume {
   return { apiVersion: musterApiVersion, kind: 'StorageVolume', metadata, spec: { pool: 'local' } };
 }
 
+function buildUnresolved(name: string, reason: string): Instance {
+  return buildInstance(name, {
+    status: { conditions: [buildCondition('Resolved', { status: 'False', reason })] },
+  });
+}
+
+function pickPolicyController(name: string) {
+  return (world: World, tools: ControllerTools): Controller =>
+    createPolicyControllers(world, tools).find((one) => one.name === name) ?? assert.fail(name);
+}
+
 /** Nothing may cost the square of what there is: a change wakes those that it concerns, and not all of a kind. */
 describe('controllers: who is woken', () => {
   type Create = (world: World, tools: ControllerTools) => Controller;
   const cases: readonly {
     readonly name: string;
     readonly create: Create;
+    readonly prepare?: (informers: Informers) => void;
     readonly change: (informers: Informers) => void;
     readonly woken: number;
   }[] = [
@@ -117,9 +153,62 @@ describe('controllers: who is woken', () => {
       change: ({ instances }) => instances.put(buildSettled('one', { generation: 2 })),
       woken: 1,
     },
+    {
+      name: 'the instance that lacks a pool, and not those that lack an image, when a pool appears',
+      create: createInstanceController,
+      prepare: ({ instances }) => {
+        for (const name of names)
+          instances.put(buildUnresolved(name, name === 'one' ? 'StoragePoolNotFound' : 'ImageNotFound'));
+      },
+      change: ({ storagePools }) => storagePools.put(buildPool('new')),
+      woken: 1,
+    },
+    {
+      name: 'no network, when an ACL is edited',
+      create: createNetworkController,
+      change: ({ acls }) => acls.put(buildAcl('one', { namespace: 'muster-system', generation: 2 })),
+      woken: 0,
+    },
+    {
+      name: 'the network that names an ACL, when that is deleted',
+      create: createNetworkController,
+      change: ({ acls }) => acls.remove('muster-system/one'),
+      woken: 1,
+    },
+    {
+      name: 'the ACL that names an address set',
+      create: pickPolicyController('networkacls'),
+      change: ({ addressSets }) => addressSets.put(buildAddressSet('one', 'muster-system')),
+      woken: 1,
+    },
+    {
+      name: 'the forward that leads to an instance, when that stops',
+      create: pickPolicyController('networkforwards'),
+      change: ({ instances }) => instances.put(buildInstance('one', { status: { state: 'Stopping' } })),
+      woken: 1,
+    },
+    {
+      name: 'the forward that leads to the instance of a port',
+      create: pickPolicyController('networkforwards'),
+      change: ({ networkPorts }) => networkPorts.put(buildPort('one', 'one')),
+      woken: 1,
+    },
+    {
+      name: 'the forwards of a network, when a member reports on it',
+      create: pickPolicyController('networkforwards'),
+      change: ({ networks }) =>
+        networks.put(buildNetwork('one', { status: { members: [{ name: 'one', state: 'Created' }] } })),
+      woken: 1,
+    },
+    {
+      name: 'the zone of the network of a port',
+      create: createNetworkZoneController,
+      change: ({ networkPorts }) => networkPorts.put(buildPort('one', 'one')),
+      woken: 1,
+    },
   ];
 
-  for (const { name, create, change, woken } of cases) {
+  for (const { name, create, prepare, change, woken } of cases) {
     it(name, async () => {
       const clock = new FakeClock();
       const informers = createInformers();
@@ -134,7 +223,12 @@ describe('controllers: who is woken', () => {
         informers.members.put(buildMember(one));
         informers.instances.put(buildSettled(one));
         informers.storageVolumes.put(buildVolume(one));
+        informers.networks.put(buildNetwork(one, { spec: { acls: [one] } }));
+        informers.acls.put(buildAcl(one, { namespace: 'muster-system', peer: { addressSet: one } }));
+        informers.forwards.put(buildForward(one, one, names.indexOf(one)));
+        informers.networkZones.put(buildZone(one, one));
       }
+      prepare?.(informers);
       const controller = create(world, {
         clusterApi: { delete: () => Promise.resolve(), mergePatch: () => new Promise(() => undefined) },
         ...{ events: { record: () => undefined }, clock, random: () => 0.5, logger: silentLogger },
@@ -184,4 +278,50 @@ describe('controllers: the users of a profile are counted anew', () => {
       ended.abort();
     });
   }
+});
+
+describe('controllers: the work for one change does not grow with the number of instances', () => {
+  function createCrowd(build: (name: string) => Instance) {
+    const clock = new FakeClock();
+    const informers = createInformers();
+    const database = { lastHeard: () => new Map<string, number>() };
+    const view = createDatabaseView({ database, clock, memberName: 'one' });
+    const world = createWorld(informers, view, compilePlacementExpression);
+    const reads = { count: 0 };
+    const get = (instance: Instance, field: keyof Instance): unknown => {
+      reads.count += 1;
+      return instance[field];
+    };
+    for (let index = 0; index < 200; index += 1)
+      informers.instances.put(new Proxy(build(`i${index}`), { get }));
+    return { clock, informers, world, reads };
+  }
+
+  it('reads no other instance when one with a NIC is changed and deleted', async () => {
+    const { clock, informers, world, reads } = createCrowd((name) => buildUnresolved(name, 'ImageNotFound'));
+    const devices = { eth0: { type: 'nic' as const, nic: { network: 'lan' } } };
+    const build = (generation: number) =>
+      buildInstance('web', { generation, spec: { devices }, status: { member: 'one' } });
+    informers.instances.put(build(1));
+    const ended = new AbortController();
+    void createInstanceController(world, {
+      clusterApi: { delete: () => Promise.resolve(), mergePatch: () => new Promise(() => undefined) },
+      ...{ events: { record: () => undefined }, clock, random: () => 0.5, logger: silentLogger },
+    }).run(ended.signal);
+    // Until each worker waits for its first write, which never ends.
+    await setImmediate();
+    reads.count = 0;
+    informers.instances.put(build(2));
+    informers.instances.remove('default/web');
+    await clock.advance(secondMs);
+    ended.abort();
+    assert.equal(reads.count, 0);
+  });
+
+  it('expands no instance to find snapshot schedules while no profile has one', () => {
+    const { world, reads } = createCrowd(buildSettled);
+    reads.count = 0;
+    assert.equal(withProfileSchedules(world).list().length, 200);
+    assert.equal(reads.count, 0);
+  });
 });
