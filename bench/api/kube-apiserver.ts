@@ -105,7 +105,8 @@ async function defineInstances(at: TlsTarget, hasExited: () => boolean): Promise
   const waitFor = async (url: string): Promise<void> => {
     for (;;) {
       try {
-        return await send(at, 'GET', url);
+        await send(at, 'GET', url);
+        return;
       } catch (error) {
         if (hasExited() || performance.now() > endMs) throw error;
         await delay(250);

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { patienceMs } from '../../src/api/report-condition.ts';
 import { startBenchCluster } from '../kit/bench-cluster.ts';
 import { medianOf } from '../kit/latencies.ts';
 import type { LoadResult } from '../kit/load.ts';
@@ -29,8 +30,6 @@ export interface PeerFigures {
 }
 
 const module = new URL('./instance-load.ts', import.meta.url);
-// An unresolved Instance gets its Warning Event after two seconds, which must not fall into the peer's turn.
-const eventDelayMs = 1_200;
 
 /** Uses a cluster of its own, so that the created objects do not affect the other measurements. */
 export async function measurePeer(
@@ -62,7 +61,8 @@ export async function measurePeer(
     const result = await runLoad(module, { ...target, at: system.at }, { clients, durationMs, warmUpMs });
     if (result.failures > 0) throw new Error(`a call to ${system.name} failed: ${result.firstFailure}`);
     if (system === muster) {
-      if (target.call === 'create') await delay(eventDelayMs);
+      // Each new Instance is marked as Stalled after this time, which must not fall into a later turn.
+      if (target.call === 'create') await delay(patienceMs);
       await waitUntilIdle(cluster, report);
     }
     const calls = (result.perSecond * (durationMs + warmUpMs)) / 1_000;

@@ -140,7 +140,7 @@ function describePeer({ peer, rows }: PeerFigures): string {
   );
   return `The peer is one ${peer} with three members, on the same hosts and disk, with the same certificates, client and objects.
 It has Muster's Instance CRD, without two CEL rules that exceed its cost budget. It runs no controllers, while Muster's write a status
-for each change and an Event for each new Instance. The systems take turns; each figure is the median, with the range.
+for each change, and for each new Instance an Event after 2 s and the \`Stalled\` condition after 10 s. The systems take turns of 3 s; each figure is the median, with the range.
 CPU is per call, for all processes of a system, and includes the work that follows the call.
 
 ${table}`;

@@ -29,7 +29,6 @@ import type { Informer, InformerChange } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import type { AgentTools } from './agent-tools.ts';
-import { followNics, followReferences } from './follow-references.ts';
 import { listConcernedNetworks } from './instance/spec/network-ports.ts';
 import { concernsPartOf } from './member-part-agent.ts';
 import { concernsHost } from './member/member-agent.ts';
@@ -73,10 +72,9 @@ export function createInformers(createInformer: InformerFactory, memberName: str
 }
 
 /** What an instance refers to, and which interfaces a network serves, changes with other objects than their own. */
-export function followRelations(informers: AgentInformers, tools: AgentTools) {
+export function followRelations(informers: AgentInformers, { clock, memberName }: AgentTools) {
   const { arriving, arrivingVolumes, leaving, clusters, instances, networks, ports } = informers;
   const { members, namespaces, snapshots, volumes } = informers;
-  const { clock, memberName } = tools;
   const concernsThis = concernsPartOf(memberName);
   const onChangeOf = <T extends KubernetesObject>(
     changed: Informer<T>,
@@ -86,7 +84,6 @@ export function followRelations(informers: AgentInformers, tools: AgentTools) {
     relatedKeys(changed, (change) => (matters(change) ? own.list().map(keyOf) : []), { quietMs, clock });
   return {
     instanceKeys: mergeKeys(
-      followReferences(informers, tools),
       // Who begins with a snapshot, or goes back to one, may have waited for it.
       relatedKeys(snapshots, ({ after }) =>
         after?.status?.takenAt === undefined
@@ -138,7 +135,6 @@ export function followRelations(informers: AgentInformers, tools: AgentTools) {
               .map(keyOf)
           : [],
       ),
-      followNics(informers, tools),
       relatedKeys(ports, (change) => listConcernedNetworks(change, memberName), { quietMs, clock }),
     ),
     // A bridge that is just being made looks like one of the host's own.

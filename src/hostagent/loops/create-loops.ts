@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { cephName, isCephReady } from '../../api/storage/ceph.ts';
 import { configFileOf } from '../ceph/format-config.ts';
 import { mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
+import { followNics, followReferences } from '../follow-references.ts';
 import { followRelations, type AgentInformers } from '../informers.ts';
 import { createInstanceDisks } from '../instance/disk/create-instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
@@ -108,7 +109,10 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
 
   const { instanceKeys, networkKeys, memberKeys, volumeKeys } = followRelations(informers, deps);
   return {
-    instances: { ...ofInstances, keys: mergeKeys(ofInstances.keys, instanceKeys) },
+    instances: {
+      ...ofInstances,
+      keys: mergeKeys(ofInstances.keys, instanceKeys, followReferences(informers, deps)),
+    },
     leases: createLeaseLoop({
       ...{ ...deps, informers, driver: host.instances, guard: host.guard, records: ofInstances.records },
       wake: (hostName) => addInstance(instanceQueue, hostName),
@@ -128,7 +132,11 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     },
     networks: {
       ...ofNetworks,
-      keys: mergeKeys(networkKeys, followPolicies(informers, host.networks.bridge, clock)),
+      keys: mergeKeys(
+        networkKeys,
+        followNics(informers, deps),
+        followPolicies(informers, host.networks.bridge, clock),
+      ),
     },
     ovn: createOvnLoop(deps, informers, ofNetworks),
     ceph: createCephLoop(deps, informers),

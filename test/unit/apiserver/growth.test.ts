@@ -46,7 +46,7 @@ function createCountingStore() {
         return bytes;
       },
     };
-    entries.set(key, entry as unknown as StoredEntry); // all that is read
+    entries.set(key, entry);
   };
   for (let index = 0; index < count; index += 1) put(index, buildPlaced(index));
   const store = {
