@@ -37,10 +37,9 @@ const reserveName = 'reserve';
 // Who belongs to the cluster, and who does no more.
 const internalPrefix = '/muster/';
 const defaultPatienceMs = 3_000; // two elections
-// A third of the shortest election: a new leader waits a lease out, but has seldom to wait for it alone.
+// A new leader waits out the lease of the former one, so all members need the same, also those of earlier releases.
+const defaultLeaseMs = 100;
 const leaseLatencies = 5;
-// That of releases before 0.3.0, whose leader would not wait out a longer lease.
-const leaseLatencyMs = 20;
 // A cluster of up to nine members has no second hop, which costs a millisecond and saves little there.
 const defaultDirectSpares = 4;
 const bootstrapLimitMs = 30_000;
@@ -55,6 +54,10 @@ export async function startConsensus(options: ConsensusOptions): Promise<Consens
     throw error;
   }
   return member;
+}
+
+function chooseLeaseMs({ readLeaseMs, networkLatencyMs }: ConsensusOptions['timing'] = {}): number {
+  return readLeaseMs ?? (networkLatencyMs === undefined ? defaultLeaseMs : networkLatencyMs * leaseLatencies);
 }
 
 class MemberConsensus implements Consensus {
@@ -159,9 +162,7 @@ class MemberConsensus implements Consensus {
     const targets = this.#targets;
     const keeper = new LeadershipManager({
       ...{ self, database, state, targets, clock, logger, counters: this.#counters },
-      leaseMs:
-        this.#options.timing?.readLeaseMs ??
-        (this.#options.timing?.networkLatencyMs ?? leaseLatencyMs) * leaseLatencies,
+      leaseMs: chooseLeaseMs(this.#options.timing),
       compaction: this.#compactionLimits,
       findRefusal: (transaction, read) => this.#started.guard.findRefusal(transaction, read),
       restartNode: () => engine.restart(),
