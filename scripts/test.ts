@@ -6,11 +6,12 @@ import { root } from './root.ts';
 import { levels } from './test/levels.ts';
 import { openPassedRuns } from './test/passed-runs.ts';
 import { planRuns, type Run } from './test/plan-runs.ts';
+import { runInLanes } from './test/run-in-lanes.ts';
 import { findFailures, runMocha, type Outcome } from './test/run-mocha.ts';
 
 const { values: flags, positionals: wanted } = readArguments('[LEVEL...]', {
-  // Most tests wait more than they work: one more than there are CPUs keeps those busy.
-  lanes: { type: 'string', default: String(availableParallelism() + 1) },
+  // The most runs at a time.
+  lanes: { type: 'string', default: String(Math.min(3 * availableParallelism(), 24)) },
   // Of the long level: run what has passed too, or count what has passed since that commit.
   again: { type: 'boolean', default: false },
   since: { type: 'string' },
@@ -49,14 +50,14 @@ for (const { name } of flags.again ? [] : planned) {
   console.log(`${name} has passed at ${state.slice(0, 8)}`);
 }
 const runs = planned.filter(({ name }) => !outcomes.has(name));
-await runAll(
-  runs.filter(({ level }) => level.isTimed !== true),
+const untimed = runs.filter(({ level }) => level.isTimed !== true);
+// The slow ones first, so that the short ones fill the lanes at the end.
+await runInLanes(
+  untimed.toSorted((a, b) => weigh(b) - weigh(a)),
   Number(flags.lanes),
+  runOne,
 );
-await runAll(
-  runs.filter(({ level }) => level.isTimed === true),
-  1,
-);
+for (const run of runs.filter(({ level }) => level.isTimed === true)) await runOne(run);
 
 const broken = [...outcomes].filter(([, { failed }]) => failed > 0);
 // Once more, and last: whoever keeps only the end of a long log has what matters.
@@ -65,23 +66,20 @@ const [passed, failed] = [count('passed'), count('failed')];
 console.log(`\n${passed} passed, ${failed} failed`);
 process.exitCode = failed === 0 && passed > 0 ? 0 : 1;
 
-async function runAll(waiting: readonly Run[], atOnce: number): Promise<void> {
-  const rest = waiting.values();
-  const lanes = Array.from({ length: atOnce }, async () => {
-    for (const run of rest) {
-      const started = performance.now();
-      const outcome = await runMocha(run);
-      outcomes.set(run.name, outcome);
-      if (run.level.isLong === true)
-        await passedRuns?.record(run.name, outcome.failed === 0 ? outcome.passed : undefined);
-      const seconds = ((performance.now() - started) / 1000).toFixed(1);
-      // All at once, so that what one run says stays together.
-      console.log(
-        `\n${run.name}: ${run.level.what}\n${outcome.output.trimEnd()}\n${run.name} took ${seconds} s (${outcomes.size} of ${planned.length})`,
-      );
-    }
-  });
-  await Promise.all(lanes);
+async function runOne(run: Run): Promise<void> {
+  const started = performance.now();
+  const outcome = await runMocha(run);
+  outcomes.set(run.name, outcome);
+  if (run.level.isLong === true)
+    await passedRuns?.record(run.name, outcome.failed === 0 ? outcome.passed : undefined);
+  const seconds = ((performance.now() - started) / 1000).toFixed(1);
+  const end = `${run.name} took ${seconds} s (${outcomes.size} of ${planned.length})`;
+  // All at once, so that what one run says stays together.
+  console.log(`\n${run.name}: ${run.level.what}\n${outcome.output.trimEnd()}\n${end}`);
+}
+
+function weigh({ level, files }: Run): number {
+  return level.timeoutMs * files.length;
 }
 
 function count(part: 'passed' | 'failed'): number {

@@ -16,7 +16,6 @@ export interface Level {
   readonly covered?: readonly string[];
 }
 
-/** From fast to slow: what a lower level finds need not be searched for in a higher one. */
 export const levels: readonly Level[] = [
   { name: 'unit', what: 'decisions, formats', timeoutMs: 10_000, covered: ['src/reconcilers'] },
   { name: 'integration', what: 'rooms with real neighbours', timeoutMs: 30_000, hasFilesApart: true },

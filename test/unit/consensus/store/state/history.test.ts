@@ -1,21 +1,28 @@
 import assert from 'node:assert/strict';
-import { queryObjects } from 'node:v8';
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { History } from '../../../../../src/consensus/store/state/history.ts';
 
 describe('consensus/store/state/history', function () {
   this.timeout(30_000);
 
-  it('keeps nothing alive of the revisions that it has dropped', () => {
-    class Counted {
-      readonly transactionId = '';
-      readonly changes = [];
-      readonly seenMs = 0;
-    }
+  it('keeps nothing alive of the revisions that it has dropped', async () => {
     const history = new History(0);
-    for (let revision = 1; revision <= 10; revision += 1)
-      history.append(Object.assign(new Counted(), { revision }));
+    const appended = Array.from({ length: 10 }, (_, index) => {
+      const one = { revision: index + 1, transactionId: '', changes: [], seenMs: 0 };
+      history.append(one);
+      return new WeakRef(one);
+    });
     history.dropThrough(4);
-    assert.equal(queryObjects(Counted, { format: 'count' }), 6);
+    // A WeakRef holds its object until the end of the turn.
+    await setImmediate();
+    setFlagsFromString('--expose-gc');
+    (runInNewContext('gc') as () => void)();
+    assert.deepEqual(
+      appended.flatMap((one) => one.deref()?.revision ?? []),
+      [5, 6, 7, 8, 9, 10],
+    );
     assert.equal(history.at(5)?.revision, 5);
   });
 });
