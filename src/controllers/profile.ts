@@ -1,9 +1,9 @@
 import type { Profile } from '../api/generated/profile.ts';
 import { profiles as resource } from '../api/generated/resources.ts';
+import { formatKey } from '../api/resource.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { usage, type UsageDeps } from '../reconcilers/profile/usage.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { nameInstance } from './views/references.ts';
 import { onUserCount } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
@@ -12,8 +12,8 @@ type ProfileDeps = InUseDeps & UsageDeps;
 export function createProfileController(world: World, tools: ControllerTools): Controller {
   const { informers, references } = world;
   const depsFor = ({ metadata }: Profile): ProfileDeps => ({
-    countInstances: () => references.instancesOf(resource, metadata).length,
-    listUsers: () => references.instancesOf(resource, metadata).map(nameInstance),
+    countInstances: () => references.countUsers(resource, formatKey(metadata)),
+    listUsers: () => references.listUsers(resource, metadata),
     listHolders: () => [],
   });
   return createController<Profile, ProfileDeps>(
