@@ -1,7 +1,9 @@
 import { disruptionBudgets as resource } from '../api/generated/resources.ts';
+import { selects } from '../api/label-selector.ts';
 import { keyOf, parseKey } from '../api/resource.ts';
 import { allowance } from '../reconcilers/disruptionbudget/allowance.ts';
 import { relatedKeys } from '../runtime/key-stream.ts';
+import { bothSides } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { World } from './views/world.ts';
 
@@ -20,7 +22,14 @@ export function createDisruptionBudgetController(
       alsoOn: [
         relatedKeys(
           informers.instances,
-          ({ key }) => indexes.budgetsByNamespace.of(parseKey(key).namespace ?? '').map(keyOf),
+          // Each count reads the whole namespace.
+          (change) =>
+            indexes.budgetsByNamespace
+              .of(parseKey(change.key).namespace ?? '')
+              .filter(({ spec }) =>
+                bothSides(change).some(({ metadata }) => selects(spec.selector, metadata.labels ?? {})),
+              )
+              .map(keyOf),
           { quietMs, clock: tools.clock },
         ),
       ],

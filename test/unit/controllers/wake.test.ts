@@ -24,6 +24,7 @@ import { musterApiVersion } from '../../../src/api/meta.ts';
 import { compilePlacementExpression } from '../../../src/apiserver/cel/placement-expression.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import type { Controller, ControllerTools } from '../../../src/controllers/controller.ts';
+import { createDisruptionBudgetController } from '../../../src/controllers/disruption-budget.ts';
 import { createInstanceController } from '../../../src/controllers/instance.ts';
 import { createPolicyControllers } from '../../../src/controllers/network-policies.ts';
 import { createNetworkZoneController } from '../../../src/controllers/network-zone.ts';
@@ -161,6 +162,23 @@ describe('controllers: who is woken', () => {
           instances.put(buildUnresolved(name, name === 'one' ? 'StoragePoolNotFound' : 'ImageNotFound'));
       },
       change: ({ storagePools }) => storagePools.put(buildPool('new')),
+      woken: 1,
+    },
+    {
+      name: 'the disruption budget that selects an instance',
+      create: createDisruptionBudgetController,
+      prepare: ({ disruptionBudgets }) => {
+        for (const name of names)
+          disruptionBudgets.put({
+            ...{
+              apiVersion: musterApiVersion,
+              kind: 'DisruptionBudget',
+              metadata: { name, namespace: 'default' },
+            },
+            spec: { selector: { matchLabels: { app: name } }, maxUnavailable: 1 },
+          });
+      },
+      change: ({ instances }) => instances.put(buildInstance('new', { labels: { app: 'one' } })),
       woken: 1,
     },
     {
