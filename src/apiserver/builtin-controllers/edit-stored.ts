@@ -4,6 +4,8 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { typesOfKind } from '../managed-fields/field-types.ts';
 import { trackWrite } from '../managed-fields/track-write.ts';
 import { commitWrite, replaceStored } from '../registry/commit-write.ts';
+import { memoize } from '../../base/memoize.ts';
+import { decodeStoredJson } from '../schema/decode-json.ts';
 import { metadataOf, withMetadata, withoutEmptyLists } from '../registry/metadata-of.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import type { JsonObject } from '../../base/json-object.ts';
@@ -61,6 +63,12 @@ export async function removeStored(
   await remove(context, kind, object, { isDryRun: false, uid, resourceVersion, propagationPolicy });
 }
 
+/** Every pass asks this of each object that is left in a namespace, so an entry is decoded only once. */
+export const readDeletion = memoize(({ value }: StoredEntry) => {
+  const { deletionTimestamp, finalizers = [] } = metadataOf(decodeStoredJson(value) as JsonObject); // validated when written
+  return { isDeleting: deletionTimestamp !== undefined, finalizers };
+});
+
 /** Asks every object below the prefix to go; answers how many are still there, held by their finalizers. */
 export async function emptyPrefix(
   context: ControllerContext,
@@ -68,6 +76,7 @@ export async function emptyPrefix(
   prefix: string,
 ): Promise<number> {
   for (const entry of context.store.range(prefix).entries) {
+    if (readDeletion(entry).isDeleting) continue;
     await remove(context, kind, kind.codec.decode(entry), { isDryRun: false });
   }
   return context.store.range(prefix).entries.length;

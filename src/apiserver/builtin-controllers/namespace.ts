@@ -3,10 +3,9 @@ import type { ConditionUpdate } from '../../api/conditions.ts';
 import { storedKinds } from '../registry/kind-registry.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { qualifiedResource } from '../registry/refusals.ts';
-import type { ResourceKind } from '../registry/resource-kind.ts';
 import { namespacePrefix, storageKey } from '../registry/storage-key.ts';
 import { withConditions } from '../registry/with-conditions.ts';
-import { editStored, emptyPrefix, type StoredObject } from './edit-stored.ts';
+import { editStored, emptyPrefix, readDeletion, type StoredObject } from './edit-stored.ts';
 import type { ControllerContext } from './controller-context.ts';
 
 /** Deletes the content of namespaces that are to go, and then the namespaces. */
@@ -31,7 +30,7 @@ async function emptyNamespace(context: ControllerContext, stored: StoredObject):
     const count = await emptyPrefix(context, content, prefix);
     if (count === 0) continue;
     remaining.push(`${qualifiedResource(content.served)} has ${count} resource instances`);
-    countFinalizers(context, content, { prefix, held });
+    countFinalizers(context, { prefix, held });
   }
   if (remaining.length === 0) {
     await editStored(context, stored, { ...namespace, spec: { finalizers: [] } });
@@ -47,13 +46,9 @@ interface HeldContent {
   readonly held: Map<string, number>;
 }
 
-function countFinalizers(
-  { store }: ControllerContext,
-  { codec }: ResourceKind,
-  { prefix, held }: HeldContent,
-): void {
+function countFinalizers({ store }: ControllerContext, { prefix, held }: HeldContent): void {
   for (const entry of store.range(prefix).entries) {
-    for (const finalizer of metadataOf(codec.decode(entry)).finalizers ?? []) {
+    for (const finalizer of readDeletion(entry).finalizers) {
       held.set(finalizer, (held.get(finalizer) ?? 0) + 1);
     }
   }

@@ -10,6 +10,8 @@ import { admitCapacity } from '../../../src/apiserver/admission/capacity.ts';
 import { admitRename } from '../../../src/apiserver/admission/rename.ts';
 import type { Authorizer } from '../../../src/apiserver/authz/authorizer.ts';
 import { withMemberReads } from '../../../src/apiserver/authz/member-reads.ts';
+import type { ControllerContext } from '../../../src/apiserver/builtin-controllers/controller-context.ts';
+import { emptyPrefix } from '../../../src/apiserver/builtin-controllers/edit-stored.ts';
 import type { ResourceKind } from '../../../src/apiserver/registry/resource-kind.ts';
 import { prefixOf } from '../../../src/apiserver/registry/storage-key.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
@@ -84,6 +86,15 @@ describe('apiserver: the work for one request among many instances', () => {
   it('searches each instance once for all deletions', () => {
     const { store, counts } = createCountingStore();
     for (let round = 0; round < 10; round += 1) admit(admitRename, store, { operation: 'delete' });
+    assert.equal(counts.reads, count);
+  });
+
+  it('decodes each instance once for all passes over a namespace that is being deleted', async () => {
+    const { store, counts, put } = createCountingStore();
+    for (let index = 0; index < count; index += 1)
+      put(index, buildInstance(`i${index}`, { deletionTimestamp: '2026-01-01T00:00:00Z' }));
+    for (let pass = 0; pass < 10; pass += 1)
+      assert.equal(await emptyPrefix({ store } as ControllerContext, {} as ResourceKind, prefix), count); // all that is read
     assert.equal(counts.reads, count);
   });
 
