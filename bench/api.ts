@@ -15,7 +15,7 @@ const flags = readFlags({
   quick: { type: 'boolean', default: false },
   'peer-only': { type: 'boolean', default: false },
 });
-const full = { objects: 10_000, clients: [1, 16, 64], times: { durationMs: 3_000, warmUpMs: 500 } };
+const full = { objects: 10_000, clients: [1, 64], times: { durationMs: 3_000, warmUpMs: 500 } };
 const quick = { objects: 2_000, clients: [1, 64], times: { durationMs: 1_500, warmUpMs: 500 } };
 const plan = flags.quick ? quick : full;
 const { times } = plan;

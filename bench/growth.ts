@@ -17,14 +17,12 @@ import { formatFigure, formatMarkdownTable } from './kit/markdown-table.ts';
 import { waitUntilIdle } from './kit/wait-until-idle.ts';
 import { buildBenchImage } from './systems/build-bench-image.ts';
 import { MusterSystem } from './systems/muster-system.ts';
-import { discard, namesOf, time, warmUp } from './systems/system.ts';
+import { discard, namesOf, poll, time, warmUp } from './systems/system.ts';
 
 const { quick } = readFlags({ quick: { type: 'boolean', default: false } });
 const [few, many] = quick ? [200, 2_000] : [1_000, 10_000];
 const times = { durationMs: quick ? 1_000 : 3_000, warmUpMs: 500 };
 const idleSeconds = quick ? 5 : 30;
-/** The controllers write once more when an Instance has been unresolved for this long. */
-const stalledMs = patienceMs + 2_000;
 const launch = { image: 'busybox', pool: 'dir' };
 const report = (line: string): void => console.log(line);
 
@@ -66,7 +64,7 @@ async function measureAt(count: number, missing: number): Promise<ReadonlyMap<st
   };
 
   await fillInstances(await leaderTarget(cluster), `fill-${count}`, missing);
-  await delay(stalledMs);
+  await waitUntilNoWrites();
   await waitUntilIdle(cluster, report);
   note('idle CPU, % of a core', (await measureCpuMs(() => delay(idleSeconds * 1_000))) / 10 / idleSeconds);
   const usages = await Promise.all(cluster.members.map((member) => cluster.usage(member)));
@@ -95,6 +93,16 @@ async function measureAt(count: number, missing: number): Promise<ReadonlyMap<st
     (await measureFanOut(cluster, 100, times.durationMs)).latency.p50Ms,
   );
   return figures;
+}
+
+/** The controllers write once more when an Instance has been unresolved for `patienceMs`. */
+async function waitUntilNoWrites(): Promise<void> {
+  await poll('the end of the writes', async () => {
+    const before = await muster.readRevision();
+    await delay(patienceMs + 1_000);
+    // Members report on their pools now and then.
+    return (await muster.readRevision()) - before < 10;
+  });
 }
 
 /** Of all members together. */
