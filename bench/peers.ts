@@ -28,7 +28,7 @@ import { warmUp } from './systems/system.ts';
 
 const parts: Readonly<Record<string, (trial: Trial) => Promise<readonly Row[]>>> = {
   // A member goes on for a minute and more with what its start has left to do.
-  idle: ({ peers, isQuick }) => measureRest(peers, 'idle', isQuick ? [1, 2] : [70, 30]),
+  idle: ({ peers, isQuick }) => measureRest(peers, 'idle', isQuick ? [1, 2] : [70, 60]),
   launch: measureLaunches,
   machine: measureMachines,
   crowd: measureCrowd,

@@ -33,7 +33,8 @@ export async function measureCrowd({ peers, launch, isQuick }: Trial): Promise<r
     for (const name of batch) await peer.waitForAddress(name);
     return ms;
   });
-  const resting = await measureRest(peers, `${names.length} idle containers`, isQuick ? [1, 2] : [20, 20]);
+  // As long as Muster's interval between two reconciles of a container.
+  const resting = await measureRest(peers, `${names.length} idle containers`, isQuick ? [1, 2] : [20, 120]);
   await discardEverywhere(peers, names);
   const samples = answers.map((turns) => [turns.reduce((sum, ms) => sum + ms)]);
   return [{ what: `${names.length} launches`, unit: 'ms', samples }, ...resting];

@@ -153,6 +153,7 @@ export function missingAddresses({
 
 const firstRecheckMs = 300;
 const longestRecheckMs = 30_000;
+const settledRecheckMs = 120_000;
 
 /**
  * Addresses come by DHCP and nothing announces them, nor what listens inside; later they rarely change. Who has got none for a
@@ -161,9 +162,12 @@ const longestRecheckMs = 30_000;
 export function addressRecheckMs(
   facts: Pick<InstanceFacts, 'addresses' | 'nics' | 'observed' | 'unready'>,
   nowMs: number,
+  /** False if the kernel reports all that can change: for a container without a readiness probe. */
+  isPolled: boolean,
 ): number {
   const { observed, unready } = facts;
   const isAwaited = unready !== undefined || missingAddresses(facts).length > 0;
+  if (observed?.state === 'Running' && !isAwaited && !isPolled) return settledRecheckMs;
   if (observed?.state !== 'Running' || !isAwaited) return longestRecheckMs;
   const upMs = nowMs - (observed.startedAtMs ?? 0);
   return Math.min(longestRecheckMs, Math.max(firstRecheckMs, Math.round(upMs / 10)));

@@ -141,12 +141,18 @@ function isTold({ status }: Instance, message: string): boolean {
   return status?.conditions?.some((known) => known.message === message) ?? false;
 }
 
-function recheckAfter(facts: InstanceFacts, { plan, progress, resolution }: Pass, nowMs: number): number {
+function recheckAfter(
+  facts: InstanceFacts,
+  { plan, progress, resolution, stored }: Pass,
+  nowMs: number,
+): number {
   if (plan.wait !== undefined) return plan.wait.ms;
   if (progress !== undefined) return progressRecheckMs;
   if (resolution.kind === 'blocked') return blockedRecheckMs;
   const followsHost = facts.wantsRunning && resolution.parts.followed !== undefined;
-  return Math.min(addressRecheckMs(facts, nowMs), followsHost ? hardwareRecheckMs : Infinity);
+  const { command, port } = resolution.kind === 'resolved' ? resolution.parts.readiness : {};
+  const isPolled = stored.spec.type === 'virtual-machine' || (command ?? port) !== undefined;
+  return Math.min(addressRecheckMs(facts, nowMs, isPolled), followsHost ? hardwareRecheckMs : Infinity);
 }
 
 /** What no look of this host will change. */

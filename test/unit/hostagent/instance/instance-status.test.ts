@@ -225,11 +225,25 @@ describe('hostagent/instance/instance-status addressRecheckMs', () => {
     { name: 'more rarely after a minute', afterMs: 60_000, addresses: [], want: 6_000 },
     { name: 'seldom when none comes', afterMs: 3_600_000, addresses: [], want: 30_000 },
     { name: 'seldom once it has one', afterMs: 1_000, addresses: [inet], want: 30_000 },
+    {
+      name: 'soon, although the kernel reports it',
+      afterMs: 1_000,
+      addresses: [],
+      isPolled: false,
+      want: 300,
+    },
+    {
+      name: 'hardly ever if the kernel reports changes',
+      afterMs: 1_000,
+      addresses: [inet],
+      isPolled: false,
+      want: 120_000,
+    },
   ];
-  for (const { name, afterMs, addresses, want } of cases) {
+  for (const { name, afterMs, addresses, isPolled = true, want } of cases) {
     it(`looks for an address ${name}`, () => {
       const seen = facts({ observed: observe('Running'), addresses });
-      assert.equal(addressRecheckMs(seen, startedAtMs + afterMs), want);
+      assert.equal(addressRecheckMs(seen, startedAtMs + afterMs, isPolled), want);
     });
   }
 });
