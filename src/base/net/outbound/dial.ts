@@ -75,21 +75,9 @@ export async function secure(
   }
 }
 
-/** An HTTP/1.1 client that uses this connection and never opens another. Its callers set the deadlines. */
+/** Loads undici on first use: it is over a megabyte of code, and many members never call out. */
 export async function createClient(socket: Socket): Promise<Client> {
-  // Loaded on first use: it is over a megabyte of code, and many members never call out.
-  const { Client } = await import('undici');
-  const unused = [socket];
-  return new Client('http://connected', {
-    ...{ allowH2: false, headersTimeout: 0, bodyTimeout: 0 },
-    connect(_, callback) {
-      const next = unused.pop();
-      queueMicrotask(() => {
-        if (next === undefined || next.destroyed) callback(new Error('the connection was closed'), null);
-        else callback(null, next);
-      });
-    },
-  });
+  return (await import('./socket-client.ts')).createSocketClient(socket);
 }
 
 export function authorizeAt({ credentials }: HttpProxy): Readonly<Record<string, string>> {
