@@ -16,7 +16,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define BUFFER_BYTES 65536
 /* What still comes so long after the end is that of others, to whom the program has left its streams. */
 #define GRACE_MS 100
 /* More than a pipe or a terminal holds: whoever writes on and on must not keep the session open. */
@@ -28,7 +27,7 @@
 struct flow {
 	int from, to;
 	size_t start, end;
-	char bytes[BUFFER_BYTES];
+	char bytes[RELAY_BYTES];
 };
 
 static int64_t now_ms(void)

@@ -7,6 +7,9 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+/* The most that is passed on at once. */
+#define RELAY_BYTES (256 * 1024)
+
 struct request {
 	/* Width and height of a new terminal; without one the program gets pipes. */
 	bool has_terminal;

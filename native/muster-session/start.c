@@ -244,6 +244,9 @@ static bool receive_streams(const struct request *request, int socket, struct pr
 	program->in = streams[0];
 	program->out = is_one ? streams[0] : streams[1];
 	program->err = is_one ? -1 : streams[2];
+	/* Programs of the host stream whole disks. With larger pipes, both ends are woken less often. */
+	for (int i = 0; i < 2 && !is_one && request->container == NULL; i++)
+		fcntl(streams[i], F_SETPIPE_SZ, RELAY_BYTES);
 	return true;
 }
 

@@ -1,6 +1,6 @@
 import { mebibyte } from './sizes.ts';
 
-const collectEveryBytes = 8 * mebibyte;
+const collectEveryBytes = 4 * mebibyte;
 // oxlint-disable-next-line muster/no-module-state -- all streams share one heap
 let streamedBytes = 0;
 

@@ -59,8 +59,8 @@ export interface HttpRequest {
 export interface ApiConnection extends Disposable {
   /** Fetches the current credentials of an endpoint with a `credentialSource`. `send` does so itself, `begin` does not. */
   authenticate(signal: AbortSignal): Promise<void>;
-  /** Starts a request whose body the caller writes, and which may be upgraded. The caller handles its errors. */
-  begin(httpRequest: Omit<HttpRequest, 'body'>, signal: AbortSignal): ClientRequest;
+  /** Starts a request whose body the caller writes, and which may be upgraded. The caller handles its errors. A new connection buffers `bufferBytes`. */
+  begin(httpRequest: Omit<HttpRequest, 'body'>, signal: AbortSignal, bufferBytes?: number): ClientRequest;
   /** Resolves when the response starts. An abort rejects it, or ends the response body. */
   send(httpRequest: HttpRequest, signal: AbortSignal): Promise<IncomingMessage>;
   close(): void;
@@ -90,7 +90,7 @@ export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): A
     }
     [current, common] = [next, requestHeaders(next)];
   };
-  const begin: ApiConnection['begin'] = ({ method, path, headers }, signal) => {
+  const begin: ApiConnection['begin'] = ({ method, path, headers }, signal, bufferBytes) => {
     const sent = current;
     const asked = request({
       agent,
@@ -101,6 +101,7 @@ export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): A
       path: root + path,
       signal,
       headers: { ...common, ...headers },
+      ...(bufferBytes !== undefined && { highWaterMark: bufferBytes }),
     });
     if (credentialSource === undefined) return asked;
     return asked.once('response', ({ statusCode }) => {

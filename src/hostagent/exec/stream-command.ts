@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { collectChunks } from '../../base/collect-chunks.ts';
 import type { Command } from './command.ts';
 import { HostError } from './host-error.ts';
 import type { Session, SessionRunner } from './session.ts';
@@ -26,7 +27,10 @@ export async function* readCommand(
   const { stdin, stdout } = running.session;
   if (input === undefined) stdin.end();
   else input.pipe(stdin);
-  yield* stdout as AsyncIterable<Buffer>;
+  for await (const chunk of stdout as AsyncIterable<Buffer>) {
+    collectChunks(chunk);
+    yield chunk;
+  }
   const failure = await running.ended;
   if (failure !== undefined) throw failure;
 }

@@ -1,11 +1,13 @@
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import { isApiError } from '../../api/api-error.ts';
 import type { LiveLimits } from '../../api/placement/live-move.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { resourcePath } from '../../api/resource.ts';
+import { collectChunks } from '../../base/collect-chunks.ts';
 import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
 import { readText } from '../../runtime/request.ts';
 import { refusalFrom, unreachable } from '../../runtime/to-api-error.ts';
@@ -41,6 +43,8 @@ export const refusedOutcome = 'refused:';
 /** A transfer may take any time, but not without a byte in either direction. */
 export const transferSilenceMs = 150_000;
 const mostRefusalBytes = 65_536;
+// Below the size from which malloc maps each buffer separately.
+const bufferBytes = 192 * 1024;
 
 /** Each call is one request for the sub-resource `transfer`, whose body and answer flow at the same time. */
 export function openRemoteSource(
@@ -57,7 +61,7 @@ export function openRemoteSource(
   ): AsyncGenerator<Buffer> {
     const query = new URLSearchParams({ uid, ...what });
     const path = `${resourcePath(resource, { name, namespace })}/transfer?${query.toString()}`;
-    const request = connection.begin({ method: 'PUT', path, headers: {} }, signal);
+    const request = connection.begin({ method: 'PUT', path, headers: {} }, signal, bufferBytes);
     request.on('error', () => undefined); // heard below
     request.setTimeout(transferSilenceMs, () => request.destroy(new Error('the member stopped responding')));
     if (input === undefined) request.end();
@@ -66,7 +70,12 @@ export function openRemoteSource(
       const [response] = (await once(request, 'response')) as [IncomingMessage]; // what the event carries
       if (response.statusCode !== 200)
         throw refusalFrom(response.statusCode ?? 0, await readText(response, mostRefusalBytes), doing);
-      yield* response as AsyncIterable<Buffer>;
+      for await (const chunk of response as AsyncIterable<Buffer>) {
+        collectChunks(chunk);
+        yield chunk;
+        // Lets the next chunk gather all that has arrived. Passing on each TLS record of 16 KiB costs twice the CPU time.
+        await setImmediate();
+      }
       const outcome = response.trailers[outcomeTrailer] ?? 'the connection was closed';
       if (outcome.startsWith(refusedOutcome))
         throw new HostError('NotSupported', decodeURIComponent(outcome.slice(refusedOutcome.length)));
