@@ -45,6 +45,9 @@ void snapshot(const char *from, const char *folder, const char *name);
 /* space.c */
 void print_space(const char *path);
 
+/* subvolume.c */
+void delete_subvolume(char *path);
+
 /* zvol.c */
 void find_zvol(const char *dataset, int seconds);
 

@@ -14,6 +14,8 @@
  *       A becomes B and B becomes A, in one step: nobody, and no power failure, finds less than both.
  *   muster-disk snapshot FROM FOLDER NAME
  *       A copy of a btrfs subvolume, in that folder: see snapshot.c.
+ *   muster-disk delete-subvolume PATH
+ *       Deletes a btrfs subvolume and its quota group. Fails if it holds other subvolumes.
  *   muster-disk reuse SNAPSHOT VOLUME DRAFT
  *       Gives the empty draft to the snapshot's owner, and links into it what has not changed in the volume: see reuse.c.
  *   muster-disk audit FOLDER [BASE]
@@ -200,6 +202,10 @@ int main(int argc, char **argv)
 	}
 	if (argc == 5 && strcmp(argv[1], "snapshot") == 0) {
 		snapshot(argv[2], argv[3], argv[4]);
+		return 0;
+	}
+	if (argc == 3 && strcmp(argv[1], "delete-subvolume") == 0) {
+		delete_subvolume(argv[2]);
 		return 0;
 	}
 	if (argc == 5 && strcmp(argv[1], "reuse") == 0) {

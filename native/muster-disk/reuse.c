@@ -7,15 +7,23 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <pthread.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include "disk.h"
+
+/* Each compares its share of the files, which takes a CPU or waits for the disk. */
+#define THREADS 4
+
+static int top_snapshot, top_volume, top_draft;
 
 /* Not one with holes: a copy skips them. */
 static bool is_plain(int folder, const char *name, struct stat *found)
@@ -26,7 +34,7 @@ static bool is_plain(int folder, const char *name, struct stat *found)
 
 static bool have_same_bytes(int one, int other, off_t left)
 {
-	static char ones[1 << 16], others[1 << 16];
+	static _Thread_local char ones[1 << 16], others[1 << 16];
 	for (ssize_t length; left > 0; left -= length) {
 		length = read(one, ones, sizeof ones);
 		if (length <= 0 || read(other, others, length) != length || memcmp(ones, others, length) != 0)
@@ -51,22 +59,22 @@ static void reuse_file(int snapshot, int volume, int draft, const char *name)
 	close(used);
 }
 
-static void reuse_folder(int snapshot, int volume, int draft, int depth)
+static void reuse_folder(int snapshot, int volume, int draft, uintptr_t share, int depth)
 {
 	struct stat was;
-	DIR *entries = fdopendir(dup(snapshot));
+	DIR *entries = fdopendir(openat(snapshot, ".", O_DIRECTORY));
 	if (entries == NULL || fstat(snapshot, &was) < 0 || fchown(draft, was.st_uid, was.st_gid) < 0)
 		fail("preparing", "a temporary directory");
 	for (struct dirent *entry; (entry = readdir(entries)) != NULL;) {
 		const char *name = entry->d_name;
-		if (entry->d_type == DT_REG)
+		if (entry->d_type == DT_REG && entry->d_ino % THREADS == share)
 			reuse_file(snapshot, volume, draft, name);
 		if (!is_folder_below(entry) || depth == WALK_DEPTH_MAX)
 			continue;
 		int kept = open_in(snapshot, name, O_DIRECTORY), used = open_in(volume, name, O_DIRECTORY);
-		if (kept >= 0 && used >= 0 && mkdirat(draft, name, 0700) == 0) {
+		if (kept >= 0 && used >= 0 && (mkdirat(draft, name, 0700) == 0 || errno == EEXIST)) {
 			int made = open_in(draft, name, O_DIRECTORY);
-			reuse_folder(kept, used, made, depth + 1);
+			reuse_folder(kept, used, made, share, depth + 1);
 			close(made);
 		}
 		close(kept);
@@ -75,12 +83,30 @@ static void reuse_folder(int snapshot, int volume, int draft, int depth)
 	closedir(entries);
 }
 
+static void *work(void *share)
+{
+	reuse_folder(top_snapshot, top_volume, top_draft, (uintptr_t)share, 0);
+	return NULL;
+}
+
 void reuse(const char *snapshot, const char *volume, const char *draft)
 {
-	int kept = open(snapshot, O_DIRECTORY), made = open(draft, O_DIRECTORY);
-	if (kept < 0 || made < 0)
-		fail("opening", kept < 0 ? snapshot : draft);
+	pthread_t threads[THREADS];
+	uintptr_t count = 1;
+	/* Each thread holds four descriptors for each level. */
+	struct rlimit files;
+	if (getrlimit(RLIMIT_NOFILE, &files) == 0)
+		setrlimit(RLIMIT_NOFILE, &(struct rlimit){ files.rlim_max, files.rlim_max });
+	top_snapshot = open(snapshot, O_DIRECTORY);
+	top_draft = open(draft, O_DIRECTORY);
+	if (top_snapshot < 0 || top_draft < 0)
+		fail("opening", top_snapshot < 0 ? snapshot : draft);
 	/* Where copies share blocks, as on XFS, a copy costs less than a comparison. */
 	bool shares_blocks = ioctl(open(draft, O_TMPFILE | O_RDWR, 0600), FICLONE, open(draft, O_TMPFILE | O_RDWR, 0600)) == 0;
-	reuse_folder(kept, shares_blocks ? -1 : open(volume, O_DIRECTORY), made, 0);
+	top_volume = shares_blocks ? -1 : open(volume, O_DIRECTORY);
+	while (count < THREADS && pthread_create(&threads[count], NULL, work, (void *)count) == 0)
+		count++;
+	work(NULL);
+	while (count > 1)
+		pthread_join(threads[--count], NULL);
 }

@@ -19,20 +19,14 @@ export interface BtrfsDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
 // With many snapshots, and much of it shared, it takes its time.
 const removalMs = 10 * 60_000;
 
-// Debian 12's kernel keeps the quota group of a subvolume for ever. Later ones refuse this, and take it along by themselves.
-const deletionScript = `
-id=$(btrfs inspect-internal rootid "$1") && btrfs -q subvolume delete -- "$1" || exit
-btrfs qgroup destroy "0/$id" "\${1%/*}" 2>/dev/null || :
-`;
-
 // Root inside may make subvolumes of its own, which have to go before the one around them. A read-only one holds on to
 // those inside it, and btrfs takes no path of more than 4096 bytes, whereas rm does. find says nothing of what it has
 // run, so the last word has rm, which also takes what is no subvolume.
 const removalScript = `
 [ -e "$1" ] || exit 0
 find "$1" -inum 256 -type d -execdir btrfs property set -f -ts {} ro false ';'
-"$3" clear-flags "$1"
-find "$1" -depth -inum 256 -type d ! -exec sh -c "$2" delete {} ';' -execdir rm -rf --one-file-system {} ';'
+"$2" clear-flags "$1"
+find "$1" -depth -inum 256 -type d ! -exec "$2" delete-subvolume {} ';' -execdir rm -rf --one-file-system {} ';'
 exec rm -rf --one-file-system -- "$1"
 `;
 
@@ -99,7 +93,7 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
 function createSubvolumes(files: PoolFiles): Trees {
   async function removeAtOnce(directory: string, signal: AbortSignal): Promise<boolean> {
     try {
-      await files.run('sh', ['-c', deletionScript, 'delete', directory], signal, removalMs);
+      await files.run(diskProgram, ['delete-subvolume', directory], signal, removalMs);
       return true;
     } catch (error) {
       if (isHostError(error, 'CommandFailed')) return false;
@@ -124,12 +118,7 @@ function createSubvolumes(files: PoolFiles): Trees {
     removeAtOnce,
     async remove(directory, signal) {
       if (!(await removeAtOnce(directory, signal)))
-        await files.run(
-          'sh',
-          ['-c', removalScript, 'remove', directory, deletionScript, diskProgram],
-          signal,
-          removalMs,
-        );
+        await files.run('sh', ['-c', removalScript, 'remove', directory, diskProgram], signal, removalMs);
     },
   };
 }
