@@ -4,6 +4,9 @@ import { systemClock } from '../../src/base/clock.ts';
 import { isHostError, type HostErrorCode } from '../../src/hostagent/exec/host-error.ts';
 import type { PoolRef, StorageStep, VolumeOrigin } from '../../src/hostagent/storage/driver.ts';
 import { createSmartCheck } from '../../src/hostagent/storage/health/smart-check.ts';
+import { createPoolFiles } from '../../src/hostagent/storage/pool-files.ts';
+import { listDatasets, type Dataset } from '../../src/hostagent/storage/zfs/datasets.ts';
+import { predictChange, type DatasetChange } from '../../src/hostagent/storage/zfs/predict-change.ts';
 import {
   aboutSnapshot,
   endTransfer,
@@ -159,6 +162,23 @@ function describeTransfers(): void {
     assert.equal(run('zfs list -H -t volume'), '');
   });
 
+  it('sends a snapshot of another cluster with its own content, not that of its volume', async () => {
+    for (const [end, letter] of [
+      [here(), 'own'],
+      [directory(), 'foreign'],
+    ] as const) {
+      await end.apply(create(sent));
+      await end.inside(sent, `echo ${letter} >letter`);
+    }
+    const from = { kind: 'foreign', source: sourceOf(directory()), isDisk: false } as const;
+    await here().apply({ action: 'createSnapshot', volume: sent, snapshot: 'a', from });
+    await transferOnce(here(), there(), false);
+    await there().apply({ action: 'restoreSnapshot', volume: received, snapshot: 'a' });
+    assert.equal(await there().inside(received, 'cat letter'), 'foreign\n');
+    await Promise.all([here().apply(remove(sent)), directory().apply(remove(sent))]);
+    await there().apply(remove(received));
+  });
+
   it('renews a copy by what has changed since a snapshot that is gone', async () => {
     await here().apply(create(sent));
     await here().inside(sent, 'head -c 2M /dev/urandom >large');
@@ -290,6 +310,43 @@ function describeVolumes(): void {
       await pool().apply({ action: 'deleteSnapshot', volume: web, snapshot });
     assert.equal(run('zfs list -H -r -t all -o muster:name muster-volumes'), `-\n${web}\n`);
     assert((await pool().measure()).usedBytes < 8 * mib);
+  });
+
+  it('predicts the listing after each kind of change', async () => {
+    const work = { files: createPoolFiles(guest.host.commands), pool: pool().pool, signal };
+    const summarize = (all: readonly Dataset[]) =>
+      all.map(({ path, disk, origin, hasQuota = false }) => ({ path, disk, origin, hasQuota }));
+    const changes = `create -o muster:name=a /a; snapshot /a@1; clone -o muster:name=b /a@1 /b; snapshot /b@2; snapshot /b@3
+      snapshot /b@4; clone -o muster:name=c /b@3 /c; clone -o muster:name=d /b@2 /d; clone -o muster:name=e /b@3 /e
+      set refquota=9999999 /b; set muster:name=x /b; promote /c; promote /c; set refquota=none /b; destroy /b@%
+      destroy /b; destroy /d; destroy /c@2; destroy /e; destroy /a; destroy /c@%; destroy /c`;
+    let { datasets } = await listDatasets(work);
+    for (const line of changes.replaceAll(' /', ' muster-volumes/').split(/[;\n] +/)) {
+      datasets = predictChange(datasets, line.split(' ') as unknown as DatasetChange); // see above
+      run(`zfs ${line}`);
+      assert.deepEqual(summarize(datasets), summarize((await listDatasets(work)).datasets), line);
+    }
+  });
+
+  it('removes the name of a disk that ZFS refuses to destroy, and the disk once it can', async () => {
+    await pool().apply(create(web));
+    const held = `${run('zfs list -H -r -o name muster-volumes').split('\n')[1] ?? ''}@held`;
+    run(`zfs snapshot ${held}; zfs hold keep ${held}`);
+    await pool().apply(remove(web));
+    const { volumes, hasLeftovers } = await pool().observe();
+    assert.deepEqual({ volumes, hasLeftovers }, { volumes: [], hasLeftovers: true });
+    run(`zfs release keep ${held}`);
+    await pool().apply({ action: 'removeLeftovers' });
+    assert.equal(run('zfs list -H -r -t all -o name muster-volumes'), 'muster-volumes\n');
+  });
+
+  it('destroys no dataset that an administrator has created below a disk since the last listing', async () => {
+    await pool().apply(create(web));
+    const below = `${run('zfs list -H -r -o name muster-volumes').split('\n')[1] ?? ''}/theirs`;
+    run(`zfs create ${below}`);
+    await pool().apply(remove(web));
+    assert.deepEqual((await pool().observe()).volumes, []);
+    run(`zfs destroy ${below}`);
   });
 
   it('deletes in a pool that is full', async () => {

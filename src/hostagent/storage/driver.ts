@@ -14,8 +14,8 @@ export interface StorageDriver {
   /** Returns the default location of a pool. `directory` is the member's directory for pools. */
   defaultSource(directory: string, pool: string): string;
 
-  /** Reads the host, without side effects. Missing pieces are omitted. */
-  observe(pool: PoolRef, signal: AbortSignal): Promise<PoolObservation>;
+  /** Reads the host, without side effects. Missing pieces are omitted. By default the answer is current. */
+  observe(pool: PoolRef, signal: AbortSignal, freshness?: Freshness): Promise<PoolObservation>;
 
   /** Measures the pool's underlying storage. */
   measure(pool: PoolRef, signal: AbortSignal): Promise<PoolUsage>;
@@ -54,6 +54,9 @@ export interface StorageDriver {
     signal: AbortSignal,
   ) => Promise<void>;
 }
+
+/** With `recent`, a local pool may answer from its last listing, updated with this process's own changes. */
+export type Freshness = 'current' | 'recent';
 
 /** `stable` is uncompressed, and unchanged files give the same bytes each time, so that a backup can deduplicate them. */
 export type Packing = 'gzip' | 'stable';

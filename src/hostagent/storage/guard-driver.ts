@@ -58,7 +58,7 @@ export function guardStorageDriver(driver: StorageDriver, clock: Clock): Storage
   return {
     name: driver.name,
     defaultSource: (directory, pool) => driver.defaultSource(directory, pool),
-    observe: (pool, signal) => look(pool, () => driver.observe(pool, signal)),
+    observe: (pool, ...rest) => look(pool, () => driver.observe(pool, ...rest)),
     measure: (pool, signal) => look(pool, () => driver.measure(pool, signal)),
     async apply(pool, step, signal, report) {
       using work = begin(pool, signal);

@@ -97,7 +97,7 @@ export function createInstanceDisks({
 
   async function look({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<PoolObservation> {
     try {
-      const observed = await driver.observe(pool, signal);
+      const observed = await driver.observe(pool, signal, 'recent');
       const missing = explainMissing(pool, observed);
       // A disk that is not mounted holds no volumes, and that says nothing about them.
       if (missing !== undefined) throw new HostError('Unavailable', missing);

@@ -1,4 +1,4 @@
-import type { PoolRef, PoolUsage, StorageStep } from '../driver.ts';
+import type { Freshness, PoolRef, PoolUsage, StorageStep } from '../driver.ts';
 
 /**
  * The interface of a block storage backend. A pool is a flat set of independent, writable disks: volumes, snapshots,
@@ -8,8 +8,10 @@ import type { PoolRef, PoolUsage, StorageStep } from '../driver.ts';
 export interface BlockDevices {
   /** Whether clones are instant. If so, an image is unpacked once and volumes are cloned from it. */
   areClonedAtOnce(pool: PoolRef): boolean;
-  /** Called in every reconcile of every instance, so it must be cheap. */
-  list(pool: PoolRef, signal: AbortSignal): Promise<DiskListing>;
+  /** Whether an interrupted `clone` lists either no disk or a complete one, which is not mapped. Then it needs no draft. */
+  areClonesAtomic?(pool: PoolRef): boolean;
+  /** Called in every reconcile of every instance, so it must be cheap. By default it is current. */
+  list(pool: PoolRef, signal: AbortSignal, freshness?: Freshness): Promise<DiskListing>;
   measure(pool: PoolRef, signal: AbortSignal): Promise<PoolUsage>;
   /** No disk is mapped at `closePool`, and none is listed at `deletePool`. */
   apply(pool: PoolRef, step: PoolStep, signal: AbortSignal): Promise<void>;
@@ -21,12 +23,12 @@ export interface BlockDevices {
    */
   create(pool: PoolRef, name: string, sizeBytes: number, signal: AbortSignal): Promise<Disk>;
   /** Creates a point-in-time clone, even while `from` is being written to. */
-  clone(pool: PoolRef, from: Disk, name: string, signal: AbortSignal): Promise<Disk>;
+  clone(pool: PoolRef, from: Disk, name: string, signal: AbortSignal, how?: Cloning): Promise<Disk>;
   /** Atomically renames an unmapped disk. In a shared pool, fails if the name exists. */
   rename(pool: PoolRef, disk: Disk, name: string, signal: AbortSignal): Promise<void>;
   /** Works on a mapped disk too, whose device then has the new size. */
   resize(pool: PoolRef, disk: Disk, sizeBytes: number, signal: AbortSignal): Promise<void>;
-  /** Removes a disk that is not mapped here, name first. Its clones stay. Throws `InUse` while another member has it. */
+  /** Removes a disk that is not mapped here, and never leaves a part of it under its name. Its clones stay. Throws `InUse` while another member has it. */
   remove(pool: PoolRef, disk: Disk, signal: AbortSignal): Promise<void>;
   /** Returns the device's path, which is stable while it is mapped. Throws `InUse` while another member has it: see `attachVolume`. */
   map(pool: PoolRef, disk: Disk, how: { readonly isTakeover: boolean }, signal: AbortSignal): Promise<string>;
@@ -38,6 +40,13 @@ export interface BlockDevices {
   join?(pool: PoolRef, disk: Disk, signal: AbortSignal): Promise<string>;
   /** Succeeds if the disk is not mapped or was taken over. Throws `Busy` while its device is open. */
   unmap(pool: PoolRef, disk: Disk, signal: AbortSignal): Promise<void>;
+  /** Throws `Busy` like `unmap`, and replaces it before `remove`. Present if `remove` also unmaps the disk. */
+  requireUnused?(pool: PoolRef, disk: Disk, signal: AbortSignal): Promise<void>;
+}
+
+export interface Cloning {
+  /** The clone becomes a snapshot as it is, so it always has the content that `from` has now. */
+  readonly isFinal?: boolean;
 }
 
 export type PoolStep = Extract<

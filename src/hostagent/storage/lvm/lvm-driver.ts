@@ -16,7 +16,9 @@ import {
   deactivate,
   removeVolume,
   renameVolume,
+  requireUnused,
 } from './lvm-volumes.ts';
+import { withRecentListings } from './with-recent-listings.ts';
 import { finishZeroing, needsZeroing, resizeZeroed, zeroesNewBlocks, zeroVolume } from './zero-volumes.ts';
 
 const listed = 'vg_tags,lv_name,lv_tags,lv_suspended';
@@ -28,6 +30,7 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
   const scratchInUse = new Set<string>();
   const devices: BlockDevices = {
     areClonedAtOnce: isThin,
+    areClonesAtomic: isThin,
     list: (pool, signal) => list(at(pool, signal), scratchInUse).catch(withoutLvm({ disks: [] })),
     measure: (pool, signal) => measure(at(pool, signal)),
     apply: (pool, step, signal) => apply(at(pool, signal), step, scratchInUse),
@@ -52,10 +55,11 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
       return activate(at(pool, signal), disk);
     },
     unmap: (pool, disk, signal) => deactivate(at(pool, signal), disk),
+    requireUnused: (pool, disk, signal) => requireUnused(at(pool, signal), disk),
   };
   const driver = createBlockDriver({
     ...deps,
-    devices,
+    devices: withRecentListings(devices, deps.clock),
     name: 'lvm',
     defaultSource: (own, name) => join(own, `${name}.img`),
   });

@@ -103,10 +103,15 @@ export async function activate(group: Group, { id }: Disk): Promise<string> {
   return device;
 }
 
-export async function deactivate(group: Group, { id, name }: Disk): Promise<void> {
+export async function requireUnused(group: Group, { id, name }: Disk): Promise<void> {
   const device = deviceOf(group, id);
-  if (!existsSync(device)) return;
-  await requireIdle(group, name, device);
+  if (existsSync(device)) await requireIdle(group, name, device);
+}
+
+export async function deactivate(group: Group, disk: Disk): Promise<void> {
+  const { id } = disk;
+  if (!existsSync(deviceOf(group, id))) return;
+  await requireUnused(group, disk);
   await change(group, 'lvchange', '--yes', '--activate=n', pathOf(group, id));
 }
 

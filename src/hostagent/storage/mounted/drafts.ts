@@ -1,8 +1,8 @@
 import { withRevert } from '../../exec/revert.ts';
-import type { Disk } from '../block/block-devices.ts';
+import type { Cloning, Disk } from '../block/block-devices.ts';
 import { nameRawDisk } from '../raw/raw-device.ts';
 import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
-import { flush, unmount } from './mounts.ts';
+import { flush, unmount, unmountForRemoval } from './mounts.ts';
 import { findDisk, directoryOf, look, regardless, type PoolWork, type Turn } from './pool-work.ts';
 
 /** One task at a time works on a volume or an image, and none finds it half replaced. */
@@ -52,6 +52,20 @@ export async function place(turn: Turn, draft: Disk, name: string): Promise<void
   if (isTaken) await succeed(await look(turn), name);
 }
 
+/** Gives the name to an unchanged clone. One that is complete as soon as it exists needs no draft. */
+export async function placeClone(turn: Turn, from: Disk, name: string, how?: Cloning): Promise<void> {
+  const isTaken = findDisk(turn, name) !== undefined;
+  const next = isTaken ? nameSuccessor(name) : name;
+  const hasRawDisk = (from.raw ?? findDisk(turn, nameRawDisk(next))) !== undefined;
+  if (hasRawDisk || turn.fileSystems.areClonesAtomic?.(turn.pool) !== true)
+    return withDraft(turn, name, (draft) => clone(turn, from, draft, how));
+  await discard(turn, nameDraft(turn.pool, subjectOf(name)));
+  // First, because a successor counts as the volume, which must not be in use by then.
+  await unmountForRemoval(turn, name);
+  await clone(turn, from, next, how);
+  if (isTaken) await succeed(await look(turn), name);
+}
+
 /** False where the volume has no successor. */
 async function succeed(turn: Turn, volume: string): Promise<boolean> {
   const successor = findDisk(turn, nameSuccessor(volume));
@@ -63,13 +77,13 @@ async function succeed(turn: Turn, volume: string): Promise<boolean> {
 
 /** Also of what is not there. */
 export async function discard(turn: Turn, name: string): Promise<void> {
-  await unmount(turn, name);
+  await unmountForRemoval(turn, name);
   const disk = findDisk(turn, name);
   if (disk !== undefined) await turn.fileSystems.remove(turn.pool, disk, turn.signal);
 }
 
 /** With all that was written to it. It is not frozen for that: nobody would thaw it if this process ended. */
-export async function clone(work: PoolWork, from: Disk, name: string): Promise<Disk> {
+export async function clone(work: PoolWork, from: Disk, name: string, how?: Cloning): Promise<Disk> {
   await flush(work, from.name);
-  return work.fileSystems.clone(work.pool, from, name, work.signal);
+  return work.fileSystems.clone(work.pool, from, name, work.signal, how);
 }

@@ -34,7 +34,7 @@ export function createMountedDriver({ name, defaultSource, ...given }: MountedDr
   return {
     name,
     defaultSource,
-    observe: (pool, signal) => observePool(begin(pool, signal)),
+    observe: (pool, signal, freshness) => observePool(begin(pool, signal), freshness),
     measure: (pool, signal) => tools.fileSystems.measure(pool, signal),
     apply: (pool, step, signal, report) => applyStep(begin(pool, signal, report), step),
     send: (pool, sending, signal) => sendDisk(begin(pool, signal), sending),

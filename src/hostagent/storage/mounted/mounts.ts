@@ -80,7 +80,21 @@ export async function flush(work: PoolWork, name: string): Promise<void> {
 }
 
 /** Also of what is not mounted, or not in the pool any more. */
-export async function unmount(turn: Turn, name: string, disk = findDisk(turn, name)): Promise<void> {
+export function unmount(turn: Turn, name: string, disk = findDisk(turn, name)): Promise<void> {
+  return release(turn, name, disk, 'unmap');
+}
+
+/** Like `unmount`, but leaves the disk mapped if its removal unmaps it anyway. */
+export function unmountForRemoval(turn: Turn, name: string): Promise<void> {
+  return release(turn, name, findDisk(turn, name), 'requireUnused');
+}
+
+async function release(
+  turn: Turn,
+  name: string,
+  disk: Disk | undefined,
+  last: 'requireUnused' | 'unmap',
+): Promise<void> {
   const { attached, fileSystems, pool, signal } = turn;
   const directory = directoryOf(turn, name);
   const device = await findRawDevice(join(directory, 'rootfs'));
@@ -93,7 +107,9 @@ export async function unmount(turn: Turn, name: string, disk = findDisk(turn, na
   if (disk?.raw !== undefined) await unmapRawDisk(turn, disk.raw);
   // A raw disk without a file system is a zvol also in a pool of datasets.
   if (disk !== undefined)
-    await (isRawDisk(name) ? unmapRawDisk(turn, disk) : fileSystems.unmap(pool, disk, signal));
+    await (isRawDisk(name)
+      ? unmapRawDisk(turn, disk)
+      : (fileSystems[last] ?? fileSystems.unmap)(pool, disk, signal));
   await removeDirectory(directory);
 }
 

@@ -2,16 +2,16 @@ import { dirname, join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
 import { nameArriving } from '../../transfer/transfer-entries.ts';
 import { describeEntries, draftPrefix, imagePrefix } from '../content/tree-entries.ts';
-import type { PoolObservation } from '../driver.ts';
+import type { Freshness, PoolObservation } from '../driver.ts';
 import { ownerOfRawDisk } from '../raw/raw-device.ts';
 import { nameDraft, nameScratch, nameSuccessor, subjectOf } from './disk-names.ts';
 import { discard, inTurnAsFound } from './drafts.ts';
 import { listHeld, listMounted, removeDirectory, unmount } from './mounts.ts';
 import { directoryOf, type PoolWork, type Turn } from './pool-work.ts';
 
-export async function observePool(work: PoolWork): Promise<PoolObservation> {
+export async function observePool(work: PoolWork, freshness?: Freshness): Promise<PoolObservation> {
   const { attached, fileSystems, pool, signal } = work;
-  const { mark, disks, hasLeftovers = false } = await fileSystems.list(pool, signal);
+  const { mark, disks, hasLeftovers = false } = await fileSystems.list(pool, signal, freshness);
   if (mark !== pool.uid) {
     const nothing = { volumes: [], snapshots: [], images: [], hasLeftovers: false };
     return { exists: false, ...nothing, ...(mark === undefined ? {} : { occupant: mark }) };

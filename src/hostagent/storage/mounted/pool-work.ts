@@ -45,7 +45,7 @@ export function regardless<Work extends PoolWork>(work: Work): Work {
 /** Never into another pool, or one whose disk is not there. */
 export async function look(work: PoolWork): Promise<Turn> {
   const { fileSystems, pool, signal } = work;
-  const { mark, disks } = await fileSystems.list(pool, signal);
+  const { mark, disks } = await fileSystems.list(pool, signal, 'recent');
   if (mark === pool.uid) return { ...work, disks };
   throw new HostError('NotFound', `looking for pool ${pool.name}: it is not at ${pool.source}`);
 }

@@ -6,7 +6,7 @@ import type { StorageStep, VolumeOrigin } from '../driver.ts';
 import { nameRawDisk, ownerOfRawDisk } from '../raw/raw-device.ts';
 import { growRawDisk } from '../raw/raw-disks.ts';
 import { subjectOf } from './disk-names.ts';
-import { clone, discard, inTurn, inTurnAsFound, withDraft } from './drafts.ts';
+import { clone, discard, inTurn, inTurnAsFound, placeClone, withDraft } from './drafts.ts';
 import { fillDisk } from './fill-disk.ts';
 import { attach, listHeld, mountAsOwn, unmount } from './mounts.ts';
 import { findDisk, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
@@ -84,10 +84,12 @@ async function discardAll(turn: Turn, name: string): Promise<void> {
 
 async function restore(turn: Turn, snapshot: string, volume: string): Promise<void> {
   const origin = requireDisk(turn, snapshot);
+  const replaced = findDisk(turn, volume);
+  if (replaced !== undefined && replaced.raw === undefined) return placeClone(turn, origin, volume);
   await withDraft(turn, volume, async (draft) => {
     const disk = await clone(turn, origin, draft);
     // A half-deleted snapshot must not replace a complete volume.
-    if (findDisk(turn, volume)?.raw !== undefined && disk.raw === undefined) await mountAsOwn(turn, disk);
+    if (replaced !== undefined && disk.raw === undefined) await mountAsOwn(turn, disk);
     return disk;
   });
 }
@@ -100,13 +102,8 @@ async function createSnapshot(
   if (findDisk(turn, name) !== undefined) return;
   if (step.from?.kind === 'foreign') return receiveForeignDisk(turn, step.volume, name, step.from);
   await (step.from === undefined
-    ? copy(turn, step.volume, name)
+    ? placeClone(turn, requireDisk(turn, step.volume), name, { isFinal: true })
     : fillLike(turn, step.volume, name, step.from));
-}
-
-function copy(turn: Turn, from: string, name: string): Promise<void> {
-  const origin = requireDisk(turn, from);
-  return withDraft(turn, name, (draft) => clone(turn, origin, draft));
 }
 
 async function fillLike(turn: Turn, volume: string, name: string, from: VolumeOrigin): Promise<void> {

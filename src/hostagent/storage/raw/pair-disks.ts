@@ -10,14 +10,14 @@ import { nameRawDisk } from './raw-device.ts';
 export function withRawDisks(backend: FileSystems): FileSystems {
   return {
     ...backend,
-    async list(pool, signal) {
-      const listing = await backend.list(pool, signal);
+    async list(pool, signal, freshness) {
+      const listing = await backend.list(pool, signal, freshness);
       return { ...listing, disks: pairDisks(listing.disks) };
     },
-    async clone(pool, from, name, signal) {
-      const disk = await backend.clone(pool, from, name, signal);
+    async clone(pool, from, name, signal, how) {
+      const disk = await backend.clone(pool, from, name, signal, how);
       if (from.raw === undefined) return disk;
-      return { ...disk, raw: await backend.clone(pool, from.raw, nameRawDisk(name), signal) };
+      return { ...disk, raw: await backend.clone(pool, from.raw, nameRawDisk(name), signal, how) };
     },
     async rename(pool, disk, name, signal) {
       const { raw } = disk;

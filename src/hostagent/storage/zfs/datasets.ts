@@ -10,6 +10,7 @@ export interface Dataset {
   readonly origin?: string | undefined;
   /** A snapshot keeps this GUID when it is sent. */
   readonly guid: string;
+  readonly hasQuota?: boolean;
 }
 
 export interface DatasetListing {
@@ -27,7 +28,7 @@ export const doomedName = '.old';
 /** What our own snapshots begin with: the origin of a clone, and what has arrived. */
 export const snapshotKinds = { origin: '@muster-for-', received: '@muster-in-' } as const;
 
-const columns = ['name', 'guid', 'origin', nameProperty, markProperty].join(',');
+const columns = ['name', 'guid', 'origin', nameProperty, 'refquota', markProperty].join(',');
 const listMs = 30_000;
 
 export async function listDatasets(work: ZfsWork): Promise<DatasetListing> {
@@ -53,11 +54,11 @@ export async function listDatasets(work: ZfsWork): Promise<DatasetListing> {
     .split('\n')
     .map((line) => line.split('\t').map((cell) => (cell === '-' ? undefined : cell)));
   const mark = rows.find(([path]) => path === top)?.at(-1);
-  const datasets = rows.flatMap(([path = '', guid = '', origin, name]) => {
+  const datasets = rows.flatMap(([path = '', guid = '', origin, name, quota]) => {
     if (!path.startsWith(`${top}/`)) return [];
     // What somebody makes below a disk inherits its name.
     const disk = path.includes('/', top.length + 1) ? undefined : name;
-    return [{ path, guid, origin, disk }];
+    return [{ path, guid, origin, disk, hasQuota: Number(quota) > 0 }];
   });
   return mark === undefined ? { datasets } : { mark, datasets };
 }

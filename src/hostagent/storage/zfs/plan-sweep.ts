@@ -9,13 +9,14 @@ import {
   snapshotsOf,
   type Dataset,
 } from './datasets.ts';
+import type { DatasetChange } from './predict-change.ts';
 
 /** Arguments of `zfs`, each of which could come next to free what no disk needs. After one of them, look again. */
-export function planSweep(datasets: readonly Dataset[], nowMs: number): readonly (readonly string[])[] {
+export function planSweep(datasets: readonly Dataset[], nowMs: number): readonly DatasetChange[] {
   const clones = Map.groupBy(datasets, ({ origin }) => origin);
   const isReceived = ({ path }: Dataset): boolean => path.includes(snapshotKinds.received);
   const newest = new Map(datasets.filter(isReceived).map((one) => [fileSystemOf(one.path), one]));
-  return datasets.flatMap((dataset) => {
+  return datasets.flatMap((dataset): readonly DatasetChange[] => {
     const { disk, path } = dataset;
     if (disk === doomedName) return isSnapshot(dataset) ? [] : planRemoval(datasets, clones, path);
     if (disk === undefined || clones.has(path)) return [];
@@ -33,12 +34,12 @@ function planRemoval(
   datasets: readonly Dataset[],
   clones: ReadonlyMap<string | undefined, readonly Dataset[]>,
   path: string,
-): readonly (readonly string[])[] {
+): readonly DatasetChange[] {
   if (datasets.some((one) => one.path.startsWith(`${path}/`))) return [];
-  const heir = snapshotsOf(datasets, path)
-    .flatMap((one) => clones.get(one.path) ?? [])
-    .at(-1);
-  if (heir === undefined) return [['destroy', '-r', path]];
+  const snapshots = snapshotsOf(datasets, path);
+  const heir = snapshots.flatMap((one) => clones.get(one.path) ?? []).at(-1);
+  // Never recursive, so that ZFS refuses if the listing has missed a dataset below it.
+  if (heir === undefined) return [['destroy', snapshots.length === 0 ? path : `${path}@%`]];
   // One that is doomed itself goes first: two would hand their snapshots back and forth.
   return heir.disk === undefined || heir.disk === doomedName ? [] : [['promote', heir.path]];
 }

@@ -1,19 +1,37 @@
+import { basename } from 'node:path';
 import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import type { Clock } from '../../../base/clock.ts';
+import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { Turns } from '../../../base/turns.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
-import type { Disk, DiskListing } from '../block/block-devices.ts';
-import { subjectOf } from '../mounted/disk-names.ts';
+import type { Cloning, Disk, DiskListing } from '../block/block-devices.ts';
+import type { RecentListings } from '../block/recent-listings.ts';
+import type { Freshness } from '../driver.ts';
+import { nameSuccessor } from '../mounted/disk-names.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
-import { doomedName, drawId, isSnapshot, listDatasets, nameProperty, snapshotKinds } from './datasets.ts';
+import {
+  doomedName,
+  drawId,
+  isSnapshot,
+  listDatasets,
+  nameProperty,
+  snapshotKinds,
+  type Dataset,
+  type DatasetListing,
+} from './datasets.ts';
 import { planSweep } from './plan-sweep.ts';
+import { predictChange, type DatasetChange } from './predict-change.ts';
 import { change, hasSaid, runScript, topOf, zpoolOf, type ZfsWork } from './zfs-tools.ts';
 
 export interface DiskWork extends ZfsWork {
   readonly clock: Clock;
   /** Serializes access to each pool's snapshots, because a sweep moves them and removes those without a clone. */
   readonly turns: Turns;
+  readonly listings: RecentListings<DatasetListing>;
 }
+
+/** Followed by the ID of the disk that was cloned from this snapshot and is never written. */
+const finalOrigin = `${snapshotKinds.origin}final-`;
 
 // The kernel has figures of a dataset for as long as any mount namespace has it.
 const busyScript = `
@@ -24,8 +42,20 @@ done
 echo busy
 `;
 
-export async function listDisks(work: DiskWork): Promise<DiskListing> {
-  const { datasets, ...marked } = await listDatasets(work);
+function readDatasets(work: DiskWork, freshness: Freshness): Promise<DatasetListing> {
+  return work.listings.read(work.pool, freshness, () => listDatasets(work));
+}
+
+function changeDataset(work: DiskWork, ...args: DatasetChange): Promise<void> {
+  return work.listings.change(
+    work.pool,
+    () => change(work, ...args),
+    (listing) => ({ ...listing, datasets: predictChange(listing.datasets, args) }),
+  );
+}
+
+export async function listDisks(work: DiskWork, freshness: Freshness = 'current'): Promise<DiskListing> {
+  const { datasets, ...marked } = await readDatasets(work, freshness);
   const disks = datasets
     .filter((one) => !isSnapshot(one))
     .flatMap(({ disk, path }) =>
@@ -34,36 +64,51 @@ export async function listDisks(work: DiskWork): Promise<DiskListing> {
   return { ...marked, disks, hasLeftovers: planSweep(datasets, work.clock.now()).length > 0 };
 }
 
-export async function createDisk(work: ZfsWork, name: string, how: readonly string[] = []): Promise<Disk> {
+export async function createDisk(work: DiskWork, name: string, how: readonly string[] = []): Promise<Disk> {
   const id = `${topOf(work.pool)}/${drawId()}`;
-  await change(work, 'create', ...how, ...listProperties(name), id);
+  await changeDataset(work, 'create', ...how, ...listProperties(name), id);
   return { name, id };
 }
 
-/** The origin of a volume's snapshot ends with the id of that snapshot, which says that the two hold the same. */
-export function cloneDisk(work: DiskWork, from: Disk, name: string): Promise<Disk> {
-  const own = drawId();
-  const ofOrigin = from.name === subjectOf(name) ? own : drawId();
-  return work.turns.take(work.pool.uid, work.signal, async () =>
-    cloneSnapshot(work, await takeSnapshot(work, from, ofOrigin), name, own),
-  );
+/** A final disk shares its origin with its clones, which saves creating and destroying a snapshot for each. */
+export function cloneDisk(work: DiskWork, from: Disk, name: string, how?: Cloning): Promise<Disk> {
+  return work.turns.take(work.pool.uid, work.signal, async () => {
+    const { datasets } = await readDatasets(work, 'recent');
+    const own = chooseId(datasets, name);
+    if (how?.isFinal === true)
+      return cloneSnapshot(work, await takeSnapshot(work, from, finalOrigin + own), name, own);
+    const same = datasets.find(({ path }) => path.endsWith(finalOrigin + basename(from.id)));
+    return cloneSnapshot(work, same?.path ?? (await takeSnapshot(work, from)), name, own);
+  });
+}
+
+/**
+ * The ID of a successor follows from the disk that it replaces. A killed `zfs clone` may still take effect after the next listing,
+ * and the retry must then fail: a second successor would later replace the volume again.
+ */
+function chooseId(datasets: readonly Dataset[], name: string): string {
+  const replaced = datasets.find((one) => !isSnapshot(one) && nameSuccessor(one.disk ?? '') === name);
+  return replaced === undefined ? drawId() : sha256Hex(replaced.path).slice(0, 16);
 }
 
 /** Answers its path. Only in the pool's turn, in which it has to get a clone. */
-export async function takeSnapshot(work: ZfsWork, { id }: Disk, own = drawId()): Promise<string> {
-  const path = id + snapshotKinds.origin + own;
-  await change(work, 'snapshot', path);
-  return path;
+export async function takeSnapshot(
+  work: DiskWork,
+  { id }: Disk,
+  suffix = snapshotKinds.origin + drawId(),
+): Promise<string> {
+  await changeDataset(work, 'snapshot', id + suffix);
+  return id + suffix;
 }
 
 export async function cloneSnapshot(
-  work: ZfsWork,
+  work: DiskWork,
   origin: string,
   name: string,
   own = drawId(),
 ): Promise<Disk> {
   const id = `${topOf(work.pool)}/${own}`;
-  await change(work, 'clone', ...listProperties(name), origin, id);
+  await changeDataset(work, 'clone', ...listProperties(name), origin, id);
   return { name, id };
 }
 
@@ -72,30 +117,40 @@ export function listProperties(name: string): readonly string[] {
   return ['-o', `${nameProperty}=${name}`, ...(isRawDisk(name) ? ['-o', 'volmode=dev'] : [])];
 }
 
-export function renameDisk(work: ZfsWork, { id }: Disk, name: string): Promise<void> {
-  return change(work, 'set', `${nameProperty}=${name}`, id);
+export function renameDisk(work: DiskWork, disk: Disk, name: string): Promise<void> {
+  return changeDataset(work, ...naming(disk, name));
 }
 
+function naming({ id }: Disk, name: string): DatasetChange {
+  return ['set', `${nameProperty}=${name}`, id];
+}
+
+/** Each step leaves the disk complete or gone. Only a disk that ZFS refuses to destroy is renamed, and stays as a leftover. */
 export async function removeDisk(work: DiskWork, disk: Disk): Promise<void> {
-  await renameDisk(work, disk, doomedName).catch(async (error: unknown) => {
-    // A zpool that is full takes no new name, and this is how it gets room again.
-    if (!isHostError(error, 'NoSpace')) throw error;
-    await change(work, 'destroy', '-r', disk.id);
-  });
-  await sweep(work);
+  const { datasets, mark } = await sweep(work, disk);
+  // If the pool has gone meanwhile, this reports the error.
+  if (mark !== work.pool.uid || datasets.some(({ path }) => path === disk.id))
+    await renameDisk(work, disk, doomedName);
 }
 
-/** What ZFS refuses, as while it is being sent or somebody holds it, stays a leftover: the pool works on. */
-export function sweep(work: DiskWork): Promise<void> {
+/** What ZFS refuses, as while it is being sent or somebody holds it, stays a leftover: the pool works on. Returns what is left. */
+export function sweep(work: DiskWork, removed?: Disk): Promise<DatasetListing> {
   return work.turns.take(work.pool.uid, work.signal, async () => {
     const refused = new Set<string>();
+    let hasFailed = false;
     for (;;) {
-      const { mark, datasets } = await listDatasets(work);
+      const listing = await readDatasets(work, 'recent');
+      const datasets =
+        removed === undefined
+          ? listing.datasets
+          : predictChange(listing.datasets, naming(removed, doomedName));
       const next = planSweep(datasets, work.clock.now()).find((args) => !refused.has(args.join(' ')));
-      if (mark !== work.pool.uid || next === undefined) return;
-      await change(work, ...next).catch((error: unknown) => {
+      if (listing.mark !== work.pool.uid || next === undefined) return listing;
+      await changeDataset(work, ...next).catch((error: unknown) => {
         if (!isHostError(error, 'CommandFailed', 'NoSpace')) throw error;
-        refused.add(next.join(' '));
+        // The first failure may be due to an outdated listing, and the next one is current.
+        if (hasFailed) refused.add(next.join(' '));
+        hasFailed = true;
       });
     }
   });
@@ -107,8 +162,11 @@ export async function requireUnused(work: ZfsWork, { id, name }: Disk): Promise<
 }
 
 /** Of what it holds itself: snapshots do not count. */
-export async function limitDisk(work: ZfsWork, { id }: Disk, sizeBytes: number | undefined): Promise<void> {
-  await change(work, 'set', `refquota=${sizeBytes ?? 'none'}`, id).catch((error: unknown) => {
+export async function limitDisk(work: DiskWork, { id }: Disk, sizeBytes: number | undefined): Promise<void> {
+  const { datasets } = await readDatasets(work, 'recent');
+  if (sizeBytes === undefined && !datasets.some(({ path, hasQuota }) => path === id && hasQuota === true))
+    return;
+  await changeDataset(work, 'set', `refquota=${sizeBytes ?? 'none'}`, id).catch((error: unknown) => {
     if (sizeBytes === undefined || !hasSaid(error, /less than current used/)) throw error;
     throw new HostError(
       'NoSpace',

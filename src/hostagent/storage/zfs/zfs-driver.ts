@@ -3,10 +3,12 @@ import { Turns } from '../../../base/turns.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import type { BlockDevices } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
+import { RecentListings } from '../block/recent-listings.ts';
 import type { PoolRef, StorageDriver } from '../driver.ts';
 import type { FileSystems } from '../mounted/file-systems.ts';
 import { createMountedDriver } from '../mounted/mounted-driver.ts';
 import type { MountedTools } from '../mounted/pool-work.ts';
+import type { DatasetListing } from './datasets.ts';
 import {
   cloneDisk,
   createDisk,
@@ -24,6 +26,7 @@ import { change, changeMs } from './zfs-tools.ts';
 import { createZvol, requireDevice, requireZvolUnused } from './zvols.ts';
 
 type ZfsDriverDeps = Omit<MountedTools, 'fileSystems'>;
+type BeginWork = (pool: PoolRef, signal: AbortSignal) => DiskWork;
 
 /** Each volume, snapshot and image is a dataset, and copies are clones. So any snapshot can be restored, and none is lost by it. */
 export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
@@ -31,18 +34,21 @@ export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
     name: 'zfs',
     defaultSource: (own: string, name: string) => join(own, `${name}.img`),
   } as const;
-  const datasets = createMountedDriver({ ...deps, ...named, fileSystems: createDatasets(deps) });
-  const zvols = createBlockDriver({ ...deps, ...named, devices: createZvols(deps) });
+  const { clock, files } = deps;
+  const shared = { clock, files, turns: new Turns(), listings: new RecentListings<DatasetListing>(clock) };
+  const on: BeginWork = (pool, signal) => ({ ...shared, pool, signal });
+  const datasets = createMountedDriver({ ...deps, ...named, fileSystems: createDatasets(deps, on) });
+  const zvols = createBlockDriver({ ...deps, ...named, devices: createZvols(deps, on) });
   const of = ({ settings }: PoolRef) => (settings?.zfs?.blockMode === true ? zvols : datasets);
   return {
     ...named,
-    observe: (pool, signal) => of(pool).observe(pool, signal),
+    observe: (pool, ...rest) => of(pool).observe(pool, ...rest),
     measure: (pool, signal) => of(pool).measure(pool, signal),
     send: (pool, ...rest) => of(pool).send(pool, ...rest),
     receive: (pool, ...rest) => of(pool).receive(pool, ...rest),
     pack: (pool, ...rest) => of(pool).pack(pool, ...rest),
     ensureSpace: (pool, ...rest) => of(pool).ensureSpace(pool, ...rest),
-    grow: (pool, sizeBytes, signal) => growPool({ files: deps.files, pool, signal }, sizeBytes),
+    grow: (pool, sizeBytes, signal) => growPool(on(pool, signal), sizeBytes),
     apply: (pool, step, signal, report) =>
       of(pool)
         .apply(pool, step, signal, report)
@@ -53,11 +59,11 @@ export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
   };
 }
 
-function createDatasets(deps: ZfsDriverDeps): FileSystems {
+function createDatasets(deps: ZfsDriverDeps, on: BeginWork): FileSystems {
   const { files } = deps;
   return {
-    ...createCommon(deps, 'zfs'),
-    create: (pool, name, _sizeBytes, signal) => createDisk({ files, pool, signal }, name),
+    ...createCommon(deps, on, 'zfs'),
+    create: (pool, name, _sizeBytes, signal) => createDisk(on(pool, signal), name),
     async mount(_pool, { id }, { directory }, signal) {
       await files.run(
         'mount',
@@ -66,51 +72,53 @@ function createDatasets(deps: ZfsDriverDeps): FileSystems {
         changeMs,
       );
     },
-    unmap: (pool, disk, signal) => requireUnused({ files, pool, signal }, disk),
-    raw: createZvols(deps),
+    unmap: (pool, disk, signal) => requireUnused(on(pool, signal), disk),
+    raw: createZvols(deps, on),
     capacity: {
       kind: 'quotas',
-      limit: (pool, disk, sizeBytes, signal) => limitDisk({ files, pool, signal }, disk, sizeBytes),
+      limit: (pool, disk, sizeBytes, signal) => limitDisk(on(pool, signal), disk, sizeBytes),
     },
   };
 }
 
-function createZvols(deps: ZfsDriverDeps): BlockDevices & Pick<FileSystems, 'streams'> {
-  const { files } = deps;
+function createZvols(deps: ZfsDriverDeps, on: BeginWork): BlockDevices & Pick<FileSystems, 'streams'> {
   return {
-    ...createCommon(deps, 'zfs-volume'),
-    create: (pool, name, sizeBytes, signal) => createZvol({ files, pool, signal }, name, sizeBytes),
-    resize: (pool, { id }, sizeBytes, signal) =>
-      change({ files, pool, signal }, 'set', `volsize=${sizeBytes}`, id),
-    map: (pool, disk, _how, signal) => requireDevice({ files, pool, signal }, disk),
-    unmap: (pool, disk, signal) => requireZvolUnused({ files, pool, signal }, disk),
+    ...createCommon(deps, on, 'zfs-volume'),
+    create: (pool, name, sizeBytes, signal) => createZvol(on(pool, signal), name, sizeBytes),
+    resize: (pool, { id }, sizeBytes, signal) => change(on(pool, signal), 'set', `volsize=${sizeBytes}`, id),
+    map: (pool, disk, _how, signal) => requireDevice(on(pool, signal), disk),
+    unmap: (pool, disk, signal) => requireZvolUnused(on(pool, signal), disk),
   };
 }
 
 function createCommon(
-  { clock, files, sessions }: ZfsDriverDeps,
+  { sessions }: ZfsDriverDeps,
+  on: BeginWork,
   format: string,
 ): Omit<FileSystems, 'create' | 'mount' | 'capacity' | 'unmap'> {
-  const turns = new Turns();
-  const on = (pool: PoolRef, signal: AbortSignal): DiskWork => ({ clock, files, turns, pool, signal });
   return {
     areClonedAtOnce: () => true,
-    list: (pool, signal) => listDisks(on(pool, signal)),
+    areClonesAtomic: () => true,
+    list: (pool, signal, freshness) => listDisks(on(pool, signal), freshness),
     measure: (pool, signal) => measurePool(on(pool, signal)),
-    async apply(pool, step, signal) {
+    apply(pool, step, signal) {
       const work = on(pool, signal);
-      if (step.action === 'createPool') await createPool(work, step.sizeBytes);
-      if (step.action === 'openPool') await openPool(work);
-      if (step.action === 'removeLeftovers' || step.action === 'deletePool') await sweep(work);
-      if (step.action === 'deletePool') await deletePool(work);
+      return work.listings.change(pool, async () => {
+        if (step.action === 'createPool') await createPool(work, step.sizeBytes);
+        if (step.action === 'openPool') await openPool(work);
+        if (step.action === 'removeLeftovers' || step.action === 'deletePool') await sweep(work);
+        if (step.action === 'deletePool') await deletePool(work);
+      });
     },
-    clone: (pool, from, name, signal) => cloneDisk(on(pool, signal), from, name),
+    clone: (pool, from, name, signal, how) => cloneDisk(on(pool, signal), from, name, how),
     rename: (pool, disk, name, signal) => renameDisk(on(pool, signal), disk, name),
     remove: (pool, disk, signal) => removeDisk(on(pool, signal), disk),
     streams: {
       format,
-      describeSending: (pool, disk, call, signal) =>
-        turns.take(pool.uid, signal, () => describeSending(on(pool, signal), disk, call)),
+      describeSending(pool, disk, call, signal) {
+        const work = on(pool, signal);
+        return work.turns.take(pool.uid, signal, () => describeSending(work, disk, call));
+      },
       receive: (pool, name, part, signal) => receiveStream(on(pool, signal), sessions, name, part),
     },
   };

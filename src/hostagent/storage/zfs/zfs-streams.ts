@@ -53,6 +53,8 @@ export async function receiveStream(
     parent: base?.guid,
   } as const;
   const command = { program: 'zfs', args, doing: `receiving ${volume}` };
-  await feedCommand(sessions, command, (_output, until) => source(call, until), work.signal);
+  await work.listings.change(work.pool, () =>
+    feedCommand(sessions, command, (_output, until) => source(call, until), work.signal),
+  );
   return { name, id };
 }

@@ -3,14 +3,14 @@ import { HostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { requireIdle } from '../block/require-idle.ts';
 import { diskProgram } from '../disk-program.ts';
-import { createDisk } from './zfs-disks.ts';
+import { createDisk, type DiskWork } from './zfs-disks.ts';
 import { changeMs, type ZfsWork } from './zfs-tools.ts';
 
 // After an import or a stream, ZFS makes devices in the background.
 const appearSeconds = 30;
 
 /** It reserves nothing, as its clones cannot either. */
-export function createZvol(work: ZfsWork, name: string, sizeBytes: number): Promise<Disk> {
+export function createZvol(work: DiskWork, name: string, sizeBytes: number): Promise<Disk> {
   const { blockMode, recordSize } = work.pool.settings?.zfs ?? {};
   // A record size that suits files would make each small write of a guest a large one.
   const blocks = recordSize === undefined || blockMode !== true ? [] : ['-b', `${parseBytes(recordSize)}`];

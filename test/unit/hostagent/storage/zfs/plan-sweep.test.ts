@@ -12,10 +12,11 @@ describe('hostagent/storage/zfs/plan-sweep', () => {
       want: [],
     },
     {
-      name: 'destroys a disk that was removed',
+      name: 'first destroys the snapshots of a disk that was removed',
       has: ['p/a .old', 'p/a@muster-for-b .old'],
-      want: ['destroy -r p/a'],
+      want: ['destroy p/a@%'],
     },
+    { name: 'then destroys the disk', has: ['p/a .old'], want: ['destroy p/a'] },
     { name: 'keeps one in which somebody has made a dataset', has: ['p/a .old', 'p/a/x'], want: [] },
     { name: 'keeps one that somebody has cloned', has: ['p/a .old', 'p/a@1 .old', 'p/x  p/a@1'], want: [] },
     {
@@ -26,7 +27,7 @@ describe('hostagent/storage/zfs/plan-sweep', () => {
     {
       name: 'promotes none that was removed',
       has: ['p/a .old', 'p/a@1 .old', 'p/b .old p/a@1'],
-      want: ['destroy -r p/b'],
+      want: ['destroy p/b'],
     },
     {
       name: 'destroys an origin without a clone',

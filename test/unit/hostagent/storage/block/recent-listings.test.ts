@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import { RecentListings, recentMs } from '../../../../../src/hostagent/storage/block/recent-listings.ts';
+import type { Freshness } from '../../../../../src/hostagent/storage/driver.ts';
+import { FakeClock } from '../../../../support/fake-clock.ts';
+
+interface Listing {
+  readonly mark?: string;
+  readonly text: string;
+}
+
+const pool = { name: 'fast', uid: 'u1', source: 'tank' };
+const succeed = (): Promise<void> => Promise.resolve();
+const append = (listing: Listing): Listing => ({ ...listing, text: `${listing.text} changed` });
+
+function open() {
+  const clock = new FakeClock();
+  const listings = new RecentListings<Listing>(clock);
+  let count = 0;
+  const list = (): Promise<Listing> => Promise.resolve({ mark: pool.uid, text: `listing ${(count += 1)}` });
+  const read = async (freshness: Freshness = 'recent', of = pool): Promise<string> =>
+    (await listings.read(of, freshness, list)).text;
+  return { clock, listings, read };
+}
+
+describe('hostagent/storage/block/recent-listings', () => {
+  it('answers with the last listing and the changes since, until that listing expires', async () => {
+    const { clock, listings, read } = open();
+    await read();
+    await clock.advance(recentMs - 1);
+    await listings.change(pool, succeed, append);
+    assert.equal(await read(), 'listing 1 changed');
+    await clock.advance(1);
+    assert.equal(await read(), 'listing 2');
+  });
+
+  it('lists for a current answer, and for another pool', async () => {
+    const { read } = open();
+    const answers = [await read(), await read('current'), await read('recent', { ...pool, uid: 'u2' })];
+    assert.deepEqual([...answers, await read()], ['listing 1', 'listing 2', 'listing 3', 'listing 2']);
+  });
+
+  it('lists after a change that failed, or whose effect is unknown', async () => {
+    const { listings, read } = open();
+    await read();
+    await assert.rejects(listings.change(pool, () => Promise.reject(new Error('killed')), append));
+    assert.equal(await read(), 'listing 2');
+    await listings.change(pool, succeed);
+    assert.equal(await read(), 'listing 3');
+  });
+
+  it('keeps no listing from during a change', async () => {
+    const { listings, read } = open();
+    await listings.change(pool, read, append);
+    assert.equal(await read(), 'listing 2');
+  });
+
+  it('keeps no listing during which a change ran', async () => {
+    const { listings, read } = open();
+    await listings.read(pool, 'recent', async () => {
+      await listings.change(pool, succeed, append);
+      return { mark: pool.uid, text: 'overlapping' };
+    });
+    assert.equal(await read(), 'listing 1');
+  });
+
+  it('forgets a pool that is missing', async () => {
+    const { listings, read } = open();
+    await read();
+    await listings.read(pool, 'current', () => Promise.resolve({ text: 'missing' }));
+    assert.equal(await read(), 'listing 2');
+  });
+});
