@@ -1,4 +1,4 @@
-// `npm run bench:storage`: work on disks beside LXD, into docs/benchmarks/storage.md. --quick (small) only prints.
+// `npm run bench:storage`: work on disks beside LXD, into docs/benchmarks/storage.md. --quick (small) and --profile only print.
 // With --only, the rows of the other drivers stay as they are.
 import { readFile, writeFile } from 'node:fs/promises';
 import { loadavg } from 'node:os';
@@ -12,37 +12,44 @@ import { updatePage } from './storage/update-page.ts';
 
 const {
   quick,
+  profile,
   only,
   megabytes: size,
 } = readFlags({
   quick: { type: 'boolean', default: false },
-  megabytes: { type: 'string', default: '500' },
+  profile: { type: 'boolean', default: false },
+  megabytes: { type: 'string', default: '200' },
   only: { type: 'string', default: drivers.join(',') },
 });
-const megabytes = quick ? 10 : Number(size);
-if (!(megabytes >= 10)) throw new Error(`--megabytes: "${size}" is no number from 10 on`);
+// Emulation is slow, so the guest always has this much.
+const leastMegabytes = 10;
+const megabytes = quick ? leastMegabytes : Number(size);
+if (!(megabytes >= leastMegabytes))
+  throw new Error(`--megabytes: "${size}" is not a number of at least ${leastMegabytes}`);
 const wanted = only.split(',');
 const unknown = wanted.find((name) => !drivers.includes(name));
 if (unknown !== undefined)
   throw new Error(`--only: there is no driver "${unknown}"; take some of ${drivers.join(',')}`);
 
 const file = path.join(import.meta.dirname, '../docs/benchmarks/storage.md');
-const page = { text: quick ? '' : await readFile(file, 'utf8') };
-const keep = (rows: readonly Row[]): void => {
-  page.text = updatePage(page.text, rows, { megabytes, load: loadavg()[0] ?? NaN });
+const isKept = !quick && !profile;
+const page = { text: isKept ? await readFile(file, 'utf8') : '' };
+const keepFor = (order: Order) => (rows: readonly Row[]) => {
+  page.text = updatePage(page.text, rows, { megabytes: order.megabytes, load: loadavg()[0] ?? NaN });
 };
 const orderOf = (isEmulated: boolean): Order => ({
   drivers: drivers.filter((name) => wanted.includes(name) && emulatedDrivers.includes(name) === isEmulated),
-  megabytes,
-  samples: quick ? 1 : 3,
+  megabytes: isEmulated ? leastMegabytes : megabytes,
+  samples: quick || profile ? 1 : 5,
+  isProfiled: profile,
 });
 
 try {
   const [here, emulated] = [orderOf(false), orderOf(true)];
-  if (here.drivers.length > 0) await measureHere(here, keep);
-  if (emulated.drivers.length > 0) await measureInGuest(emulated, keep);
+  if (here.drivers.length > 0) await measureHere(here, keepFor(here));
+  if (emulated.drivers.length > 0) await measureInGuest(emulated, keepFor(emulated));
 } finally {
   // A driver that fails does not cost the minutes of those before it.
   console.log(page.text);
-  if (!quick) await writeFile(file, page.text);
+  if (isKept) await writeFile(file, page.text);
 }

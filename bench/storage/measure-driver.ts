@@ -1,5 +1,6 @@
 import { namesOf, time, type Disks, type Launch } from '../systems/system.ts';
 import { image, type Row } from './order.ts';
+import type { TimedWork } from './profile.ts';
 
 export interface Trial {
   /** Also the name of the pool. */
@@ -11,31 +12,36 @@ export interface Trial {
   readonly prepareTransfers: () => Promise<Partial<Launch>>;
   /** What one has left undone is not to be charged to the other. */
   readonly settle: () => Promise<unknown>;
+  /** Runs the last sample of each operation, and prints what it caused. */
+  readonly profile?: ((work: TimedWork) => Promise<number>) | undefined;
 }
 
 /** The systems take turns, so that whatever else the machine does hits both alike. Leaves what it has made, but for the clones. */
 export async function measureDriver(trial: Trial): Promise<readonly Row[]> {
-  const { driver, ours, theirs, samples, settle } = trial;
+  const { driver, ours, theirs, samples, settle, profile } = trial;
   const launch = { image, pool: driver, member: 'n1' };
   const measure = async (
     what: string,
     work: (system: Disks, name: string) => Promise<void>,
   ): Promise<Row> => {
     const row = { driver, what, oursMs: new Array<number>(), theirsMs: new Array<number>() };
-    for (const name of namesOf(driver, samples)) {
-      for (const [system, ms] of [
-        [ours, row.oursMs],
-        [theirs, row.theirsMs],
-      ] as const) {
+    // The first round is the warm-up: it unpacks the image, fills caches and compiles code.
+    for (const [round, name] of namesOf(driver, 1 + samples).entries()) {
+      const tookMs: number[] = [];
+      for (const system of [ours, theirs]) {
         await settle();
-        ms.push(Math.round(await time(() => work(system, name))));
+        const run = (): Promise<number> => time(() => work(system, name));
+        tookMs.push(Math.round(await (round === samples && profile !== undefined ? profile(run) : run())));
       }
+      const [oursMs = NaN, theirsMs = NaN] = tookMs;
+      const step = round === 0 ? 'warm-up' : `${round}/${samples}`;
+      console.log(`${driver}: ${what} ${step}: Muster ${oursMs} ms, LXD ${theirsMs} ms`);
+      if (round === 0) continue;
+      row.oursMs.push(oursMs);
+      row.theirsMs.push(theirsMs);
     }
-    console.log(`${driver}: ${what}: ${row.oursMs.join(' ')} beside ${row.theirsMs.join(' ')}`);
     return row;
   };
-  // CephFS keeps nothing of an image, and each copy there is dear.
-  if (driver !== 'cephfs') for (const system of [ours, theirs]) await system.create(`${driver}-warm`, launch);
   const rows = [
     await measure('create', (system, name) => system.create(name, launch)),
     await measure('snapshot', (system, name) => system.snapshot(name)),

@@ -14,6 +14,8 @@ export interface Order {
   readonly drivers: readonly string[];
   readonly megabytes: number;
   readonly samples: number;
+  /** Print the programs and writes of each operation. That costs time, so the figures are not kept. */
+  readonly isProfiled: boolean;
 }
 
 export interface GuestOrder extends Order {

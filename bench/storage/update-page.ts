@@ -19,11 +19,11 @@ export function updatePage(
   const tableOf = (names: readonly string[]): string => formatMarkdownTable(header, names.flatMap(cellsOf));
   return `# Storage operations compared with LXD
 
-Written by \`npm run bench:storage\`; \`-- --only dir,lvm\` updates only those rows. Times are median milliseconds from the request until the API reports completion; Muster and Debian's LXD take turns.
+Written by \`npm run bench:storage\`; \`-- --only dir,lvm\` updates only those rows. Times are median milliseconds from the request until the API reports completion; Muster and Debian's LXD take turns, after one round of warm-up.
 
 The instance is stopped and holds the given amount of incompressible data, from an image that is already in the pool. Nothing changes between the snapshot and the restore.
 "Clone" creates an instance from that snapshot, and "delete" deletes it. "Load" is the host's load average after that driver.
-The target is at most 100 % in each row; [ADR 124](../adr/0124-accept-slower-storage-operations-than-lxd-where-they-buy-safety.md) explains the misses.
+[ADR 124](../adr/0124-reuse-listings-of-local-pools.md) explains where Muster does more work than LXD.
 
 ## On the host
 
@@ -37,7 +37,7 @@ One member of each system, both in one QEMU guest with one CPU and no KVM. **The
 one nanosecond, and real time only while it waits. Disk flushes are free. Compare only the two columns of a row, and only roughly where there is one sample.
 
 - The files have 2 MB each, and a transfer is a clone in a second pool of the same driver on the same member. LXD is called on its Unix socket, Muster over TLS.
-- LVM uses a thin pool. LVM and ZFS are backed by files, and there is no udev. Node only interprets musterd, and except for \`create\`, the sample is the first run of that code.
+- LVM uses a thin pool. LVM and ZFS are backed by files, and there is no udev. musterd runs as it is shipped, with Node's compilers.
 - Ceph has one OSD, outside the guest. Both map RBD with the kernel. LXD mounts CephFS with the kernel, Muster with \`ceph-fuse\`.
 - CephFS holds no instances in either system, so its rows measure a volume with the same files.
 

@@ -30,9 +30,12 @@ const namespace = 'default';
 const keptEvents = 10_000;
 export const instancesPath = `/apis/${apiVersion}/namespaces/${namespace}/instances`;
 
-export async function startMuster(members: number): Promise<MusterSystem> {
+export async function startMuster(
+  members: number,
+  runArguments: readonly string[] = [],
+): Promise<MusterSystem> {
   return new MusterSystem(
-    await startBenchCluster({ name: 'binst', subnet: 97, members, report: console.log }),
+    await startBenchCluster({ name: 'binst', subnet: 97, members, runArguments, report: console.log }),
   );
 }
 
@@ -47,6 +50,7 @@ export class MusterSystem implements DiskSystem {
   readonly #api;
   readonly #agent;
   readonly #instances;
+  readonly #snapshots;
   readonly #changes = new EventEmitter().setMaxListeners(0);
   readonly #over = new AbortController();
 
@@ -58,14 +62,14 @@ export class MusterSystem implements DiskSystem {
     this.#api = createClusterApi(this.endpoint);
     this.#agent = chooseAgent(this.endpoint);
     const logger = createLogger({ level: 'silent', name: 'bench' });
-    this.#instances = createInformer(instances, {
-      clusterApi: this.#api,
-      clock: systemClock,
-      random: Math.random,
-      logger,
-    });
-    this.#instances.subscribe(({ key }) => this.#changes.emit(key));
-    this.#instances.start(this.#over.signal);
+    const tools = { clusterApi: this.#api, clock: systemClock, random: Math.random, logger };
+    this.#instances = createInformer(instances, tools);
+    // A watch for each snapshot would add a TLS handshake to its time.
+    this.#snapshots = createInformer(snapshots, tools);
+    for (const informer of [this.#instances, this.#snapshots]) {
+      informer.subscribe(({ key }) => this.#changes.emit(key));
+      informer.start(this.#over.signal);
+    }
   }
 
   async addPools(): Promise<void> {
@@ -146,21 +150,13 @@ export class MusterSystem implements DiskSystem {
   async snapshot(name: string, kind: 'Instance' | 'StorageVolume' = 'Instance'): Promise<void> {
     const signal = AbortSignal.timeout(patienceMs);
     const spec = { of: { kind, name } };
-    const {
-      metadata: { resourceVersion = '' },
-    } = await this.#api.create(
+    await this.#api.create(
       snapshots,
       { apiVersion, kind: 'Snapshot', metadata: { name, namespace }, spec },
       signal,
     );
-    for await (const event of this.#api.watch(
-      snapshots,
-      { resourceVersion, fieldSelector: `metadata.name=${name}` },
-      signal,
-    )) {
-      if (event.type === 'MODIFIED' && isTrue(event.object.status, 'Ready')) return;
-    }
-    throw new Error(`the watch of snapshot ${name} has ended`);
+    const key = `${namespace}/${name}`;
+    while (!isTrue(this.#snapshots.get(key)?.status, 'Ready')) await once(this.#changes, key, { signal });
   }
 
   async restore(name: string): Promise<void> {

@@ -11,17 +11,16 @@ import { testFileSystem } from '../../../test/support/ceph/ceph.ts';
 import { eventually } from '../../../test/support/eventually.ts';
 import { MusterSystem } from '../../systems/muster-system.ts';
 import { patienceMs, type Disks } from '../../systems/system.ts';
-import { image } from '../order.ts';
-import { poolSize, runScript, settle, type LoneSystem } from './lone-system.ts';
+import { image, type GuestOrder } from '../order.ts';
+import { memberLog, poolSize, runScript, settle, type LoneSystem } from './lone-system.ts';
 
 const apiVersion = 'muster.dev/v1alpha1';
 const namespace = 'default';
 const member = {
-  ...{ name: 'n1', dataDirectory: '/tmp/member', logFile: '/tmp/member.log', pidFile: '', namespace: '' },
+  ...{ name: 'n1', dataDirectory: '/tmp/member', logFile: memberLog, pidFile: '', namespace: '' },
   ...{ ipAddress: '127.0.0.1', address: '127.0.0.1:8443' },
 };
-// Code that is compiled while it runs has to be translated by QEMU as well, which costs more than it gains.
-const musterd = `${process.execPath} --no-opt --no-maglev --no-sparkplug /mnt/build/app/musterd.js`;
+const musterd = '/mnt/build/bin/musterd';
 const inTime = (): AbortSignal => AbortSignal.timeout(patienceMs);
 
 export interface LoneMuster extends LoneSystem {
@@ -29,11 +28,11 @@ export interface LoneMuster extends LoneSystem {
   clear(): Promise<void>;
 }
 
-export async function startLoneMuster(imageFile: string): Promise<LoneMuster> {
+export async function startLoneMuster({ imageFile, isProfiled }: GuestOrder): Promise<LoneMuster> {
   const { address, dataDirectory, logFile } = member;
   await runScript(`
     cp ${imageFile} /tmp/image
-    ${musterd} init --data-dir ${dataDirectory} --name ${member.name} --address ${address} --manifests /mnt/manifests/default >${logFile} 2>&1 &
+    ${musterd} init --data-dir ${dataDirectory} --name ${member.name} --address ${address} --manifests /mnt/manifests/default --log-level ${isProfiled ? 'debug' : 'info'} >${logFile} 2>&1 &
     timeout 250 sh -c 'until [ -d ${dataDirectory}/pools/local ]; do sleep 2; done' || { cat ${logFile} >&2; exit 1; }`);
   const endpoint = readKubeconfig(`${dataDirectory}/admin.kubeconfig`);
   const api = createClusterApi(endpoint);

@@ -13,6 +13,7 @@ export interface LoneSystem {
 
 /** Of pools that lie in a file. */
 export const poolSize = '4GiB';
+export const memberLog = '/tmp/member.log';
 const calmMs = 300;
 const mostSettlingMs = 10_000;
 
@@ -27,6 +28,6 @@ export async function settle(): Promise<void> {
   for (const untilMs = performance.now() + mostSettlingMs; performance.now() < untilMs;) {
     const beforeMs = readIdleMs();
     await delay(calmMs);
-    if (readIdleMs() - beforeMs > 0.5 * calmMs) return;
+    if (readIdleMs() - beforeMs > 0.8 * calmMs) return;
   }
 }

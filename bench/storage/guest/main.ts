@@ -5,9 +5,10 @@ import { useGuestHost } from '../../../test/support/guest/guest-host.ts';
 import { installZfs } from '../../../test/support/guest/zfs-host.ts';
 import { measureDriver } from '../measure-driver.ts';
 import { rowsPrefix, type GuestOrder, type Row } from '../order.ts';
+import { printLogged, printStarted } from '../profile.ts';
 import { startLoneLxd } from './lone-lxd.ts';
 import { startLoneMuster } from './lone-muster.ts';
-import { runScript, settle } from './lone-system.ts';
+import { memberLog, runScript, settle } from './lone-system.ts';
 
 const guest = useGuestHost();
 const order = JSON.parse(readFileSync('order.json', 'utf8')) as GuestOrder; // see measure-in-guest.ts
@@ -23,7 +24,7 @@ describe('beside LXD:', () => {
     console.log('starting LXD');
     theirs = await startLoneLxd(order.imageFile);
     console.log('starting musterd');
-    ours = await startLoneMuster(order.imageFile);
+    ours = await startLoneMuster(order);
   });
 
   // Mocha would tell why only after the last driver.
@@ -37,12 +38,14 @@ describe('beside LXD:', () => {
         for (const system of [ours, theirs]) await system.addPool(pool, driver);
         return { pool };
       };
+      console.log(`${driver}: creating the pools`);
       await ours.clear();
       await addPool(driver);
       const kind = driver === 'cephfs' ? 'volumes' : 'instances';
       const rows = await measureDriver({
         ...{ driver, ours: ours[kind], theirs: theirs[kind], settle },
         samples: order.samples,
+        profile: order.isProfiled ? (work) => printLogged([memberLog], () => printStarted(work)) : undefined,
         prepareTransfers: () => addPool(`${driver}-far`),
       });
       console.log(rowsPrefix + JSON.stringify(rows.map(excuse)));

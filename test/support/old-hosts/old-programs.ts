@@ -1,12 +1,13 @@
 import { existsSync, globSync } from 'node:fs';
 import path from 'node:path';
 
+import { root } from '../../../scripts/root.ts';
 import { incusTree } from '../../../scripts/lab/debian-tree.ts';
 
 export type OldKind = 'incus' | 'lxd';
 
 /** Debian's packages, which `scripts/setup` unpacks and does not install: `lxc` for all tests, `lxd` for `long` and `bench`. */
-export const lxdPrograms = path.join(import.meta.dirname, '../../../build/lxd/usr/bin');
+export const lxdPrograms = path.join(root, 'build/lxd/usr/bin');
 
 export interface OldPrograms {
   /** The Debian that the daemon runs in; empty for the machine's own. */
