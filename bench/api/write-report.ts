@@ -143,7 +143,10 @@ It has Muster's Instance CRD, without two CEL rules that exceed its cost budget.
 for each change, and for each new Instance an Event after 2 s and the \`Stalled\` condition after 10 s. The systems take turns of 3 s; each figure is the median, with the range.
 CPU is per call, for all processes of a system, and includes the work that follows the call.
 
-${table}`;
+${table}
+
+A create costs Muster four writes, and the peer one. The controllers' writes share commits, but run on the leader's main thread, as the client's next request does.
+The profile of that thread during creates is flat: socket writes take 7% of it, validation 7%, admission 5%, waking the controllers 5%, managed fields 4% and garbage collection 4%.`;
 }
 
 function callTable(calls: readonly CallFigures[]): string {
