@@ -163,6 +163,7 @@ function startWriter(cluster: TestCluster, member: string): Writer {
         await writeStep(api, name, (steps.get(name) ?? 0) + 1);
         steps.set(name, (steps.get(name) ?? 0) + 1);
         state.acknowledged += 1;
+        await new Promise((resolve) => setTimeout(resolve, 20));
       } catch (error) {
         state.problem = String(error);
         turn -= 1;
@@ -212,15 +213,15 @@ async function writeStep(api: CoreV1Api, name: string, step: number): Promise<vo
 
 /** More old values than the store keeps at any age. */
 async function outgrowHistory(api: CoreV1Api): Promise<void> {
-  const value = 'x'.repeat(36_000);
+  const value = 'x'.repeat(900_000);
   const writeMany = async (name: string): Promise<void> => {
     await api.createNamespacedConfigMap({ namespace, body: { metadata: { name }, data: {} } });
-    for (let count = 0; count < 140; count += 1) {
+    for (let count = 0; count < 26; count += 1) {
       const data = { value, count: String(count) };
       await api.replaceNamespacedConfigMap({ name, namespace, body: { metadata: { name }, data } });
     }
   };
-  await Promise.all(Array.from({ length: 8 }, (_, index) => writeMany(`bulk-${index}`)));
+  await Promise.all(Array.from({ length: 2 }, (_, index) => writeMany(`bulk-${index}`)));
 }
 
 function readStep({ metadata, data }: V1ConfigMap): [string, number] {

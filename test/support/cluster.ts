@@ -17,6 +17,7 @@ import type { ClusterApi } from '../../src/runtime/cluster-api.ts';
 import { createClusterApi } from '../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { claimDirectory, type ClaimedDirectory } from './claim-directory.ts';
+import { createSharedReader } from './clients/shared-reader.ts';
 import { eventually } from './eventually.ts';
 import { assertNothingLeft } from './observers/host-state.ts';
 import { createLogReader } from './observers/log-reader.ts';
@@ -160,14 +161,16 @@ export function buildTestCluster(lab: Lab, claim: ClaimedDirectory): TestCluster
   // kubectl caches discovery below its home; every cluster has its own.
   const kubectlEnv = { ...process.env, HOME: directory, KUBECONFIG: kubeconfigOf(directory) };
 
-  // Anew for each question: members come back with other certificates and addresses.
+  // Read for each request: members come back with other certificates and addresses.
+  const endpointOf = (member: number) => ({
+    ...readKubeconfig(kubeconfigOf(directory)),
+    server: `https://${lab.member(member).address}`,
+  });
   const openApi = (member: number) => {
-    const api = createClusterApi({
-      ...readKubeconfig(kubeconfigOf(directory)),
-      server: `https://${lab.member(member).address}`,
-    });
+    const api = createClusterApi(endpointOf(member));
     return { ...api, [Symbol.asyncDispose]: () => api.close() };
   };
+  const read = createSharedReader();
 
   const cluster: TestCluster = {
     lab,
@@ -186,12 +189,12 @@ export function buildTestCluster(lab: Lab, claim: ClaimedDirectory): TestCluster
       return stdout;
     },
     async list(resource, { member = 1, namespace = defaultNamespace } = {}) {
-      await using api = openApi(member);
-      return (await api.list(resource, { namespace }, neverAborted)).items;
+      return (await read(endpointOf(member), (api) => api.list(resource, { namespace }, neverAborted))).items;
     },
     async get(resource, name, { member = 1, namespace = defaultNamespace } = {}) {
-      await using api = openApi(member);
-      const found = await api.get(resource, { name, namespace }, neverAborted);
+      const found = await read(endpointOf(member), (api) =>
+        api.get(resource, { name, namespace }, neverAborted),
+      );
       assert(found !== undefined, `there is no ${resource.kind} ${name}`);
       return found;
     },
