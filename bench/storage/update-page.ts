@@ -10,10 +10,11 @@ export function updatePage(
   rows: readonly Row[],
   { megabytes, load }: Readonly<Record<'load' | 'megabytes', number>>,
 ): string {
+  const [tables = ''] = page.split('## What an operation runs');
   const cellsOf = (driver: string): readonly (readonly string[])[] => {
     const fresh = rows.filter((row) => row.driver === driver);
     if (fresh.length > 0) return fresh.map((row) => [...formatRow(row), `${megabytes}`, load.toFixed(1)]);
-    const lines = page.split('\n').filter((line) => line.startsWith(`| ${driver}: `));
+    const lines = tables.split('\n').filter((line) => line.startsWith(`| ${driver}: `));
     return lines.map((line) => line.split(/ *\| */).slice(1, -1));
   };
   const tableOf = (names: readonly string[]): string => formatMarkdownTable(header, names.flatMap(cellsOf));
@@ -42,6 +43,23 @@ one nanosecond, and real time only while it waits. Disk flushes are free. Compar
 - CephFS holds no instances in either system, so its rows measure a volume with the same files.
 
 ${tableOf(emulatedDrivers)}
+
+## What an operation runs
+
+\`npm run bench:storage -- --only lvm,zfs --profile\` prints each program and API write. Without shells and small helpers:
+
+| operation     | Muster                                                   | LXD                                              |
+| ------------- | -------------------------------------------------------- | ------------------------------------------------ |
+| lvm: snapshot | \`lvcreate\`                                               | \`lvcreate\`, 2 \`lvchange\`                         |
+| lvm: restore  | \`umount\`, \`lvcreate\`, \`lvremove\`, 2 \`lvchange\`, \`mount\`  | \`lvrename\`, \`lvcreate\`, \`lvremove\`, 4 \`lvchange\` |
+| lvm: delete   | \`umount\`, \`lvremove\`                                     | 3 \`lvs\`, \`lvremove\`                              |
+| zfs: snapshot | 2 \`zfs\`: snapshot, clone                                 | 2 \`zfs\`                                          |
+| zfs: restore  | \`umount\`, 4 \`zfs\`: clone, promote, destroy, set; \`mount\` | 4 \`zfs\`                                          |
+| zfs: delete   | \`umount\`, \`zfs destroy\`                                  | 5 \`zfs\`                                          |
+
+- **A restore on ZFS** spends a quarter of its time on seven API writes before the first program, most of which record its Operation.
+- **A restore on \`dir\`** compares every byte that it keeps, builds a second tree of hard links and removes the first, so that a crash never leaves a mixed volume. LXD runs \`rsync\` in place.
+- **A transfer on btrfs** runs \`btrfs send\` and \`btrfs receive\` in both systems. Muster needs about a fifth more CPU time: the stream also passes through \`muster-session\` on each side.
 `;
 }
 
