@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findReleaseRoot } from '../../../base/release-root.ts';
@@ -66,15 +65,13 @@ export function createLxcTools(commands: CommandRunner, lxcPath: string): LxcToo
     },
 
     async removeLinks(links, signal) {
-      // Usually there is none, and for each unknown name the kernel would run modprobe twice.
-      const present = links.filter((link) => existsSync(`/proc/sys/net/ipv4/conf/${link}`));
-      if (present.length === 0) return;
-      const text = present.map((link) => `link delete dev ${link}\n`).join('');
+      if (links.length === 0) return;
+      const text = links.map((link) => `link delete dev ${link}\n`).join('');
       const args = ['-force', '-batch', '-'];
       await commands
         .run({ program: 'ip', args, input: { kind: 'text', text } }, signal)
         .catch((error: unknown) => {
-          // A link may have gone meanwhile, which ip answers with an exit code.
+          // Links that are not there are the normal case, and ip answers them with an exit code.
           if (!isHostError(error, 'CommandFailed')) throw error;
         });
     },
