@@ -9,7 +9,7 @@ export interface BlockDevices {
   /** Whether clones are instant. If so, an image is unpacked once and volumes are cloned from it. */
   areClonedAtOnce(pool: PoolRef): boolean;
   /** Whether an interrupted `clone` lists either no disk or a complete one, which is not mapped. Then it needs no draft. */
-  areClonesAtomic?(pool: PoolRef): boolean;
+  areClonesAtomic?(pool: PoolRef, use: { readonly isReplacement: boolean }): boolean;
   /** Called in every reconcile of every instance, so it must be cheap. By default it is current. */
   list(pool: PoolRef, signal: AbortSignal, freshness?: Freshness): Promise<DiskListing>;
   measure(pool: PoolRef, signal: AbortSignal): Promise<PoolUsage>;

@@ -30,7 +30,8 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
   const scratchInUse = new Set<string>();
   const devices: BlockDevices = {
     areClonedAtOnce: isThin,
-    areClonesAtomic: isThin,
+    // If lvcreate fails and cannot roll back, it leaves a volume without content, which must not replace a good one.
+    areClonesAtomic: (pool, { isReplacement }) => isThin(pool) && !isReplacement,
     list: (pool, signal) => list(at(pool, signal), scratchInUse).catch(withoutLvm({ disks: [] })),
     measure: (pool, signal) => measure(at(pool, signal)),
     apply: (pool, step, signal) => apply(at(pool, signal), step, scratchInUse),

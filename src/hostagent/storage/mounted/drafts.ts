@@ -57,7 +57,7 @@ export async function placeClone(turn: Turn, from: Disk, name: string, how?: Clo
   const isTaken = findDisk(turn, name) !== undefined;
   const next = isTaken ? nameSuccessor(name) : name;
   const hasRawDisk = (from.raw ?? findDisk(turn, nameRawDisk(next))) !== undefined;
-  if (hasRawDisk || turn.fileSystems.areClonesAtomic?.(turn.pool) !== true)
+  if (hasRawDisk || turn.fileSystems.areClonesAtomic?.(turn.pool, { isReplacement: isTaken }) !== true)
     return withDraft(turn, name, (draft) => clone(turn, from, draft, how));
   await discard(turn, nameDraft(turn.pool, subjectOf(name)));
   // First, because a successor counts as the volume, which must not be in use by then.
