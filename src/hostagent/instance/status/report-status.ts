@@ -150,7 +150,7 @@ function recheckAfter(
   if (progress !== undefined) return progressRecheckMs;
   if (resolution.kind === 'blocked') return blockedRecheckMs;
   const followsHost = facts.wantsRunning && resolution.parts.followed !== undefined;
-  const { command, port } = resolution.kind === 'resolved' ? resolution.parts.readiness : {};
+  const { command, port } = resolution.parts.readiness;
   const isPolled = stored.spec.type === 'virtual-machine' || (command ?? port) !== undefined;
   return Math.min(addressRecheckMs(facts, nowMs, isPolled), followsHost ? hardwareRecheckMs : Infinity);
 }
