@@ -86,10 +86,12 @@ end = time.time() + 30
 s.sendto(b"", ("${address}", 7999))
 import os
 child = os.fork()
-if child: print(child); os._exit(0)
+if child: print(child, flush=True); os._exit(0)
 os.close(1); os.close(2)
 while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)'`,
         );
+        // Without it, the signal below would go to the whole process group.
+        assert(Number(pid) > 1, `the sender printed "${pid}" instead of its PID`);
         try {
           await work();
         } finally {
