@@ -51,7 +51,7 @@ ${tableOf(emulatedDrivers)}
 | operation     | Muster                                                   | LXD                                              |
 | ------------- | -------------------------------------------------------- | ------------------------------------------------ |
 | lvm: snapshot | \`lvcreate\`                                               | \`lvcreate\`, 2 \`lvchange\`                         |
-| lvm: restore  | \`umount\`, \`lvcreate\`, \`lvremove\`, 2 \`lvchange\`, \`mount\`  | \`lvrename\`, \`lvcreate\`, \`lvremove\`, 4 \`lvchange\` |
+| lvm: restore  | \`umount\`, \`lvcreate\`, \`lvremove\`, 3 \`lvchange\`, \`mount\`  | \`lvrename\`, \`lvcreate\`, \`lvremove\`, 4 \`lvchange\` |
 | lvm: delete   | \`umount\`, \`lvremove\`                                     | 3 \`lvs\`, \`lvremove\`                              |
 | zfs: snapshot | 2 \`zfs\`: snapshot, clone                                 | 2 \`zfs\`                                          |
 | zfs: restore  | \`umount\`, 4 \`zfs\`: clone, promote, destroy, set; \`mount\` | 4 \`zfs\`                                          |

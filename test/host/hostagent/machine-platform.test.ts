@@ -49,7 +49,8 @@ describe("host: a virtual machine's platform", () => {
     const booted = {
       ...own,
       flags: own.flags.filter((flag) => flag !== 'aes'),
-      numbers: { ...own.numbers, model: 42 },
+      // QEMU 10 reports family 0 for max, and then chooses the model itself.
+      numbers: { ...own.numbers, family: 6, model: 42 },
     };
     const option = describeCpu({ accelerator: 'kvm', own, resumed: { cpu: booted } }).replace(/^host/, 'max');
     const reads = ['aes', 'svm', 'sse2', 'model'].map((property) => ({
