@@ -10,7 +10,7 @@ describe('bench/storage/update-page', () => {
       { megabytes: 500, load: 1 },
     );
     const second = updatePage(first, [row('ceph', 3000)], { megabytes: 100, load: 2 });
-    assert.deepEqual(second.replaceAll(/ +/g, ' ').match(/^\| \w+: \w+ \| \d.*/gm), [
+    assert.deepEqual(second.replaceAll(/ +/g, ' ').match(/^\| \w+: \w+ \| [\d,]+ \|.*/gm), [
       '| dir: create | 1,000 | 2,000 | 50 | 1 | 500 | 1.0 |',
       '| cephfs: create | 500 | cannot | – | 1 | 500 | 1.0 |',
       '| ceph: create | 3,000 | 2,000 | 150 | 1 | 100 | 2.0 |',
