@@ -42,8 +42,8 @@ export interface EngineTiming {
   readonly lockWaitMs: number;
 }
 
-/** A heartbeat every 75 ms, and an election 0.75 s to 1.5 s after the last. Heartbeats are most of an idle member's CPU time. */
-export const defaultLatencyMs = 50;
+/** A heartbeat every 68 ms, and an election 0.7 s to 1.4 s after the last. Heartbeats are most of an idle member's CPU time. */
+export const defaultLatencyMs = 45;
 
 const defaultTiming: EngineTiming = {
   networkLatencyMs: defaultLatencyMs,
