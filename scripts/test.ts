@@ -12,7 +12,7 @@ import { findFailures, runMocha, type Outcome } from './test/run-mocha.ts';
 const { values: flags, positionals: wanted } = readArguments('[LEVEL...]', {
   // The most runs at a time.
   lanes: { type: 'string', default: String(Math.min(3 * availableParallelism(), 24)) },
-  // Of the long level: run what has passed too, or count what has passed since that commit.
+  // Of the long levels: run what has passed too, or count what has passed since that commit.
   again: { type: 'boolean', default: false },
   since: { type: 'string' },
 });
@@ -38,7 +38,7 @@ const chosen = levels.filter(({ name, isLong = false }) =>
 );
 const passedRuns = chosen.some(({ isLong }) => isLong) ? await openPassedRuns(root, flags.since) : undefined;
 if (passedRuns === undefined && (flags.again || flags.since !== undefined)) {
-  console.error('test: --again and --since apply only to the level "long"');
+  console.error('test: --again and --since apply only to the levels of "npm run test:long"');
   process.exit(2);
 }
 const outcomes = new Map<string, Outcome>();

@@ -31,7 +31,20 @@ export const levels: readonly Level[] = [
     hasFilesApart: true,
   },
   { name: 'timing', what: 'the store answers in time, and rests', timeoutMs: 60_000, isTimed: true },
-  { name: 'hostile', what: 'generated attacks on a running member', timeoutMs: 300_000, isTimed: true },
+  {
+    name: 'hostile',
+    what: 'generated attacks on a running member',
+    timeoutMs: 300_000,
+    isTimed: true,
+    isLong: true,
+  },
+  {
+    name: 'slow',
+    what: 'the longest scenarios with several members',
+    timeoutMs: 180_000,
+    hasFilesApart: true,
+    isLong: true,
+  },
   {
     name: 'long',
     what: 'bare systems, real guests, many kills',
