@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { systemClock } from '../../src/base/clock.ts';
 import { isHostError, type HostErrorCode } from '../../src/hostagent/exec/host-error.ts';
 import type { PoolRef, StorageStep, VolumeOrigin } from '../../src/hostagent/storage/driver.ts';
@@ -177,6 +178,40 @@ function describeTransfers(): void {
     assert.equal(await there().inside(received, 'cat letter'), 'foreign\n');
     await Promise.all([here().apply(remove(sent)), directory().apply(remove(sent))]);
     await there().apply(remove(received));
+  });
+
+  it('sends, restores and deletes snapshots that have the layout of 3e5d5bdf', async () => {
+    await here().apply(create(sent));
+    await here().inside(sent, 'head -c 4M /dev/urandom >large');
+    const path = run(`zfs list -H -o name,muster:name | awk '$2 == "${sent}" { print $1 }'`).trim();
+    for (const snapshot of ['a', 'b']) {
+      await here().inside(sent, `echo ${snapshot} >letter`);
+      const id = snapshot.repeat(16);
+      run(`zfs snapshot ${path}@muster-for-${id}
+        zfs clone -o muster:name=${sent}@${snapshot} ${path}@muster-for-${id} ${dirname(path)}/${id}`);
+    }
+    await here().inside(sent, 'echo now >letter');
+    assert.equal((await here().observe()).snapshots.length, 2);
+    const bytes = await transferOnce(here(), there(), false);
+    assert(bytes < 5 * mib, `${bytes} bytes`);
+    for (const [end, volume] of [
+      [here(), sent],
+      [there(), received],
+    ] as const) {
+      assert.equal(await end.inside(volume, 'cat letter'), 'now\n');
+      for (const snapshot of ['a', 'b']) {
+        await end.apply(
+          { action: 'restoreSnapshot', volume, snapshot },
+          { action: 'deleteSnapshot', volume, snapshot },
+        );
+        assert.equal(await end.inside(volume, 'cat letter'), `${snapshot}\n`);
+      }
+      await end.apply(remove(volume));
+    }
+    assert.doesNotMatch(
+      run(`zfs list -H -r -t all -o muster:name ${dirname(path)}`),
+      new RegExp(`${sent}|\\.old`),
+    );
   });
 
   it('renews a copy by what has changed since a snapshot that is gone', async () => {
