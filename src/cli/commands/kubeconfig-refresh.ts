@@ -8,8 +8,8 @@ import { clusters, members } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { systemClock } from '../../base/clock.ts';
 import { fetchAuthorities } from '../../membership/client/fetch-authorities.ts';
-import { readKubeconfigText } from '../../membership/client/read-kubeconfig.ts';
-import { formatYaml, parseYaml } from '../yaml.ts';
+import { readKubeconfigDocument } from '../../membership/client/read-kubeconfig-document.ts';
+import { formatYaml } from '../yaml.ts';
 import { withMemberContexts, type KubeconfigFile } from '../../membership/client/member-contexts.ts';
 import { authorityPlace, readSuccessor } from '../../membership/client/authority-certificate.ts';
 import { withAuthorities, type TrustingKubeconfig } from '../../membership/client/kubeconfig-authorities.ts';
@@ -25,7 +25,7 @@ export async function refreshKubeconfig(flags: GlobalFlags): Promise<void> {
     const { clusterApi, signal } = connection;
     const { items } = await clusterApi.list(members, {}, signal);
     const virtualAddress = virtualAddressOf(await clusterApi.get(clusters, { name: clusterName }, signal));
-    const before = parseYaml(readKubeconfigText(file)) as KubeconfigFile & TrustingKubeconfig; // what was connected with
+    const before = readKubeconfigDocument(file) as KubeconfigFile & TrustingKubeconfig; // what was connected with
     const own = connection.endpoint;
     const authorities = await fetchAuthorities(connection.endpoint, systemClock, signal);
     const trusting =
@@ -55,10 +55,9 @@ export async function refreshKubeconfig(flags: GlobalFlags): Promise<void> {
 export function findOwnFile(files: readonly string[]): string {
   const [first = '', ...others] = files;
   if (others.length === 0) return first;
-  const hasCurrent = (file: string): boolean => {
-    const content = parseYaml(readKubeconfigText(file)) as KubeconfigFile | null | undefined; // connecting checks it
-    return content?.['current-context'] !== undefined;
-  };
+  // kubectl writes an empty current-context into a file that has none.
+  const hasCurrent = (file: string): boolean =>
+    (readKubeconfigDocument(file)['current-context'] ?? '') !== '';
   return files.find(hasCurrent) ?? first;
 }
 

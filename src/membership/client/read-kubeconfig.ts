@@ -1,9 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { load } from 'js-yaml';
 import { defaultNamespace } from '../../api/names.ts';
-import { decodeLeniently } from '../../documents/decode-text.ts';
 import type { ApiEndpoint, CredentialSource } from '../../runtime/api-connection.ts';
 import { parseUserSettings, readText, type ExecPlugin, type UserSettings } from './kubeconfig-user.ts';
 import {
@@ -12,6 +10,7 @@ import {
   type KubeconfigEntry,
   type MergedKubeconfig,
 } from './merge-kubeconfigs.ts';
+import { readKubeconfigDocument } from './read-kubeconfig-document.ts';
 
 export interface KubeconfigPlugin extends ExecPlugin {
   /** `spec.cluster` of the ExecCredential, for a plugin with `provideClusterInfo`. */
@@ -34,12 +33,12 @@ const noEntry: KubeconfigEntry = { fields: {}, directory: '' };
 
 export function readKubeconfigAccess(files: readonly string[], chosen?: string): KubeconfigAccess {
   const { clusters, contexts, users, currentContext } = loadFiles(files);
-  if (chosen !== undefined && !contexts.has(chosen)) throw new Error(`it has no context "${chosen}"`);
-  const context = (contexts.get(chosen ?? currentContext) ?? noEntry).fields;
-  const cluster = clusters.get(context['cluster']) ?? noEntry;
+  const name = chosen ?? currentContext;
+  if (name === undefined)
+    throw new Error('it has no current context; choose one with "kubectl config use-context"');
+  const context = findEntry(contexts, 'context', name).fields;
+  const cluster = findEntry(clusters, 'cluster', context['cluster']);
   const own = readServer(cluster);
-  if (own === undefined)
-    throw new Error(`${files.join(', ')}: no current context with a server and a certificate authority`);
   const { login, plugin } = readUser(users.get(context['user']) ?? noEntry, context['user']);
   const others = [...contexts.values()]
     .filter(({ fields }) => fields['user'] === context['user'])
@@ -61,25 +60,27 @@ export function readKubeconfig(file: string): ApiEndpoint {
   return endpoints[0];
 }
 
-/** PowerShell's `>` writes UTF-16, which kubectl reads. */
-export function readKubeconfigText(file: string): string {
-  return decodeLeniently(readFileSync(file)).text;
-}
-
 function loadFiles(files: readonly string[]): MergedKubeconfig {
   return mergeKubeconfigs(
-    files.map((file) => {
-      const text = readKubeconfigText(file);
-      // An empty file is valid, as is /dev/null.
-      return { content: text.trim() === '' ? {} : load(text), directory: path.dirname(file) };
-    }),
+    files.map((file) => ({ content: readKubeconfigDocument(file), directory: path.dirname(file) })),
   );
 }
 
-function readServer(cluster: KubeconfigEntry): Server | undefined {
-  const server = readText(cluster.fields, 'server')?.replace(/\/$/, '');
+function findEntry(entries: MergedKubeconfig['contexts'], kind: string, name: unknown): KubeconfigEntry {
+  const entry = entries.get(name);
+  if (entry !== undefined) return entry;
+  throw new Error(`it has no ${kind} ${JSON.stringify(name ?? '')}`);
+}
+
+function readServer(cluster: KubeconfigEntry): Server {
+  const server = readText(cluster.fields, 'server')?.replace(/\/$/, '') ?? '';
+  if (!/^https?:/i.test(server) || !URL.canParse(server))
+    throw new Error(`server must be a URL such as https://HOST:8443, not "${server}"`);
   const caPem = readPem(cluster, 'certificate-authority');
-  if (server === undefined || caPem === undefined) return undefined;
+  if (caPem === undefined)
+    throw new Error(
+      `${server} needs certificate-authority or certificate-authority-data; insecure-skip-tls-verify is not supported`,
+    );
   return { server, caPem, ...defined({ serverName: readText(cluster.fields, 'tls-server-name') }) };
 }
 

@@ -12,8 +12,8 @@ import {
 } from '../../../membership/client/api-certificate-secret.ts';
 import { readCertificateChain, type CertificateChain } from '../../../membership/client/certificate-chain.ts';
 import { readTextFile } from '../../../documents/read-text.ts';
-import { readKubeconfigText } from '../../../membership/client/read-kubeconfig.ts';
-import { formatYaml, parseYaml } from '../../yaml.ts';
+import { readKubeconfigDocument } from '../../../membership/client/read-kubeconfig-document.ts';
+import { formatYaml } from '../../yaml.ts';
 import {
   withAuthorities,
   type TrustingKubeconfig,
@@ -73,7 +73,7 @@ async function store({ clusterApi, signal }: ClusterConnection, files: Certifica
 }
 
 async function trust(file: string, anchorPem: string | undefined): Promise<void> {
-  const config = parseYaml(readKubeconfigText(file)) as TrustingKubeconfig; // what was connected with
+  const config = readKubeconfigDocument(file) as TrustingKubeconfig; // what was connected with
   const changed = withAuthorities(config, anchorPem === undefined ? {} : { anchorPem });
   if (changed === undefined) return;
   await replaceKubeconfig(file, formatYaml(changed));

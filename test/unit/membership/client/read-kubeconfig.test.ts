@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { describeError } from '../../../../src/base/describe-error.ts';
+import { findOwnFile } from '../../../../src/cli/commands/kubeconfig-refresh.ts';
 import { readKubeconfigAccess } from '../../../../src/membership/client/read-kubeconfig.ts';
 
 const encode = (text: string): string => Buffer.from(text).toString('base64');
@@ -61,8 +63,51 @@ describe('membership/client/read-kubeconfig', () => {
     assert.equal(read('clusters', 'users', 'broken').endpoints.length, 1);
   });
 
-  it('says which files have no cluster', () => {
-    assert.throws(() => read('clusters', 'other'), /clusters, .*other: no current context with a server/);
-    assert.throws(() => read('/dev/null'), /^Error: \/dev\/null: no current context/);
+  it('reads a file of comments, and merge keys', async () => {
+    await writeFile(path.join(directory, 'comments'), '# none yet\n');
+    await writeFile(
+      path.join(directory, 'merged'),
+      `clusters:
+- { name: base, cluster: &base { server: 'https://base:8443', certificate-authority: ca.pem } }
+- { name: c, cluster: { <<: *base } }`,
+    );
+    assert.equal(read('comments', 'merged', 'other', 'users').endpoints[0].server, 'https://base:8443');
+  });
+
+  it('names the file that cannot be read, and does not quote its content', async () => {
+    const file = path.join(directory, 'bad');
+    for (const [text, problem] of [
+      ['token: secret\n  a: b: c\n', /^, line 2: [\w ]+$/],
+      ['connection refused\n', /^ is not a YAML mapping$/],
+      ['a: 1\n---\nb: 2\n', /^ has more than one YAML document$/],
+    ] as const) {
+      await writeFile(file, text);
+      assert.throws(
+        () => read('bad', 'clusters', 'users'),
+        (error) =>
+          describeError(error).startsWith(file) && problem.test(describeError(error).slice(file.length)),
+      );
+    }
+    assert.throws(() => read('.'), { message: `${directory} is a directory` });
+  });
+
+  it('names what the current context lacks', async () => {
+    assert.throws(() => read('/dev/null'), /it has no current context/);
+    assert.throws(() => read('clusters', 'other'), /it has no context "y"/);
+    await write('lacking', { contexts: [{ name: 'y', context: { cluster: 'gone' } }] });
+    assert.throws(() => read('lacking', 'other'), /it has no cluster "gone"/);
+    for (const [cluster, problem] of [
+      [{ server: 'first:8443' }, /server must be a URL such as https:\/\/HOST:8443, not "first:8443"/],
+      [{ server: 'https://first:8443', 'insecure-skip-tls-verify': true }, /needs certificate-authority/],
+    ] as const) {
+      await write('lacking', { clusters: [{ name: 'c', cluster }] });
+      assert.throws(() => read('lacking', 'clusters', 'users'), problem);
+    }
+  });
+
+  it('updates the file that has the current context, not one with an empty name for it', async () => {
+    await write('unset', { 'current-context': '' });
+    const users = path.join(directory, 'users');
+    assert.equal(findOwnFile(['/dev/null', path.join(directory, 'unset'), users]), users);
   });
 });
