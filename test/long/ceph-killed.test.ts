@@ -1,3 +1,4 @@
+import { exhaustMap, interval, retry, type Subscription } from 'rxjs';
 import { useCephHosts } from '../support/ceph/ceph-hosts.ts';
 import { describeKilledSteps } from '../support/contracts/killed-steps-contract.ts';
 
@@ -28,9 +29,16 @@ describe('long: the driver ceph, cut off', function () {
   before(async () => {
     await open().ceph.run('ceph', 'config', 'set', 'client', 'objecter_tick_interval', '1');
     await open().ceph.run('ceph', 'config', 'set', 'osd', 'osd_client_watch_timeout', '4');
-    // Ceph's bug 58120: a client that is killed as it begins to watch stays a watcher for as long as the OSD has the object in memory.
-    await open().ceph.run('ceph', 'config', 'set', 'osd', 'osd_pg_object_context_cache_count', '2');
   });
+
+  // Ceph's bug 58120: a client that is killed as it begins to watch stays a watcher for as long as the OSD has the object in memory.
+  let dropping: Subscription | undefined;
+  before(async () => {
+    const drop = () => open().ceph.run('ceph', 'tell', 'osd.0', 'cache', 'drop');
+    await drop();
+    dropping = interval(15_000).pipe(exhaustMap(drop), retry()).subscribe();
+  });
+  after(() => dropping?.unsubscribe());
 
   describeKilledSteps('ceph', () => ({
     ...world(),

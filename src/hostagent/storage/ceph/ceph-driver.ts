@@ -92,15 +92,16 @@ async function rename(work: RbdWork, disk: Disk, image: string): Promise<void> {
 }
 
 async function remove(work: RbdWork, disk: Disk): Promise<void> {
-  // Nobody takes it for whole, and it may be too unfinished to be renamed.
+  // A draft may be too incomplete to be renamed.
   if (disk.name.startsWith(draftPrefix)) {
-    return removeImage(work, disk.id).catch(async (error: unknown) => {
-      // Ceph may never forget it by itself (its bug 58120), and nothing of the volume can be made while this name is taken.
+    try {
+      return await removeImage(work, disk.id);
+    } catch (error) {
       if (!isHostError(error, 'Busy') || disk.name !== nameDraft(work.pool, subjectOf(disk.name)))
         throw error;
+      // Ceph may keep listing even an evicted client (its bug 58120). The rename frees the name for the next attempt.
       await evictClients(work, disk);
-      await removeImage(work, disk.id);
-    });
+    }
   }
   const doomed = doomedPrefixOf(work.pool) + randomUUID();
   work.beingRemoved.add(doomed);
