@@ -96,7 +96,8 @@ describe('long: a virtual machine on Ceph', function () {
 
   it('takes its memory along through the pool when its stop is stateful', async () => {
     await muster('volume detach shared disk vm');
-    await vm.patch({ statefulStop: true });
+    await vm.patch({ statefulStop: true, devices: { data: null } });
+    await vm.untilTrue('! ls /sys/bus/virtio/drivers/virtiofs | grep -q virtio');
     await vm.untilReady();
     const readBoot = () => vm.sh('cat /proc/sys/kernel/random/boot_id');
     const boot = await readBoot();
