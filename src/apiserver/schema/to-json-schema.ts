@@ -35,7 +35,8 @@ export function toJsonSchema(schema: OpenApiSchema): JsonObject {
 
 function typeOf(schema: OpenApiSchema): JsonObject {
   const types = schema['x-kubernetes-int-or-string'] === true ? ['integer', 'string'] : typesOf(schema);
-  const values = schema.enum;
+  // Kubernetes reads an empty enum as none, and ajv refuses it.
+  const values = schema.enum?.length === 0 ? undefined : schema.enum;
   const isNullable = schema.nullable === true;
   return {
     ...(types.length === 0 ? {} : { type: isNullable ? [...types, 'null'] : types }),

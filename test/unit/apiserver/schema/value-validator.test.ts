@@ -60,6 +60,10 @@ describe('apiserver/schema/value-validator', () => {
     fc.assert(property, { seed: 49, numRuns: 200 });
   });
 
+  it('reads an empty enum as none', () => {
+    assert.deepEqual(createValueValidator({ type: 'string', enum: [] })('any'), []);
+  });
+
   it('compiles only the parts that a value has, and a part that two schemas share once', () => {
     const compiled = mock.method(Ajv.prototype, 'compile');
     const shared: OpenApiSchema = { type: 'integer', minimum: 7_001 };
