@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { isJsonObject } from '../../base/json-object.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { DataDir } from './data-dir.ts';
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
@@ -33,8 +34,7 @@ export interface MemberConfig {
 
 export interface TimingConfig {
   /**
-   * The worst-case one-way latency between members. An election starts after 15 to 30 times this without a leader. At
-   * the default of 20, writes pause for about 0.6 s.
+   * The worst-case one-way latency between members. An election starts after 15 to 30 times this without a leader.
    */
   readonly networkLatencyMs?: number;
   /** How long reads rely on the last Raft round (ADR 7). Use 0 on VMs that are paused or migrated. */
@@ -85,14 +85,16 @@ export function parseConfig(text: string, file: string): MemberConfig {
     if (!needed.every((field) => Object.hasOwn(config, field)))
       throw new Error(`it needs ${needed.join(', ')}`);
   } catch (error) {
-    throw new OperatorError(`${file} is invalid; restore it from a backup`, { cause: error });
+    throw new OperatorError(`${file} is invalid; correct it, or restore it from a backup`, { cause: error });
   }
   checkTiming(config.timing ?? {}, file);
   return config;
 }
 
 /** The one part that people write. */
-function checkTiming(timing: object, file: string): void {
+function checkTiming(timing: unknown, file: string): void {
+  if (!isJsonObject(timing))
+    throw new OperatorError(`${file}: timing must be an object such as { "networkLatencyMs": 20 }`);
   for (const [name, value] of Object.entries(timing)) {
     const limits = Object.hasOwn(timingLimits, name) ? timingLimits[name as keyof TimingConfig] : undefined;
     if (limits === undefined) {
@@ -100,9 +102,12 @@ function checkTiming(timing: object, file: string): void {
       throw new OperatorError(`${file}: timing.${name} is unknown; valid keys are ${known}`);
     }
     const [least, most] = limits;
-    if (typeof value === 'number' && value >= least && value <= most) continue;
+    // The dqlite helper takes whole milliseconds.
+    const isWhole = name === 'networkLatencyMs';
+    const isNumber = typeof value === 'number' && (!isWhole || Number.isInteger(value));
+    if (isNumber && value >= least && value <= most) continue;
     throw new OperatorError(
-      `${file}: timing.${name} must be a number from ${least} to ${most}, not ${JSON.stringify(value)}`,
+      `${file}: timing.${name} must be a ${isWhole ? 'whole ' : ''}number from ${least} to ${most}, not ${JSON.stringify(value)}`,
     );
   }
 }

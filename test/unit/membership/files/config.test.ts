@@ -21,8 +21,10 @@ describe('daemon/config', () => {
   const refused = [
     {
       timing: { networkLatencyMs: 1 },
-      want: /timing\.networkLatencyMs must be a number from 5 to 500, not 1/,
+      want: /timing\.networkLatencyMs must be a whole number from 5 to 500, not 1/,
     },
+    { timing: { networkLatencyMs: 20.5 }, want: /must be a whole number from 5 to 500, not 20\.5/ },
+    { timing: 45, want: /timing must be an object/ },
     {
       timing: { readLeaseMs: '10' },
       want: /timing\.readLeaseMs must be a number from 0 to 10000, not "10"/,
