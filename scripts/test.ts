@@ -1,6 +1,7 @@
 import { glob } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 
+import { tryCommand } from './lab/run-command.ts';
 import { readArguments } from './read-flags.ts';
 import { root } from './root.ts';
 import { levels } from './test/levels.ts';
@@ -36,6 +37,13 @@ const files = await Array.fromAsync(glob('test/**/*.test.ts', { cwd: root }));
 const chosen = levels.filter(({ name, isLong = false }) =>
   wanted.length === 0 ? !isLong : wanted.includes(name),
 );
+if (
+  flags.since !== undefined &&
+  (await tryCommand('git', ['-C', root, 'cat-file', '-e', `${flags.since}^{commit}`])).code !== 0
+) {
+  console.error(`test: --since must name a commit, not "${flags.since}"`);
+  process.exit(2);
+}
 const passedRuns = chosen.some(({ isLong }) => isLong) ? await openPassedRuns(root, flags.since) : undefined;
 if (passedRuns === undefined && (flags.again || flags.since !== undefined)) {
   console.error('test: --again and --since apply only to the levels of "npm run test:long"');
