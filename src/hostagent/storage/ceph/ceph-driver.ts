@@ -95,7 +95,8 @@ async function remove(work: RbdWork, disk: Disk): Promise<void> {
   // A draft may be too incomplete to be renamed.
   if (disk.name.startsWith(draftPrefix)) {
     try {
-      return await removeImage(work, disk.id);
+      await removeImage(work, disk.id);
+      return;
     } catch (error) {
       if (!isHostError(error, 'Busy') || disk.name !== nameDraft(work.pool, subjectOf(disk.name)))
         throw error;
