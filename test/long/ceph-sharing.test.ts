@@ -284,7 +284,7 @@ describe('long: sharing a Ceph', () => {
 
     it('is not taken for absent by a member that cannot log in', async () => {
       for (const ceph of [{ user: 'nobody' }, { configFile: '/nonexistent' }])
-        await assert.rejects(describePool('both', { ceph })().observe(), /running rbd/);
+        await assert.rejects(describePool('both', { ceph })().observe(), /cannot read \/nonexistent/);
     });
   });
 });
