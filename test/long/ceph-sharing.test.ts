@@ -283,8 +283,9 @@ describe('long: sharing a Ceph', () => {
     });
 
     it('is not taken for absent by a member that cannot log in', async () => {
-      for (const ceph of [{ user: 'nobody' }, { configFile: '/nonexistent' }])
-        await assert.rejects(describePool('both', { ceph })().observe(), /cannot read \/nonexistent/);
+      await assert.rejects(describePool('both', { ceph: { user: 'nobody' } })().observe(), /running rbd/);
+      const ceph = { configFile: '/nonexistent' };
+      await assert.rejects(describePool('both', { ceph })().observe(), /cannot read \/nonexistent/);
     });
   });
 });
