@@ -10,9 +10,9 @@ import { installCondaPackage } from '../support/clients/conda-tools.ts';
 import { compose, readLastSpec, readSecretsOf } from '../support/compose.ts';
 import { buildOnce } from '../support/images/stock-images.ts';
 
-// Other seeds can find a file that only Compose refuses: it reads `.env` a second time with the final values, so `${A:?}` fails
+// The seed is fixed, because others can find a file that only Compose refuses: it reads `.env` a second time with the final values, so `${A:?}` fails
 // if a later line empties A, and it miscounts the braces of `${A:-{}} ${B}`.
-const seed = Number(process.env['MUSTER_TEST_SEED'] ?? 1);
+const seed = Number(process.env['MUSTER_COMPOSE_SEED'] ?? 1);
 const rounds = 400;
 const specification = 'docker-compose=5.5.1';
 
@@ -116,7 +116,7 @@ async function askMuster(
   }
 }
 
-describe(`long: Compose files, compared with docker-compose (MUSTER_TEST_SEED=${seed})`, function () {
+describe(`long: Compose files, compared with docker-compose (MUSTER_COMPOSE_SEED=${seed})`, function () {
   this.timeout(900_000);
   let [program, directory] = ['', ''];
   before(async () => {
