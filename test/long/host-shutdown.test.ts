@@ -61,6 +61,9 @@ describe('long: the package stops instances when the host shuts down', function 
     await lab.create(1);
     await host.run('ip route add default dev eth0');
     await host.run('cat >/etc/systemd/system/lxcfs.service', { input: dependencyUnit });
+    // Undoes the package's drop-in, which starts the real program.
+    await host.run(`mkdir /etc/systemd/system/lxcfs.service.d
+      printf '[Service]\\nExecStart=\\nExecStart=/bin/true\\n' >/etc/systemd/system/lxcfs.service.d/zz-test.conf`);
     await host.install([file]);
     await formCluster([host]);
     await importBusybox(host);
