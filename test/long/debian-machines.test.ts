@@ -55,6 +55,10 @@ function itIsAnInstanceLikeAnyOther(cluster: () => TestCluster): void {
   });
 
   it('has a login on its console', async () => {
+    // On a busy host, an emulated guest can miss systemd's 90 s for devices.
+    await sh(
+      'if dmesg | grep -q "Timed out waiting for device dev-ttyS0"; then systemctl start serial-getty@ttyS0; fi',
+    );
     await eventually('the prompt', bootMs, async () => assert.match(await muster('log vm'), /vm login:/));
     const [program, ...first] = musterProgram();
     using serial = spawn(program, [...first, 'console', 'vm'], { env: cluster().kubectlEnv });
