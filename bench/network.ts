@@ -10,7 +10,7 @@ import { instances } from '../src/api/generated/resources.ts';
 import { musterApiVersion as apiVersion } from '../src/api/meta.ts';
 import { systemNamespace } from '../src/api/names.ts';
 import { startTestCluster } from '../test/support/cluster.ts';
-import { eventually } from '../test/support/eventually.ts';
+import { retry } from '../test/support/retry.ts';
 import { applyImage, buildList } from '../test/support/workloads/instances.ts';
 import { applyNetwork, buildGuest, launchGuests } from '../test/support/workloads/networks.ts';
 import { time } from './systems/system.ts';
@@ -158,14 +158,18 @@ async function timeLaunch(network: string, count: number): Promise<number> {
   });
   const ms = await time(async () => {
     await cluster.apply(buildList(many));
-    await eventually('all cards', 300_000, async () => {
-      assert.deepEqual(
-        (await cluster.list(instances))
-          .filter(({ status }) => status?.state !== 'Running')
-          .map(({ status }) => status?.conditions),
-        [],
-      );
-    });
+    await retry(
+      async () => {
+        assert.deepEqual(
+          (await cluster.list(instances))
+            .filter(({ status }) => status?.state !== 'Running')
+            .map(({ status }) => status?.conditions),
+          [],
+        );
+      },
+      300_000,
+      150,
+    );
   });
   await cluster.kubectl(['delete', 'instances', ...many.map(({ metadata }) => metadata.name)], {
     timeoutMs: 300_000,

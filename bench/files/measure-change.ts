@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
 import { configMaps } from '../../src/api/builtin.ts';
-import { eventually } from '../../test/support/eventually.ts';
+import { retry } from '../../test/support/retry.ts';
 import { buildConfigMap } from '../../test/support/workloads/git-objects.ts';
 import { medianOf } from '../kit/latencies.ts';
 import { formatMarkdownTable } from '../kit/markdown-table.ts';
@@ -20,12 +20,16 @@ export async function measureChange(member: BenchMember): Promise<string> {
   const write = (name: string, value: string): Promise<void> =>
     writeFile(path.join(directory, `${name}.yaml`), JSON.stringify(buildConfigMap(name, value)));
   const waitFor = (name: string, value: string): Promise<void> =>
-    eventually(name, 300_000, async () => {
-      assert.equal(
-        (await api.get(configMaps, { name, namespace: 'default' }, signal))?.data?.['value'],
-        value,
-      );
-    });
+    retry(
+      async () => {
+        assert.equal(
+          (await api.get(configMaps, { name, namespace: 'default' }, signal))?.data?.['value'],
+          value,
+        );
+      },
+      300_000,
+      150,
+    );
   const rows: string[][] = [];
   let count = 0;
   for (const size of [200, 2_000]) {

@@ -6,7 +6,7 @@ import path from 'node:path';
 
 import { findCondition } from '../../src/api/conditions.ts';
 import { clusters, gitRepositories, members } from '../../src/api/generated/resources.ts';
-import { eventually } from '../../test/support/eventually.ts';
+import { retry } from '../../test/support/retry.ts';
 import { startGitServer } from '../../test/support/servers/git-server.ts';
 import {
   buildConfigMap,
@@ -102,10 +102,14 @@ function runCommand(program: string, words: readonly string[], file: string, kub
 async function readInDirectory(member: BenchMember, file: string): Promise<string> {
   const [draft, target] = [path.join(member.directory, '.draft'), path.join(member.directory, 'input.yaml')];
   const waitFor = (message: RegExp): Promise<void> =>
-    eventually('the condition', 60_000, async () => {
-      const { status } = (await member.api.get(members, { name: 'n1' }, signal)) ?? {};
-      assert.match(findCondition(status, 'ManifestProblems')?.message ?? '', message);
-    });
+    retry(
+      async () => {
+        const { status } = (await member.api.get(members, { name: 'n1' }, signal)) ?? {};
+        assert.match(findCondition(status, 'ManifestProblems')?.message ?? '', message);
+      },
+      60_000,
+      150,
+    );
   await copyFile(file, draft);
   const cell = await measureDaemon(member, () => rename(draft, target).then(() => waitFor(refusal)));
   await rm(target);
