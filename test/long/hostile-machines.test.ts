@@ -20,7 +20,7 @@ exec <>/dev/\${port##*/} >&0
 printf '\\nS0 .\\n'
 while read -r head text; do
   id=\${head#?}
-  case $head in H*) echo "H$id ."; continue ;; O*) ;; *) continue ;; esac
+  case $head in [HN]*) echo "$head ."; continue ;; O*) ;; *) continue ;; esac
   case $(echo "\${text%.}" | base64 -d | tr '\\0' ' ') in
     */who*) echo "1$id ${encode('hostile')}." ;;
     */var/log*) echo "1$id ${encode(Buffer.concat([formatTarHeader({ name: '.profile', sizeBytes: 0 }, 0), tarEnd]))}." ;;
@@ -53,12 +53,19 @@ describe('long: a hostile tenant with virtual machines', function () {
       .finally(() => cluster().kubectl(['delete', 'quota', 'team']));
   });
 
-  it('has no pipe of its image read in the place of a file', async () => {
+  it('has no pipe of its image or volume read in the place of a file', async () => {
     const script = `cd "$1"; mkdir rootfs; mkfifo rootfs/uefi.vars.new rootfs/memory; touch rootfs/root.img
 echo 'architecture: x86_64' >metadata.yaml; tar -cf pipes.tar metadata.yaml rootfs`;
     await runCommand('sh', ['-ec', script, 'pack', cluster().directory]);
-    await muster(`image import --vm ${fileOf('pipes.tar')}`);
-    await muster('launch pipes pipes --vm --no-wait -c limits.memory=64MiB');
+    await assert.rejects(muster(`image import --vm ${fileOf('pipes.tar')}`), /it is for a container/);
+    // As in a volume that was imported from a tenant's backup.
+    await muster('create guest pipes --vm --target n1 -c limits.memory=64MiB');
+    const addPipes = `cd "$(dirname "$(find "$0" -path '*default_pipes_*' -name root.img | grep -m 1 .)")"
+      [ -f root.img ]; mkfifo uefi.vars.new memory`;
+    await eventually('its volume', 60_000, () =>
+      runCommand('sh', ['-ec', addPipes, cluster().lab.member(1).dataDirectory]),
+    );
+    await muster('start pipes --no-wait');
     const { status } = await driveMachine(cluster, 'pipes').until('fails', ({ state }) => state === 'Error');
     assert.match(JSON.stringify(status), /: its volume has links or pipes/);
     await muster('delete pipes --force');
