@@ -5,6 +5,7 @@ import type { Network } from '../../src/api/generated/network.ts';
 import { instances, networkACLs, networkForwards, networks } from '../../src/api/generated/resources.ts';
 import type { Condition, KubernetesObject } from '../../src/api/meta.ts';
 import type { Resource } from '../../src/api/resource.ts';
+import { networkInterfaceName } from '../../src/hostagent/network/names.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
@@ -229,15 +230,18 @@ describe('long: ACLs and forwards in a cluster of three', function () {
         host,
         `nft 'table bridge count { chain seen { type filter hook postrouting priority 900; ${requests.map(([, address]) => `ip daddr ${address} icmp type echo-request counter;`).join(' ')} }; }'`,
       );
+      // Packets from before the rules then still wait for ARP when the instance answers.
+      shell(host, `echo 100 >/proc/sys/net/ipv4/neigh/${networkInterfaceName('plain')}/mcast_solicit`);
       const pings = requests.map(([, address]) =>
         shell(host, `ping -i0.01 -c20000 ${address} >/dev/null 2>&1 & echo $!`),
       );
       try {
-        const guests = requests.map(([name, ipv4Address, acls]) =>
-          buildGuest({ name, member: 'n1', nic: { network: 'plain', ipv4Address, acls: [...acls] } }),
-        );
-        await cluster().apply(buildList(guests));
-        for (const [name] of requests) await findGuest(cluster(), { name, member: 'n1' });
+        // One after the other, because the kernel queues nothing while the bridge has no carrier.
+        for (const [name, ipv4Address, acls] of requests) {
+          const nic = { network: 'plain', ipv4Address, acls: [...acls] };
+          await cluster().apply(buildGuest({ name, member: 'n1', nic }));
+          await findGuest(cluster(), { name, member: 'n1' });
+        }
         await eventually('pings', 10_000, () => {
           assert.match(
             shell(host, 'nft list table bridge count'),

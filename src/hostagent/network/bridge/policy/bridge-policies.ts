@@ -50,6 +50,8 @@ export class BridgePolicies {
   #flows: readonly Flow[] = [];
   /** The IDs of the NICs that the loaded rules forward to. */
   #targets: ReadonlySet<string> = new Set();
+  /** The IDs of the NICs that have loaded ingress rules. */
+  #receivers: ReadonlySet<string> = new Set();
 
   constructor(commands: CommandRunner, directory: string) {
     this.#commands = commands;
@@ -144,6 +146,7 @@ export class BridgePolicies {
     const added = all.filter(({ nic }) => !this.#targets.has(nic)).map(({ address }) => address);
     await forgetNeighbors(this.#commands, network.interface, added, signal);
     await this.#load(network, renderPolicyTables(network, nics, policies), signal);
+    await this.#dropQueued(network, nics, policies, signal);
     const targets = (this.#targets = new Set(all.map(({ nic }) => nic)));
     await allowHairpins(
       this.#commands,
@@ -157,12 +160,30 @@ export class BridgePolicies {
     if (shown?.status === 'rejected') throw shown.reason;
   }
 
+  /** Packets that wait for a neighbor's address have passed the hooks before its rules existed. */
+  async #dropQueued(
+    network: NetworkRef,
+    nics: readonly LocalNic[],
+    { acls }: NetworkPolicies,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const receivers = new Set(acls.groups.flatMap((group) => (group.ingress.length > 0 ? group.nics : [])));
+    const added = nics.filter(({ id }) => receivers.has(id) && !this.#receivers.has(id));
+    await forgetNeighbors(
+      this.#commands,
+      network.interface,
+      added.flatMap(({ addresses }) => addresses),
+      signal,
+    );
+    this.#receivers = receivers;
+  }
+
   async #clear(network: NetworkRef, signal: AbortSignal): Promise<void> {
     if (this.#written === '') return;
     await this.#load(network, noTables, signal);
     await forgetFlows(this.#commands, this.#flows, { flows: [], listens: new Set() }, signal);
     await rm(this.#path, { force: true });
-    [this.#written, this.#flows, this.#targets] = ['', [], new Set()];
+    [this.#written, this.#flows, this.#targets, this.#receivers] = ['', [], new Set(), new Set()];
   }
 
   async #load({ interface: bridge }: NetworkRef, tables: PolicyTables, signal: AbortSignal): Promise<void> {

@@ -50,6 +50,7 @@ export async function allowHairpins(
 /**
  * A new target may have the address of a deleted instance, or may have moved. Without its neighbor entry, the first connection
  * resolves the address again, and the reply also updates the forwarding databases of the bridge and the tunnel.
+ * Deleting an entry also drops the packets that wait for it.
  */
 export async function forgetNeighbors(
   commands: CommandRunner,
