@@ -139,7 +139,7 @@ describe('pools:', () => {
     await own.apply(createPool());
     const group = run('vgs --noheadings -o vg_name @muster.pool=uid-own').trim();
     run(`lvcreate -L 4M -n theirs ${group}`);
-    await assert.rejects(own.apply(deletePool), /it contains theirs/);
+    await assert.rejects(own.apply(deletePool), /did not create theirs/);
     run(`vgrename ${group} renamed`);
     await assert.rejects(own.apply(deletePool), /volume group renamed/);
   });
