@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { HostError } from '../../exec/host-error.ts';
@@ -8,6 +8,9 @@ import { diskProgram } from '../disk-program.ts';
 import type { Packing } from '../driver.ts';
 import { asRootOf, type OwnedTree } from './as-root-of.ts';
 import { encodeFlags, mostFlagBytes } from './flags-entry.ts';
+
+/** Works around a bug of Linux 6.1: see `native/muster-acl/muster-acl.c`. */
+const aclLibrary = join(dirname(diskProgram), 'muster-acl');
 
 const tarPrograms: Readonly<Record<Packing, readonly string[]>> = {
   gzip: ['tar', '--use-compress-program=gzip -1 -n'],
@@ -55,6 +58,7 @@ export async function* archiveTree(
 
 function describePacking(tree: OwnedTree, program: readonly string[]): StreamedCommand {
   const tar = [
+    ...['env', `LD_PRELOAD=${aclLibrary}`],
     ...[...program, '--create', '--file=-', '--sort=name', '--numeric-owner', '--sparse'],
     ...['--xattrs', '--xattrs-include=*', `--directory=${join(tree.directory, 'rootfs')}`, '.'],
   ];
