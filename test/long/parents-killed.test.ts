@@ -18,12 +18,12 @@ const specs: Readonly<Record<string, Network['spec']>> = {
   port: { type: 'host-bridge', parent: 'their0' },
   mac: { type: 'macvlan', parent: 'wire0' },
   ip: { type: 'ipvlan', parent: 'wire0', ...open },
-  nic: { type: 'physical', parent: 'spare0', ...open },
+  nic: { type: 'physical', parent: 'idle0', ...open },
   routed: { type: 'routed', parent: 'wire0', grants: [{ instances: ['*'], routes: ['192.0.2.0/24'] }] },
 };
 const nic = (network: string, more: object = {}) => ({ type: 'nic', nic: { network, ...more } });
 const devices = {
-  ...{ eth0: nic('port0'), eth1: nic('mac0'), eth2: nic('nic0') },
+  ...{ eth0: nic('port0'), eth1: nic('mac0'), eth2: nic('lent') },
   eth3: nic('routed0', { ipv4Address: '192.0.2.5' }),
 };
 
@@ -34,7 +34,7 @@ describe('long: networks on a parent, under kills of the agent', function () {
     const [host, far] = await Promise.all([createTestHost('churn'), createTestHost('far')]);
     using _ = { [Symbol.dispose]: () => [host, far].forEach((one) => one.dispose()) };
     const run = (script: string): string => host.run('sh', '-ec', script);
-    run(`for one in wire spare; do ip link add \${one}0 type veth peer name \${one}1 netns ${far.namespace}; done
+    run(`for one in wire spare idle; do ip link add \${one}0 type veth peer name \${one}1 netns ${far.namespace}; done
       ip link set wire0 up; ip link add their0 up address 02:00:00:00:00:01 type bridge`);
     let agent = await host.startAgent();
     const killSoon = async (): Promise<void> => {
@@ -61,6 +61,8 @@ describe('long: networks on a parent, under kills of the agent', function () {
     const all = Object.entries(specs).flatMap(([name, spec]) =>
       Array.from({ length: each }, (__, index) => buildObject('Network', `${name}${index}`, { spec })),
     );
+    // On a parent of its own: other networks would miss one that a container has taken.
+    all.push(buildObject('Network', 'lent', { spec: { ...specs['nic'], parent: 'spare0' } }));
     for (let round = 0; round < rounds; round += 1) {
       for (const object of all) await agent.ask({ verb: 'create', resource: networks, object });
       const object = buildPlacedInstance('user', { devices, boot: { stopSeconds: 1 } });
