@@ -27,10 +27,14 @@ export function nameSnapshotOf({ kind, name }: SnapshotOf, snapshot: string): st
 
 /** Returns the snapshots of that kind of source, oldest first, without the temporary one of a standby copy. */
 export function selectSnapshots(all: readonly Snapshot[], kind: string): readonly Snapshot[] {
-  const timeOf = ({ metadata }: Snapshot): string => metadata.creationTimestamp ?? '';
+  // A rename or a transfer creates the objects anew, and keeps `takenAt`.
+  const timeOf = ({ metadata, status }: Snapshot): string =>
+    status?.takenAt ?? metadata.creationTimestamp ?? '';
+  // Timestamps have whole seconds, and a script takes several snapshots in one.
+  const revisionOf = ({ metadata }: Snapshot): number => Number(metadata.resourceVersion ?? 0);
   return all
     .filter(({ metadata, spec }) => spec.of.kind === kind && metadata.labels?.[standbyLabel] === undefined)
-    .toSorted((a, b) => compareText(timeOf(a), timeOf(b)));
+    .toSorted((a, b) => compareText(timeOf(a), timeOf(b)) || revisionOf(a) - revisionOf(b));
 }
 
 /** What it is called among those of its instance or volume. */
