@@ -53,7 +53,7 @@ export interface Consensus {
   listen(at: HostPort): Promise<NextHandler>;
   /** The actual port, which differs from the requested one if that was 0. */
   readonly port: number;
-  /** Pid of the database helper; for tests that kill it. */
+  /** PID of the database helper while it runs; for tests that kill it. */
   readonly helperPid: number | undefined;
   /**
    * Transfers this member's leadership and, if possible, its vote, before a stop. Takes about a second if no member

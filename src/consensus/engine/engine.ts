@@ -108,7 +108,8 @@ class EngineSupervisor implements Engine {
   }
 
   get pid(): number | undefined {
-    return this.#child?.pid;
+    const child = this.#child;
+    return child?.exitCode === null && child.signalCode === null ? child.pid : undefined;
   }
 
   onExit(callback: () => void): () => void {
@@ -178,8 +179,7 @@ class EngineSupervisor implements Engine {
     this.#closing = true;
     this.#cancelRestart?.();
     const child = this.#child;
-    // No pid: it could not even be started.
-    if (child?.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
+    if (child === undefined || this.pid === undefined) return;
     const { clock, logger } = this.#options;
     await new Promise<void>((resolve) => {
       const cancel = clock.after(stopTimeoutMs, () => {

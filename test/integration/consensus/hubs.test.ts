@@ -115,9 +115,9 @@ describe('consensus/peer, members without a replica', function () {
     await writing;
     await hub?.restart();
     await hub?.consensus.store.readBarrier(deadline());
-    const leader = await cluster.leader();
+    await cluster.leader();
     const more = write(30);
-    process.kill(leader.consensus.helperPid ?? 0, 'SIGKILL');
+    await cluster.killLeadingDatabase();
     await more;
     for (const { consensus } of cluster.members) {
       await consensus.store.readBarrier(deadline());

@@ -118,11 +118,10 @@ describe('consensus/store, three members', function () {
   });
 
   it('goes on when the helper of the leader is killed, and loses nothing that was answered', async () => {
-    const leader = await cluster.leader();
     const writer = await cluster.follower();
     const { store } = writer.consensus;
     await mustCommit(store, [put('/kill/before', '1')]);
-    process.kill(leader.consensus.helperPid ?? 0, 'SIGKILL');
+    await cluster.killLeadingDatabase();
     const written: string[] = [];
     for (let index = 0; index < 50; index += 1) {
       const key = `/kill/${index}`;

@@ -4,14 +4,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ConsensusCluster } from '../../support/consensus/consensus-cluster.ts';
 import { mustCommit, put, remove } from '../../support/contracts/store-contract.ts';
 import { waitUntil } from '../../support/wait-until.ts';
-import { assertAgreed, killDatabase, workThrough } from './work-through.ts';
+import { assertAgreed, workThrough } from './work-through.ts';
 
 /** #13766: after crashes under high load members held different data at the same revision. */
 export async function crashUnderLoad(cluster: ConsensusCluster): Promise<void> {
   const acknowledged = await workThrough(cluster, async () => {
     for (let crash = 1; crash <= 3; crash += 1) {
       await delay(400);
-      killDatabase(await cluster.leader());
+      await cluster.killLeadingDatabase();
     }
     await delay(800);
   });
@@ -24,7 +24,7 @@ export async function crashOfSingleMember(): Promise<void> {
   try {
     const acknowledged = await workThrough(cluster, async () => {
       await delay(300);
-      killDatabase(await cluster.leader());
+      await cluster.killLeadingDatabase();
       await delay(1_200);
     });
     const [member] = cluster.members;
@@ -48,7 +48,7 @@ export async function crashDuringCompaction(): Promise<void> {
       for (let number = 1; number <= 20; number += 1) await mustCommit(store, [remove(`/gone/${number}`)]);
       const before = store.revision;
       if (round > 1) await waitUntil(() => assert(store.compactedRevision >= before - 1));
-      killDatabase(await cluster.leader());
+      await cluster.killLeadingDatabase();
       const [member] = cluster.members;
       await member?.stop();
       await member?.restart();

@@ -39,9 +39,12 @@ export async function workThrough(
     }
   };
   const writers = Array.from({ length: writerCount }, (_, index) => write(index));
-  await disturb();
-  state.isOver = true;
-  await Promise.all(writers);
+  try {
+    await disturb();
+  } finally {
+    state.isOver = true;
+    await Promise.all(writers);
+  }
   return acknowledged;
 }
 
@@ -64,9 +67,4 @@ export async function assertAgreed(
     consensus.store.range('/').entries.map(({ key, revision }) => `${revision} ${key}`),
   );
   for (const content of contents) assert.deepEqual(content, contents[0]);
-}
-
-/** kill -9 of one member's database; its member starts another. */
-export function killDatabase({ consensus }: ConsensusMember): void {
-  if (consensus.helperPid !== undefined) process.kill(consensus.helperPid, 'SIGKILL');
 }

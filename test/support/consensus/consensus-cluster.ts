@@ -9,6 +9,7 @@ import { startConsensus } from '../../../src/consensus/member-consensus.ts';
 import type { Peer } from '../../../src/consensus/membership/membership.ts';
 import { createTestPki, type IssuedCertificate, type TestPki } from '../certificates.ts';
 import { findFreePort } from '../find-free-port.ts';
+import { waitUntilFound } from '../wait-until.ts';
 import { helperPath } from './engine-cluster.ts';
 
 export interface ConsensusMember {
@@ -83,6 +84,18 @@ export class ConsensusCluster {
       await systemClock.sleep(25);
     }
     throw new Error('no member leads after 10 s');
+  }
+
+  /** Kills the leader's database helper, and returns that member, which starts another. */
+  async killLeadingDatabase(): Promise<ConsensusMember> {
+    // A member still counts as the leader for a moment after its helper has exited.
+    const { leader, pid } = await waitUntilFound('a leader whose helper runs', async () => {
+      const found = await this.leader();
+      const { helperPid } = found.consensus;
+      return helperPid === undefined ? undefined : { leader: found, pid: helperPid };
+    });
+    process.kill(pid, 'SIGKILL');
+    return leader;
   }
 
   async follower(): Promise<ConsensusMember> {
