@@ -179,6 +179,8 @@ public_addr = ${address}
 public_addr = ${address}
 cluster_addr = ${address}
 osd_data = ${directory}/$name
+# "ceph tell" is answered by the thread of this socket.
+admin_socket = ${directory}/$name.asok
 osd_op_queue = wpq
 osd_op_num_shards = 1
 osd_op_num_threads_per_shard = 2
