@@ -134,7 +134,7 @@ ip address del $other/32 dev eth0`;
     assert.equal(await sh('wc -c </root/big'), '2000000');
   });
 
-  it('gets a network card while it runs, and loses it', async () => {
+  it('gets a NIC while it runs, and loses it', async () => {
     await patch({
       devices: { eth1: { type: 'nic', nic: { network: 'musterbr0', isolated: true, queueLength: 77 } } },
     });

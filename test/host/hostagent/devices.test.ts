@@ -290,7 +290,7 @@ describe('host: devices', function () {
     await patch('web', { devices: Object.fromEntries(Object.keys(devices).map((name) => [name, null])) });
   });
 
-  it('a network card comes, is held to a rate, and goes while the instance runs', async () => {
+  it('a NIC comes, is held to a rate, and goes while the instance runs', async () => {
     await plug('eth1', { type: 'nic', nic: { network: 'muster0' } });
     await untilSays(['cat', '/sys/class/net/eth1/operstate'], 'up');
     const slow = { network: 'muster0', ingressLimit: '8Mbit', egressLimit: '16Mbit' };
@@ -304,7 +304,7 @@ describe('host: devices', function () {
     assert.equal((await untilReady()).status?.pid, web.pid);
   });
 
-  it('isolated network cards reach all but one another', async () => {
+  it('isolated NICs reach all but one another', async () => {
     const devices = { eth0: { type: 'nic', nic: { network: 'muster0', isolated: true, queueLength: 77 } } };
     const one = await tenants.startInstance('red', 'one', { devices });
     const other = await tenants.startInstance('red', 'other', { devices });
