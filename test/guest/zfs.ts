@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync, statSync } from 'node:fs';
+import { release } from 'node:os';
 import { dirname } from 'node:path';
 import { systemClock } from '../../src/base/clock.ts';
 import { isHostError, type HostErrorCode } from '../../src/hostagent/exec/host-error.ts';
@@ -129,7 +130,8 @@ function describeTransfers(): void {
   describeTransfer('zfs to zfs', here, there);
   describeTransfer('zfs to dir', here, directory);
   describeTransfer('dir to zfs', directory, there);
-  describeWholeDisk('zfs', here, there);
+  // See the limits in docs/how-to/zfs.md.
+  describeWholeDisk('zfs', here, there, { mapsAcls: !release().startsWith('6.1.') });
 
   it('sends a raw disk as streams, each snapshot by what has changed', async () => {
     const disk = { diskBytes: 16 * mib };

@@ -9,6 +9,7 @@ import type { Member } from '../../api/generated/member.ts';
 import { mayHideStrays, straysCondition } from '../../api/healing/strays.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
+import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -16,6 +17,7 @@ import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
 import { evaluateNetworks } from './evaluate-networks.ts';
 import { evaluateBackups, evaluateUpgrade } from './evaluate-upkeep.ts';
+import { evaluateZfs } from './evaluate-zfs.ts';
 
 export interface ClusterReading {
   /** The member that responded has no quorum, so all objects may be stale. */
@@ -25,6 +27,7 @@ export interface ClusterReading {
   readonly instances: readonly Instance[];
   readonly ceph?: CephCluster | undefined;
   readonly cephDisks?: readonly CephDisk[];
+  readonly pools?: readonly StoragePool[];
   readonly networks?: readonly Network[];
   readonly replicators?: readonly Replicator[];
   readonly backups?: { readonly schedules: readonly BackupSchedule[]; readonly nowMs: number };
@@ -53,6 +56,7 @@ export function evaluateCluster(reading: ClusterReading): readonly Finding[] {
     ...reading.members.flatMap(evaluateAddresses),
     ...reading.members.flatMap(evaluateStrays),
     ...evaluateCeph(reading.ceph, reading.cephDisks ?? [], reading.members.length),
+    ...evaluateZfs(reading.pools ?? [], reading.members),
     ...evaluateNetworks(reading.networks ?? []),
     ...(reading.replicators ?? []).flatMap(evaluateReplicator),
     ...(reading.backups === undefined

@@ -60,6 +60,7 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     networks: nets.items,
     ceph: cephs?.items[0],
     cephDisks: disks?.items ?? [],
+    pools: pools.items,
     others: [...pools.items, ...nets.items, ...foundImages.items, ...links.items, ...kept],
     replicators: foundReplicators.items,
     ...(schedules && { backups: { schedules: schedules.items, nowMs: systemClock.now() } }),

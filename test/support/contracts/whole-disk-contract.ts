@@ -113,10 +113,21 @@ async function run(end: TransferEnd, volume: string, { shape }: Case, script: st
 }
 
 /** What every storage driver keeps of a disk, in every operation. Both pools exist, and are empty before and afterwards. */
-export function describeWholeDisk(driver: string, from: () => TransferEnd, to: () => TransferEnd): void {
-  for (const one of cases)
-    describe(`${driver} keeps the whole disk of ${one.name}`, () => describeCase(one, from, to));
+export function describeWholeDisk(
+  driver: string,
+  from: () => TransferEnd,
+  to: () => TransferEnd,
+  { mapsAcls = true } = {},
+): void {
+  for (const one of cases) {
+    const script = mapsAcls || one.isPrivileged ? one.script : withoutAcls(one.script);
+    describe(`${driver} keeps the whole disk of ${one.name}`, () =>
+      describeCase({ ...one, script }, from, to));
+  }
 }
+
+const withoutAcls = (script: string): string =>
+  script.replaceAll(/setfattr -n system\.posix_acl_\w+ -v \w+ \w+/g, 'true');
 
 function describeCase(one: Case, from: () => TransferEnd, to: () => TransferEnd): void {
   const { shape, isPrivileged = false } = one;

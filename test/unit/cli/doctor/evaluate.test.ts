@@ -55,6 +55,26 @@ describe('cli/doctor', () => {
     );
   });
 
+  it('warns of ZFS datasets on Linux 6.1', () => {
+    const type = { apiVersion: 'muster.dev/v1alpha1', kind: 'StoragePool' } as const;
+    const pools = [
+      { ...type, metadata: { name: 'tank' }, spec: { driver: 'zfs' } },
+      { ...type, metadata: { name: 'zvols' }, spec: { driver: 'zfs', zfs: { blockMode: true } } },
+      { ...type, metadata: { name: 'local' }, spec: { driver: 'btrfs' } },
+    ] as const;
+    const evaluate = (...kernels: string[]) => {
+      const members = soundCluster.members.map((member, index) => ({
+        ...member,
+        status: { ...member.status, kernel: kernels[index] },
+      }));
+      return summarize(evaluateCluster({ ...soundCluster, members, pools }));
+    };
+    assert.deepEqual(evaluate('6.12.9+bpo-amd64', '6.1.0-31-amd64'), [
+      'warning StoragePool tank: with Linux 6.1 (on n2), ZFS breaks POSIX ACLs in containers, and backups of disks that have them',
+    ]);
+    assert.deepEqual(evaluate('6.12.9+bpo-amd64'), []);
+  });
+
   const hosts: readonly [string, Partial<HostReading>, RegExp | undefined][] = [
     ['a sound host', {}, undefined],
     ['no skopeo', { missingForApplications: ['skopeo'] }, /^warning applications: .* need: skopeo$/],
