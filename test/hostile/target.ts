@@ -143,7 +143,10 @@ export async function startTarget(): Promise<Target> {
       const options = { dispatcher: agents[login], method, headers, body: body?.bytes ?? null };
       const answer = await request(`https://${address}${path}`, options);
       const contentType = String(answer.headers['content-type'] ?? '');
-      evaluateAnswer({ code: answer.statusCode, contentType, text: await answer.body.text() });
+      const text = await answer.body.text();
+      // The response has only an audit ID, and the log is deleted with the member.
+      if (answer.statusCode === 500) console.error(processes.log(name).split('\n').slice(-3).join('\n'));
+      evaluateAnswer({ code: answer.statusCode, contentType, text });
       return answer.statusCode;
     },
     joinToken: await cluster.token(name, joinerName),

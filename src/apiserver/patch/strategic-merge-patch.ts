@@ -1,5 +1,6 @@
 import { apiError } from '../../api/api-error.ts';
 import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
+import { encodeJson } from '../schema/encode-json.ts';
 
 // The lists of our built-in kinds that merge by key or as sets; every other list is replaced as a whole.
 const mergeKeys: ReadonlyMap<string, string> = new Map([
@@ -124,8 +125,5 @@ function isDirective(key: string): boolean {
 }
 
 function unknownDirective(directive: unknown): Error {
-  return apiError(
-    'BadRequest',
-    `error decoding patch: unknown $patch directive ${JSON.stringify(directive)}`,
-  );
+  return apiError('BadRequest', `error decoding patch: unknown $patch directive ${encodeJson(directive)}`);
 }

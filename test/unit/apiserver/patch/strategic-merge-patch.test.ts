@@ -76,4 +76,11 @@ describe('apiserver/patch/strategic-merge-patch', () => {
       assert.deepEqual(target, before);
     });
   }
+
+  it('names an unknown directive that is a 64-bit integer', () => {
+    assert.throws(
+      () => applyStrategicMergePatch({ data: {} }, { data: { $patch: 9_007_199_254_740_993n } }),
+      /unknown \$patch directive 9007199254740993$/,
+    );
+  });
 });
