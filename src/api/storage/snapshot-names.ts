@@ -27,7 +27,7 @@ export function nameSnapshotOf({ kind, name }: SnapshotOf, snapshot: string): st
 
 /** Returns the snapshots of that kind of source, oldest first, without the temporary one of a standby copy. */
 export function selectSnapshots(all: readonly Snapshot[], kind: string): readonly Snapshot[] {
-  // A rename or a transfer creates the objects anew, and keeps `takenAt`.
+  // A rename or a transfer recreates the objects, and keeps `takenAt`.
   const timeOf = ({ metadata, status }: Snapshot): string =>
     status?.takenAt ?? metadata.creationTimestamp ?? '';
   // Timestamps have whole seconds, and a script takes several snapshots in one.
