@@ -28,4 +28,6 @@ export interface Pass {
   /** The progress of its disk's creation. */
   progress?: string;
   isDiskJustBegun?: boolean;
+  /** Set if this pass has found that the new disk needs no cloud-init instance ID. */
+  isNewWithoutCloudInit?: boolean;
 }

@@ -35,8 +35,9 @@ export async function assignCloudInitId(deps: SeedDeps, pass: Pass, signal: Abor
     newFrom === 'image' &&
     pass.resolution.kind === 'resolved' &&
     pass.resolution.parts.olderSeed !== undefined;
-  if (isAskedFor || (await disk?.has(newFrom === 'image' ? '/etc/cloud/cloud.cfg' : idPath)) === true)
-    await writeId(deps, pass, disk, uidOf(stored) + defaultIdSuffix);
+  pass.isNewWithoutCloudInit =
+    !isAskedFor && (await disk?.has(newFrom === 'image' ? '/etc/cloud/cloud.cfg' : idPath)) !== true;
+  if (!pass.isNewWithoutCloudInit) await writeId(deps, pass, disk, uidOf(stored) + defaultIdSuffix);
   await deps.records.put({ uid: uidOf(stored), object: rememberObject(stored), disk: record }, hostName);
   pass.disk = record;
 }
@@ -49,12 +50,15 @@ export async function prepareSeed(
   signal: AbortSignal,
 ): Promise<CloudSeed | undefined> {
   await assignCloudInitId(deps, pass, signal);
+  const isRequested = cloudInit !== undefined || guestData !== undefined;
+  // Each read of the disk starts two processes, which a launch waits for.
+  if (pass.isNewWithoutCloudInit === true && !isRequested) return undefined;
   using deadline = limit(deps, signal);
   const disk = open(deps, pass, deadline.signal);
   if (disk === undefined) return undefined;
   const found = (await disk.read(idPath, maxIdBytes))?.toString().trim();
   const id = found !== undefined && /^[\w.:-]{1,128}$/.test(found) ? found : undefined;
-  if (id === undefined && cloudInit === undefined && guestData === undefined) return undefined;
+  if (id === undefined && !isRequested) return undefined;
   const { name } = pass.stored.metadata;
   const uid = uidOf(pass.stored);
   // Otherwise removing `spec.cloudInit` would change the ID, and cloud-init would run again.

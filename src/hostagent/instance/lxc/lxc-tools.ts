@@ -17,8 +17,7 @@ export interface LxcTools {
   /** Allows a device, in the kernel's rule syntax, until the running container next boots. */
   allowDevice(name: string, rule: string, signal: AbortSignal): Promise<void>;
   removeLinks(links: readonly string[], signal: AbortSignal): Promise<void>;
-  /** Returns the owners of directories. */
-  /** Returns the user and then the group of each. */
+  /** Returns the owning user and then the group of each directory. */
   readOwners(directories: readonly string[], signal: AbortSignal): Promise<readonly number[]>;
 }
 
