@@ -15,7 +15,6 @@ import { namesOf, warmUp, type Launch } from '../systems/system.ts';
 /** As far as it is read here. */
 interface LogLine {
   readonly time: number;
-  readonly msg: string;
   readonly ms?: number;
   readonly verb?: string;
   readonly path?: string;
@@ -85,20 +84,24 @@ export async function traceLaunch(launch: Launch, imageFile: string, isQuick: bo
     .filter(({ atMs }) => atMs >= fromMs && atMs <= addressMs)
     .toSorted((a, b) => a.atMs - b.atMs)
     .map(({ atMs, tookMs, where, what }) => [what, where, `${atMs - fromMs}`, `${tookMs ?? ''}`]);
+  assert(
+    rows.some(([what]) => what?.startsWith('POST')),
+    "the members' logs do not show the request that created the instance",
+  );
   return `The median of ${traces.length} launches, that of \`${name}\`. ${leader.name} leads, n1 is asked, and it runs on ${target}.
 
 ${formatMarkdownTable(['', 'where', 'begins at ms', 'takes ms'], rows)}`;
 }
 
-/** Both kinds of line are written when the thing is over. */
+/** A line is written when its request or program has ended. It is recognized by its fields, because messages get reworded. */
 async function readMoments({ name: where, logFile }: LabMember): Promise<readonly Moment[]> {
   const lines = (await readFile(logFile, 'utf8')).split('\n').filter((line) => /^\{.*\}$/.test(line));
   return lines.flatMap((text) => {
-    const { time, msg, ms = 0, verb, path: asked = '', code, program } = JSON.parse(text) as LogLine; // what musterd writes
+    const { time, ms = 0, verb, path: asked = '', code, program } = JSON.parse(text) as LogLine; // what musterd writes
     const span = { atMs: time - ms, tookMs: ms, where };
-    if (msg === 'ran a program') return { ...span, what: `runs \`${program ?? ''}\`` };
-    if (msg !== 'answered a change') return [];
+    if (program !== undefined) return { ...span, what: `runs \`${program}\`` };
+    if (verb === undefined || code === undefined) return [];
     const object = asked.replace(/^\/apis?\/(muster\.dev\/)?v\w+\/(namespaces\/default\/)?/, '');
-    return { ...span, what: `${verb ?? ''} \`${object}\`: ${code ?? ''}` };
+    return { ...span, what: `${verb} \`${object}\`: ${code}` };
   });
 }
