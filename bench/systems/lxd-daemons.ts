@@ -61,7 +61,8 @@ export async function startLxdDaemons(count: number, kind: OldKind = 'lxd'): Pro
     members: [...daemons.values()].map(({ address, host }) => ({ ...host, address })),
     forming: { firstMs, joinsMs, votersMs },
     async revive(member) {
-      await start(member);
+      // LXD 5.0.2 sometimes hangs in its first start after a SIGKILL.
+      await start(member).catch(() => start(member));
     },
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   };
