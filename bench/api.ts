@@ -1,6 +1,7 @@
 // `npm run bench:api`: the Kubernetes API of a cluster of three members, as clients see it, and beside kube-apiserver.
 // --peer-only prints the comparison, and writes no page.
 import { setTimeout as delay } from 'node:timers/promises';
+import { patienceMs } from '../src/api/report-condition.ts';
 import { createNamespaces, fillInstances, type InstanceCall, removeCreated } from './api/instance-load.ts';
 import { type CallFigures, leaderTarget, measureCalls } from './api/measure-calls.ts';
 import { measureFanOut } from './api/measure-fan-out.ts';
@@ -10,6 +11,7 @@ import { type MemoryFigures, writeApiReport } from './api/write-report.ts';
 import { startBenchCluster } from './kit/bench-cluster.ts';
 import { readFlags } from '../scripts/read-flags.ts';
 import { waitUntilIdle } from './kit/wait-until-idle.ts';
+import { waitUntilSettled } from './kit/wait-until-settled.ts';
 
 const flags = readFlags({
   quick: { type: 'boolean', default: false },
@@ -41,6 +43,7 @@ if (process.getuid?.() !== 0) throw new Error('network namespaces need root: sud
 const peer = await measurePeer({ rounds: flags.quick ? 1 : 3, durationMs: times.durationMs }, report);
 if (flags['peer-only']) process.exit();
 await using muster = await startBenchCluster({ name: 'bapi', subnet: 93, members: 3, report });
+await waitUntilSettled(muster);
 await createNamespaces(await leaderTarget(muster));
 const done = { operations: 0 };
 const memory: MemoryFigures[] = [await readMemory('empty')];
@@ -59,6 +62,7 @@ const fewCommands = [await measureCommand('get instances -A', `${fewObjects} Ins
 report(`writing ${plan.objects - fewObjects} more`);
 await fillInstances(await leaderTarget(muster), 'fill', plan.objects - fewObjects);
 done.operations += 2 * plan.objects;
+await delay(patienceMs);
 await waitUntilIdle(muster, report);
 memory.push(await readMemory(`${formatCount(plan.objects)} Instances`, wanted.memory));
 
@@ -71,7 +75,6 @@ const kubectl = [
 
 const calls: CallFigures[] = [];
 for (const call of changes) {
-  await waitUntilIdle(muster, report);
   for (const clients of plan.clients) {
     calls.push(
       await measure({
@@ -82,12 +85,12 @@ for (const call of changes) {
     );
   }
 }
-memory.push(await readMemory('under load'));
+memory.push(await readMemory('after the calls above'));
 const fanOut = [];
 for (const watchers of [1, 100]) fanOut.push(await measureFanOut(muster, watchers, times.durationMs));
 
 while (done.operations < operationsWanted) {
-  await measure({ what: 'patch', call: 'patch', clients: 64, run: 'wear', from: done.operations });
+  await measure({ what: 'patch', call: 'patch', clients: 64, run: 'wear', from: done.operations }, false);
 }
 report('removing what was created meanwhile');
 await removeCreated(await leaderTarget(muster));
@@ -118,8 +121,11 @@ function formatCount(count: number): string {
   return count.toLocaleString('en-US');
 }
 
-async function measure(one: Parameters<typeof measureCalls>[1]): Promise<CallFigures> {
+async function measure(one: Parameters<typeof measureCalls>[1], waitsForIdle = true): Promise<CallFigures> {
   const result = await measureCalls(muster, one, times);
+  // Each new Instance is marked as Stalled after this time, which must not fall into the next measurement.
+  if (one.call === 'create') await delay(patienceMs);
+  if (waitsForIdle) await waitUntilIdle(muster, report);
   if (!reads.has(one.call)) done.operations += Math.round((result.perSecond * times.durationMs) / 1_000);
   const { what, clients, perSecond, latency, failures, firstFailure } = result;
   const speed = `${perSecond.toFixed(0)}/s, p50 ${latency.p50Ms.toFixed(1)} ms, p99 ${latency.p99Ms.toFixed(1)} ms`;

@@ -146,7 +146,8 @@ CPU is per call, for all processes of a system, and includes the work that follo
 ${table}
 
 A create costs Muster four writes, and the peer one. The controllers' writes share commits, but run on the leader's main thread, as the client's next request does.
-The profile of that thread during creates is flat: socket writes take 7% of it, validation 7%, admission 5%, waking the controllers 5%, managed fields 4% and garbage collection 4%.`;
+With 64 clients that thread is saturated, and its profile is flat: garbage collection takes 12% of it, admission 8%, validation 8%, the controllers' caches 7%,
+decoding stored objects 4%, socket writes 4% and managed fields 4%. With one client, each call also waits for a commit to reach the disks of two members.`;
 }
 
 function callTable(calls: readonly CallFigures[]): string {
