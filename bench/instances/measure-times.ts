@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
 
-import { runCommand } from '../../scripts/lab/run-command.ts';
 import { medianOf } from '../kit/latencies.ts';
 import { formatFigure, formatMarkdownTable } from '../kit/markdown-table.ts';
 import { takeTurns } from '../kit/take-turns.ts';
@@ -27,10 +26,6 @@ export async function measureTimes(
     ];
     rows.push(...measured.map(([what, ms]): Row => [`${pool}: ${what}`, ms]));
   }
-  const starts = await timeTurns(systems, namesOf('client', samples), ({ client: [program, ...args] }) =>
-    runCommand(program, args),
-  );
-  rows.push(["the client's own start (`--help`)", starts.map(medianOf)]);
   const cells = rows.map(([what, ms]) => {
     const [ours = NaN, theirs = NaN] = ms;
     return [what, ...ms.map(formatFigure), formatFigure(Math.round((100 * ours) / theirs))];

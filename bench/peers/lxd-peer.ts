@@ -50,13 +50,13 @@ export async function openLxdPeer(daemons: LxdDaemons, client: ApiEndpoint): Pro
 
 /** A cluster of Muster, asked by the same code as LXD. */
 export async function openLxdApiPeer(muster: MusterPeer): Promise<Peer> {
-  const { members, endpoint, client } = muster;
+  const { members, endpoint } = muster;
   using api = createClusterApi(endpoint);
   const patch = { spec: { lxdAPI: { https: true } } };
   await api.mergePatch(clusters, { name: clusterName }, patch, {}, AbortSignal.timeout(patienceMs));
   const system = await askLxdApi({ kind: 'lxd', members }, endpoint);
   return {
-    ...(await askAsPeer({ ...system, client, name: "Muster through LXD's API" }, endpoint)),
+    ...(await askAsPeer({ ...system, name: "Muster through LXD's API" }, endpoint)),
     waitForLeader: (former) => muster.waitForLeader(former),
     findDaemon: (member) => muster.findDaemon(member),
     revive: (member) => muster.revive(member),

@@ -10,7 +10,7 @@ import { WebSocket } from 'ws';
 
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { PromptAgent, type ApiEndpoint } from '../../src/runtime/api-connection.ts';
-import { findOldPrograms, type OldKind } from '../../test/support/old-hosts/old-programs.ts';
+import type { OldKind } from '../../test/support/old-hosts/old-programs.ts';
 import { sendRequest } from './send-request.ts';
 import { poll, pools, type Disks, type DiskSystem, type Launch } from './system.ts';
 
@@ -72,15 +72,14 @@ export async function openLxdSystem(
   const [first] = members;
   assert(first !== undefined);
   await furnish(first, members, client.certPem ?? '');
-  const [program = '', ...words] = findOldPrograms(kind).client;
-  return { ...(await askLxdApi({ kind, members }, client)), client: [program, ...words, '--help'] };
+  return askLxdApi({ kind, members }, client);
 }
 
 /** Any server of LXD's API that has the pools and trusts the client. */
 export async function askLxdApi(
   { kind, members }: { readonly kind: OldKind; readonly members: readonly LabMember[] },
   client: ApiEndpoint,
-): Promise<Omit<DiskSystem, 'client'>> {
+): Promise<DiskSystem> {
   const first = members[0] ?? assert.fail('the cluster has no member');
   const agent = await createLxdAgent(first, client);
   const { call, finish, send } = createClient({

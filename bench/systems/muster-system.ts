@@ -4,7 +4,6 @@ import { link } from 'node:fs/promises';
 import path from 'node:path';
 import { urlToHttpOptions } from 'node:url';
 
-import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { events } from '../../src/api/builtin.ts';
 import { isTrue } from '../../src/api/conditions.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
@@ -42,7 +41,6 @@ export async function startMuster(
 /** Writes a request, and watches the instance until its status says that it has come true. */
 export class MusterSystem implements DiskSystem {
   readonly name = 'Muster';
-  readonly client = [...musterProgram(), '--help'] as const;
   readonly members;
   readonly endpoint;
   readonly #cluster;

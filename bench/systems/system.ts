@@ -16,8 +16,6 @@ export interface Launch {
 export interface System {
   readonly name: string;
   readonly members: readonly LabMember[];
-  /** Its command line client, asked for something that takes no cluster. */
-  readonly client: readonly [string, ...string[]];
   addImage(name: string, file: string): Promise<void>;
   launch(name: string, launch: Launch): Promise<void>;
   waitForAddress(name: string): Promise<void>;
