@@ -5,6 +5,7 @@ import path from 'node:path';
 
 import { musterProgram } from '../scripts/lab/musterd-program.ts';
 import { runCommand } from '../scripts/lab/run-command.ts';
+import { readFlags } from '../scripts/read-flags.ts';
 import { kubectlPath } from '../test/support/cluster.ts';
 import { lxdPrograms } from '../test/support/old-hosts/old-programs.ts';
 import { medianOf } from './kit/latencies.ts';
@@ -12,6 +13,8 @@ import { formatFigure, formatMarkdownTable } from './kit/markdown-table.ts';
 import { takeTurns } from './kit/take-turns.ts';
 import { namesOf, time } from './systems/system.ts';
 
+// It has no flags, and must not overwrite the page when it is given one such as --quick.
+readFlags({});
 const samples = 41;
 const peer = '`kubectl --help`';
 const commands = new Map<string, readonly [string, ...string[]]>([
