@@ -2,7 +2,7 @@ import { ownFeatureLevels, type FeatureLevels } from '../../api/cluster/feature-
 import type { JoinToken } from '../../api/formats/join-token.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Clock } from '../../base/clock.ts';
-import { createDeadline } from '../../base/deadline.ts';
+import { createDeadline, DeadlineError } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { readVersion } from '../../base/release-root.ts';
@@ -28,6 +28,8 @@ export interface JoiningHost {
   readonly featureLevels: FeatureLevels;
   readonly memberConfig?: readonly MemberConfigEntry[];
   readonly clock: Clock;
+  /** Reports progress to the user. */
+  readonly report?: (progress: string) => void;
 }
 
 /** A member that matches the token's fingerprint, and the request to send it. */
@@ -56,7 +58,7 @@ export interface AskingHost extends Pick<JoiningHost, 'address' | 'token'> {
   readonly keyPem: string | undefined;
 }
 
-const questionsMs = 30_000;
+const questionsMs = 60_000;
 const questionLimits = { connectMs: 5_000, replyMs: 30_000 };
 
 /** What the cluster would have this host answer before it joins. Asking changes nothing, and any member can say it. */
@@ -95,22 +97,44 @@ const exchangedAdvice =
   ': if that is the right cluster, its CA was rotated after the token was created, and you need a ' +
   'new token ("muster cluster add")';
 
-async function findMember(
-  { token, clock }: JoiningHost,
-  signal: AbortSignal,
-): Promise<{ readonly caPem: string; readonly memberAddress: string }> {
-  const problems: string[] = [];
-  for (const memberAddress of token.addresses) {
+// Many hosts that join at once can keep a member busy for longer than the first attempt waits.
+const retryTimeoutMs = 30_000;
+
+interface FoundMember {
+  readonly caPem: string;
+  readonly memberAddress: string;
+}
+
+async function findMember({ token, clock, report }: JoiningHost, signal: AbortSignal): Promise<FoundMember> {
+  const problems = new Map<string, string>();
+  const timedOut = new Set<string>();
+  const tryAddress = async (memberAddress: string, timeoutMs?: number): Promise<FoundMember | undefined> => {
     try {
-      const caPem = await fetchAuthority(memberAddress, token.fingerprint, { clock, signal });
+      const caPem = await fetchAuthority(memberAddress, token.fingerprint, { clock, signal, timeoutMs });
       if (caPem !== undefined) return { caPem, memberAddress };
-      problems.push(
+      problems.set(
+        memberAddress,
         `${memberAddress} presents a certificate that does not match the token${exchangedAdvice}`,
       );
     } catch (error) {
       signal.throwIfAborted();
-      problems.push(`${memberAddress}: ${describeError(error)}`);
+      if (error instanceof DeadlineError) timedOut.add(memberAddress);
+      problems.set(memberAddress, `${memberAddress}: ${describeError(error)}`);
     }
+    return undefined;
+  };
+  for (const address of token.addresses) {
+    const found = await tryAddress(address);
+    if (found !== undefined) return found;
   }
-  throw new OperatorError(`cannot connect to any cluster member in the join token: ${problems.join('; ')}`);
+  const slow = [...timedOut];
+  if (slow.length > 0)
+    report?.(`no answer from ${slow.join(', ')}; retrying for ${retryTimeoutMs / 1_000} s`);
+  // In parallel, so that the wait does not grow with the number of unreachable members.
+  const retries = await Promise.all(slow.map((address) => tryAddress(address, retryTimeoutMs)));
+  const found = retries.find((one) => one !== undefined);
+  if (found !== undefined) return found;
+  throw new OperatorError(
+    `cannot connect to any cluster member in the join token: ${[...problems.values()].join('; ')}`,
+  );
 }

@@ -12,6 +12,12 @@ import { requireAddress } from './address.ts';
 
 const handshakeMs = 5_000;
 
+interface Attempt {
+  readonly clock: Clock;
+  readonly signal?: AbortSignal;
+  readonly timeoutMs?: number | undefined;
+}
+
 /**
  * Connects to an address and returns the certificate of the CA in the presented chain when it has the
  * fingerprint, undefined when it has not. Nothing is sent: at this point nobody is trusted yet.
@@ -19,9 +25,9 @@ const handshakeMs = 5_000;
 export async function fetchAuthority(
   address: string,
   fingerprint: string,
-  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
+  attempt: Attempt,
 ): Promise<string | undefined> {
-  const chain = await fetchChain(address, clock, signal);
+  const chain = await fetchChain(address, attempt);
   return chain
     .find((certificate) => certificate.ca && fingerprintOf(certificate) === fingerprint)
     ?.toString();
@@ -29,7 +35,7 @@ export async function fetchAuthority(
 
 /** The fingerprint that somebody has to recognise before this host trusts the address. */
 export async function fetchFingerprint(address: string, clock: Clock): Promise<string> {
-  const chain = await fetchChain(address, clock).catch((error: unknown) => {
+  const chain = await fetchChain(address, { clock }).catch((error: unknown) => {
     throw new OperatorError(`cannot connect to ${address}: ${describeError(error)}`);
   });
   const authority = chain.find((certificate) => certificate.ca && certificate.checkIssued(certificate));
@@ -39,11 +45,10 @@ export async function fetchFingerprint(address: string, clock: Clock): Promise<s
 
 async function fetchChain(
   address: string,
-  clock: Clock,
-  signal?: AbortSignal,
+  { clock, signal, timeoutMs = handshakeMs }: Attempt,
 ): Promise<readonly X509Certificate[]> {
   const { host, port } = requireAddress(address);
-  using deadline = createDeadline(clock, handshakeMs, `connecting to ${address}`, signal);
+  using deadline = createDeadline(clock, timeoutMs, `connecting to ${address}`, signal);
   const socket = connect({
     ...{ host, port, servername: memberServerName },
     rejectUnauthorized: false,

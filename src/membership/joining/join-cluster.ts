@@ -21,7 +21,6 @@ export interface JoinAnswer {
 }
 
 export interface JoinOptions extends JoiningHost {
-  /** Reports progress to the user. */
   readonly report: (progress: string) => void;
 }
 

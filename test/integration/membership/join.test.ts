@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readdir, readFile, stat } from 'node:fs/promises';
+import { connect, createServer, type AddressInfo } from 'node:net';
 import path from 'node:path';
 import { secrets } from '../../../src/api/builtin.ts';
 import { decodeJoinToken, encodeJoinToken } from '../../../src/api/formats/join-token.ts';
 import { clusters, members, storagePools } from '../../../src/api/generated/resources.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { lookUpQuestions } from '../../../src/membership/client/approach-cluster.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
 import { findFreePort } from '../../support/find-free-port.ts';
 import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';
 import { waitUntilFound } from '../../support/wait-until.ts';
@@ -149,6 +152,37 @@ describe('daemon: init, token, join', function () {
     assert.match(
       stderr,
       /cannot connect to any cluster member in the join token: 127.0.0.1:1: .*ECONNREFUSED/,
+    );
+  });
+
+  /** Asks through a proxy that lets its first connections time out, as a busy member does. */
+  async function askBusyMember(name: string, ignored: number) {
+    const token = decodeJoinToken(await cluster.token('n1', name));
+    const { hostname, port } = new URL(`https://${token.addresses[0]}`);
+    const clock = new FakeClock(Date.now());
+    let connections = 0;
+    await using proxy = createServer((socket) => {
+      socket.on('error', () => undefined);
+      connections += 1;
+      if (connections > ignored) socket.pipe(connect(Number(port), hostname)).pipe(socket);
+      else void clock.advance(connections === 1 ? 5_000 : 30_000).then(() => socket.destroy());
+    }).listen(0, '127.0.0.1');
+    await once(proxy, 'listening');
+    const addresses = ['127.0.0.1:1', `127.0.0.1:${(proxy.address() as AddressInfo).port}`];
+    return await lookUpQuestions(
+      { token: { ...token, addresses }, address: '127.0.0.1:9', keyPem: undefined },
+      clock,
+    );
+  }
+
+  it('retries a member that is too busy to answer in time', async () => {
+    assert.deepEqual(await askBusyMember('busy1', 1), await askWith(await cluster.token('n1', 'busy2')));
+  });
+
+  it('names each address when the retry times out too', async () => {
+    await assert.rejects(
+      askBusyMember('busy3', 2),
+      /:1: .*ECONNREFUSED.*timed out after 30000 ms while connecting/,
     );
   });
 
