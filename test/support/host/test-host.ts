@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { buildBusyboxImage } from '../../../scripts/build-image.ts';
+import { provideImage } from '../../../scripts/demo/demo-lab.ts';
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
 import { cgroupSearch } from '../../../scripts/lab/find-cgroups.ts';
 import type { AgentCommand } from './agent-process.ts';
@@ -47,7 +47,7 @@ export async function createTestHost(name: string): Promise<TestHost> {
     execFileSync('nsenter', [enter, program, ...args], { encoding: 'utf8' });
   run('ip', 'link', 'set', 'lo', 'up');
   const image = join(dataDir, 'import', 'default', 'busybox.tar.xz');
-  await buildBusyboxImage(image);
+  await provideImage(dataDir);
   const children = new Set<ChildProcess>();
 
   return {
