@@ -10,8 +10,8 @@ import { assertNeverTwice, letIn, untilSnapshots, untilStates } from '../support
 describe('cluster: an instance goes to a linked cluster', function () {
   this.timeout(clusterTimeoutMs);
   const open = useLinkedClusters({
-    a: { name: 'xmova', subnet: 184, members: 1, prepare: applyImage },
-    b: { name: 'xmovb', subnet: 185, members: 1 },
+    a: { name: 'xmova', subnet: 43, members: 1, prepare: applyImage },
+    b: { name: 'xmovb', subnet: 44, members: 1 },
   });
 
   it('is refused where the other cluster has given the link no role', async () => {
