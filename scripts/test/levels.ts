@@ -40,7 +40,7 @@ export const levels: readonly Level[] = [
   },
   {
     name: 'slow',
-    what: 'the longest scenarios with several members',
+    what: 'single features on real members',
     timeoutMs: 180_000,
     hasFilesApart: true,
     isLong: true,

@@ -16,7 +16,7 @@ const writer = 'while :; do echo >>/root/log; echo >>/data/log; done';
 describe('cluster: a backup captures an instance with its volumes', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // the later tests use the instance of the first
-  const cluster = useTestCluster({ name: 'capture', subnet: 71, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'capture', subnet: 42, members: 1, prepare: applyImage });
   const muster = (...args: readonly string[]) => runMuster(cluster(), args);
   const sh = (name: string, script: string) => cluster().kubectl(['exec', name, '--', 'sh', '-c', script]);
   const script = (text: string): string[] => ['sh', '-c', text];
