@@ -132,6 +132,7 @@ HTTPS, validation, Raft and the hosts. [What limits a real cluster](../how-to/pl
 
 Every instance reserves memory and belongs to one of ${applications} applications, and its rule applies within that application. Every decision considers all members.
 The last two columns cover 30 s each: idle, and while 1 % of the members go offline.
+The wanted rates are per CPU second and the same for every host, so a slow CPU misses them; the command then exits with 1.
 
 ${formatMarkdownTable(header, rows)}
 `;

@@ -35,7 +35,7 @@ export function writeReport(result: ChurnResult): string {
   const seconds = result.stretches.reduce((sum, stretch) => sum + stretch.seconds, 0);
   const failed = failures === 0 ? 'No write failed.' : `${failures} writes failed, first: ${firstFailure}.`;
   return `${[
-    `# ${count(writes)} writes to ${count(keys)} keys`,
+    `# Memory and disk use under ${count(writes)} writes to ${count(keys)} keys`,
     '',
     `${result.members.length} members on one host; ${clients} clients replace ConfigMaps of ${valueBytes} random bytes through all of`,
     `them, each one at a time, over HTTPS: ${formatFigure(writes / seconds)} writes a second for ${Math.round(seconds)} s. ${failed}`,

@@ -93,7 +93,7 @@ ${formatMarkdownTable(
 ## The leader is killed
 
 \`kill -9\`. The longest time without an acknowledged write, for one client that writes through the surviving members. It times out
-after ${attemptMs} ms and then tries the other member.
+after ${attemptMs} ms and then tries the other member. The stores hold the 10,000 entries by then; [failover](failover.md) measures an almost empty one.
 
 ${formatMarkdownTable(
   ['system', 'median ms', 'worst ms', 'kills'],
