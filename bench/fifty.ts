@@ -295,7 +295,7 @@ function describe({ joinedMs, furnishedMs, before, usage, calm, kills }: Proof):
     '',
     table,
     '',
-    "The members share the host's CPUs, so a new leader competes with all the others while they reconnect to it. That lengthens the last gap, and limits this benchmark:",
+    "The members share the host's CPUs, so a new leader competes with all the others while they reconnect to it. That is the likely cause of the last gap, and of these limits:",
     'with 50 members on two 2 GHz Xeon cores, there was no stable leader two minutes after the kill. With `--at-once 49`, all hosts were admitted, but not all were online',
     'after five minutes. Clusters of this size on separate hosts are not tested.',
     '',
