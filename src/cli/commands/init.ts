@@ -92,7 +92,7 @@ async function readPreseed({ dataDir, preseed }: InitFlags): Promise<Preseed> {
     ...{ asker, host: detectHost(), findListeningProblem, ways: describeWays(asker) },
     lookUpQuestions: (token, address) =>
       lookUpQuestions(
-        { token: decodeJoinToken(token), address, keyPem: readMemberKey(dataDir) },
+        { token: decodeJoinToken(token), address, keyPem: readMemberKey(dataDir), report: console.error },
         systemClock,
       ),
   });

@@ -40,7 +40,10 @@ export async function joinMember(flags: JoinFlags): Promise<void> {
 export async function printQuestions(flags: JoinFlags): Promise<void> {
   const token = await readToken(flags);
   const keyPem = await findKey(describeDataDir(flags.dataDir));
-  const memberConfig = await lookUpQuestions({ token, address: flags.address, keyPem }, systemClock);
+  const memberConfig = await lookUpQuestions(
+    { token, address: flags.address, keyPem, report: console.error },
+    systemClock,
+  );
   console.log(JSON.stringify({ serverName: token.serverName, memberConfig }));
 }
 

@@ -53,7 +53,7 @@ export async function approachCluster(host: JoiningHost, signal: AbortSignal): P
   };
 }
 
-export interface AskingHost extends Pick<JoiningHost, 'address' | 'token'> {
+export interface AskingHost extends Pick<JoiningHost, 'address' | 'report' | 'token'> {
   /** The key of an interrupted join, which is the only one that may still use the token. */
   readonly keyPem: string | undefined;
 }
@@ -63,13 +63,13 @@ const questionLimits = { connectMs: 5_000, replyMs: 30_000 };
 
 /** What the cluster would have this host answer before it joins. Asking changes nothing, and any member can say it. */
 export async function lookUpQuestions(
-  { token, address, keyPem = createPrivateKeyPem() }: AskingHost,
+  { keyPem = createPrivateKeyPem(), ...asking }: AskingHost,
   clock: Clock,
 ): Promise<readonly MemberConfigQuestion[]> {
   using deadline = createDeadline(clock, questionsMs, 'fetching the member-specific settings');
   const { signal } = deadline;
   const release = { version: readVersion(), featureLevels: ownFeatureLevels };
-  const host = { token, address, keyPem, ...release, clock };
+  const host = { ...asking, keyPem, ...release, clock };
   const { memberAddress, credentials, request: content } = await approachCluster(host, signal);
   const question = { address: memberAddress, path: joinQuestionsPath, content };
   const { code, body, message } = await postToMember(question, credentials, questionLimits, signal);

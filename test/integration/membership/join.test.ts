@@ -156,7 +156,7 @@ describe('daemon: init, token, join', function () {
   });
 
   /** Asks through a proxy that lets its first connections time out, as a busy member does. */
-  async function askBusyMember(name: string, ignored: number) {
+  async function askBusyMember(name: string, ignored: number, reports: string[] = []) {
     const token = decodeJoinToken(await cluster.token('n1', name));
     const { hostname, port } = new URL(`https://${token.addresses[0]}`);
     const clock = new FakeClock(Date.now());
@@ -170,13 +170,23 @@ describe('daemon: init, token, join', function () {
     await once(proxy, 'listening');
     const addresses = ['127.0.0.1:1', `127.0.0.1:${(proxy.address() as AddressInfo).port}`];
     return await lookUpQuestions(
-      { token: { ...token, addresses }, address: '127.0.0.1:9', keyPem: undefined },
+      {
+        token: { ...token, addresses },
+        address: '127.0.0.1:9',
+        keyPem: undefined,
+        report: (line) => void reports.push(line),
+      },
       clock,
     );
   }
 
   it('retries a member that is too busy to answer in time', async () => {
-    assert.deepEqual(await askBusyMember('busy1', 1), await askWith(await cluster.token('n1', 'busy2')));
+    const reports: string[] = [];
+    assert.deepEqual(
+      await askBusyMember('busy1', 1, reports),
+      await askWith(await cluster.token('n1', 'busy2')),
+    );
+    assert.match(reports.join('\n'), /^no answer from 127\.0\.0\.1:\d+; retrying for 30 s$/);
   });
 
   it('names each address when the retry times out too', async () => {
