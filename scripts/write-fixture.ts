@@ -1,8 +1,8 @@
-// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup]: see test/fixtures/releases/README.md.
+// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [nfs]: see test/fixtures/releases/README.md.
 import { cp, mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 
-import { createFixtureHost } from '../test/support/members/fixture-host.ts';
+import { createFixtureHost, startFixtureNfs } from '../test/support/members/fixture-host.ts';
 import { runCommand } from './lab/run-command.ts';
 import { root } from './root.ts';
 
@@ -15,6 +15,16 @@ const formats: Readonly<Record<string, string>> = {
     muster backup create nightly "$PWD/backups" --member n1 --key-file out/backup.key
     muster backup run nightly
     tar -cJf out/cluster-backup.tar.xz backups`,
+  // A block volume on NFS is a raw disk beside a small file system.
+  nfs: `
+    muster storage create nas nfs source=127.0.0.1:/export volume.size=16MiB
+    muster volume create nas files --target n1
+    files=$(kubectl get storagevolume files -o jsonpath={.status.path})
+    echo 'on the server' >"\${files:?}/note"
+    printf start >disk.raw; truncate -s $((4 * 1024 * 1024 - 3)) disk.raw; printf end >>disk.raw
+    muster volume import nas disk.raw raw
+    muster volume snapshot nas raw first
+    sync`,
 };
 
 // The image has only links to BusyBox. The binary is added to the disk for as long as the instance runs.
@@ -47,7 +57,9 @@ const fillMember = `
 const saveMember = `
   kubectl get -f objects.yaml -o json >out/objects.json
   stop_member
-  tar --numeric-owner --xattrs --sparse -cJf out/member.tar.xz muster`;
+  findmnt -rno TARGET | { grep "^$DIR/" || true; } | sort -r | xargs -r -n1 umount --lazy
+  tar --numeric-owner --xattrs --sparse -cJf out/member.tar.xz muster
+  [ ! -d nas ] || tar --numeric-owner --sparse -cJf out/nfs-export.tar.xz nas/exported`;
 
 const [checkout, ...wanted] = process.argv.slice(2);
 if (checkout === undefined || wanted.some((name) => !(name in formats))) {
@@ -62,6 +74,7 @@ await using host = await createFixtureHost({
 });
 await copyRelease(path.resolve(checkout), path.join(host.directory, 'release'));
 await cp(path.join(fixtures, 'objects.yaml'), path.join(host.directory, 'objects.yaml'));
+if (wanted.includes('nfs')) await startFixtureNfs(host);
 await host.run([fillMember, ...wanted.map((name) => formats[name]), saveMember].join('\n'));
 await rm(path.join(fixtures, commit), { recursive: true, force: true });
 await cp(path.join(host.directory, 'out'), path.join(fixtures, commit), { recursive: true });

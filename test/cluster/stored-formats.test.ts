@@ -7,7 +7,7 @@ import { ownFeatureLevels } from '../../src/api/cluster/feature-level.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { clusterTimeoutMs } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { createFixtureHost, type FixtureHost } from '../support/members/fixture-host.ts';
+import { createFixtureHost, startFixtureNfs, type FixtureHost } from '../support/members/fixture-host.ts';
 
 const fixtures = path.join(import.meta.dirname, '../fixtures/releases');
 const commits = readdirSync(fixtures).filter((name) => /^[0-9a-f]{8}$/.test(name));
@@ -77,6 +77,26 @@ describe('cluster: what earlier commits have stored', function () {
       assert.equal(await host.run('stat -c %a "$DIR"/pools/local{,/instances}'), '711\n711\n');
     });
   }
+
+  it('opens the NFS pool of daaa44c8, with a file system volume, and a raw disk with its snapshot', async () => {
+    await host.run(`
+      tar --numeric-owner --xattrs --xattrs-include='*' -xf daaa44c8/member.tar.xz
+      tar --numeric-owner -xf daaa44c8/nfs-export.tar.xz`);
+    await startFixtureNfs(host);
+    await host.run('start_member');
+    await expectInstanceFiles();
+    await host.run('muster volume attach nas files web /srv');
+    await expectOutput('muster exec web -- cat /srv/note', 'on the server');
+    for (const [source, copy] of [
+      ['raw', 'current'],
+      ['raw/first', 'earlier'],
+    ]) {
+      await host.run(`muster volume copy nas/${source} local/${copy}`);
+      const disk = `"$(kubectl get storagevolume ${copy} -o jsonpath={.status.path})/root.img"`;
+      const read = `head -c 5 ${disk}; tail -c 3 ${disk}; stat -c ' %s' ${disk}`;
+      assert.equal(await host.run(read), `startend ${4 * 1024 ** 2}\n`);
+    }
+  });
 
   it('restores muster-backup/1', async () => {
     await host.run(`

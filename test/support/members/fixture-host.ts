@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmod, mkdtemp, rm } from 'node:fs/promises';
+import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
@@ -8,6 +8,8 @@ import { musterdProgram, musterProgram } from '../../../scripts/lab/musterd-prog
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { root } from '../../../scripts/root.ts';
 import { cgroupBaseOf } from '../../../src/hostagent/cgroup/cgroup-places.ts';
+import { formatGaneshaConfig } from '../nfs/ganesha.ts';
+import { compileNfsClient } from '../nfs/nfs-cluster.ts';
 
 /** A data directory has absolute paths in it, so every fixture is written and opened at this one. */
 const home = '/var/opt';
@@ -78,4 +80,18 @@ export async function createFixtureHost(
       await rm(directory, { recursive: true, force: true });
     },
   };
+}
+
+/** Serves the host's directory `nas/exported` as `127.0.0.1:/export`, and installs the tests' NFS client. */
+export async function startFixtureNfs(host: FixtureHost): Promise<void> {
+  const options = { directory: `${home}/nas`, address: '127.0.0.1', port: 2_049, leaseSeconds: 20 };
+  await writeFile(path.join(host.directory, 'ganesha.conf'), formatGaneshaConfig(options));
+  await compileNfsClient(path.join(host.directory, 'sbin'));
+  await host.run(`
+    # Ganesha resolves its address with AI_ADDRCONFIG, which does not count 127.0.0.1.
+    ip address add 127.0.0.2/8 dev lo
+    mount --bind sbin /usr/local/sbin
+    mkdir -p nas/exported; chmod 777 nas/exported
+    ganesha.nfsd -F -f "$PWD/ganesha.conf" -L "$PWD/ganesha.log" -p "$PWD/ganesha.pid" </dev/null >/dev/null 2>&1 &
+    until grep -qs 'NFS SERVER INITIALIZED' ganesha.log; do kill -0 $! || { cat ganesha.log >&2; exit 1; }; sleep 0.3; done`);
 }

@@ -26,7 +26,7 @@ export async function startGanesha(options: GaneshaOptions): Promise<TestNfsServ
   const place = (name: string): string => join(options.directory, name);
   await mkdir(place('exported'), { recursive: true });
   await chmod(place('exported'), 0o777);
-  await writeFile(place('ganesha.conf'), formatConfig(options));
+  await writeFile(place('ganesha.conf'), formatGaneshaConfig(options));
   await writeFile(place('ganesha.log'), '');
   const files = ['-f', place('ganesha.conf'), '-L', place('ganesha.log'), '-p', place('ganesha.pid')];
   const server = spawn('setpriv', ['--pdeathsig', 'KILL', 'ganesha.nfsd', '-F', ...files], {
@@ -48,7 +48,7 @@ export async function startGanesha(options: GaneshaOptions): Promise<TestNfsServ
   };
 }
 
-function formatConfig({ address, directory, leaseSeconds, port }: GaneshaOptions): string {
+export function formatGaneshaConfig({ address, directory, leaseSeconds, port }: GaneshaOptions): string {
   return `
 NFS_CORE_PARAM { Protocols = 4; Bind_addr = ${address}; NFS_Port = ${port}; Enable_UDP = false; Enable_NLM = false; Enable_RQUOTA = false;
   # The tests' client does not reconnect.

@@ -99,10 +99,7 @@ export async function installNfsClient(stack: AsyncDisposableStack, name: string
   const programs = join(directory, 'sbin');
   await rm(directory, { recursive: true, force: true });
   stack.defer(() => rm(directory, { recursive: true, force: true }));
-  await mkdir(programs, { recursive: true });
-  const source = join(import.meta.dirname, 'mount-helper.c');
-  const output = ['-o', join(programs, 'mount.nfs4')];
-  await runCommand('cc', ['-O2', '-Wall', ...output, source, '-lfuse3', '-lpthread']);
+  await compileNfsClient(programs);
   // It ends with its standard input, and so with this process.
   const script = 'mount --bind "$0" /usr/local/sbin && echo && exec cat';
   const holder = spawn('unshare', ['--mount', '--propagation=slave', 'sh', '-c', script, programs], {
@@ -111,4 +108,12 @@ export async function installNfsClient(stack: AsyncDisposableStack, name: string
   stack.defer(() => void holder.stdin.end());
   await once(holder.stdout, 'data');
   return { directory, launcher: ['nsenter', `--mount=/proc/${holder.pid}/ns/mnt`, '--'] };
+}
+
+/** Writes the program `mount.nfs4` into the directory. */
+export async function compileNfsClient(directory: string): Promise<void> {
+  await mkdir(directory, { recursive: true });
+  const source = join(import.meta.dirname, 'mount-helper.c');
+  const output = ['-o', join(directory, 'mount.nfs4')];
+  await runCommand('cc', ['-O2', '-Wall', ...output, source, '-lfuse3', '-lpthread']);
 }
