@@ -82,14 +82,14 @@ interface Look {
   readonly events: Pick<EventRecorder, 'record'>;
 }
 
-/** Answers whether everything has been told. */
+/** Returns false if a part failed and must be retried soon. */
 async function look(
   deps: CertificatesDeps,
   { brought, shown, events }: Look,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { context, clusterApi } = deps;
-  await renewAuthorityHere(deps, signal);
+  const isAuthorityCurrent = await renewAuthorityHere(deps, signal);
   await renewUsers(deps);
   const own = evaluateOwn(deps, await renewOwn(deps));
   const custom = await showCustom(deps, brought, shown);
@@ -112,7 +112,7 @@ async function look(
   for (const { status, reason, message } of news) {
     events.record(member, status === 'True' ? 'Normal' : 'Warning', reason, message);
   }
-  return true;
+  return isAuthorityCurrent;
 }
 
 /** What ends first: the member's certificate, or that of the CA which vouches for it. */
@@ -161,18 +161,18 @@ async function showCustom(
   return evaluateExpiry(`the certificate for clients (SHA-256 ${fingerprint})`, expiresMs, clock.now());
 }
 
-/** Has this member take the CA's newest certificate. Parts that show it ask for it each time. */
+/** Installs the CA's newest certificate on this member. Returns false if that failed, as it does during an election. */
 async function renewAuthorityHere(
   { context, apiServer, clusterApi, kubeconfig }: CertificatesDeps,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<boolean> {
   const { config, dataDir, identity, clock, logger } = context;
   const { authority } = identity;
   // While it is exchanged, the other one takes its place anyway.
-  if (authority.exchange !== undefined) return;
+  if (authority.exchange !== undefined) return true;
   try {
     const certPem = await renewAuthority(authority, { clusterApi, clock }, signal);
-    if (certPem === authority.certPem) return;
+    if (certPem === authority.certPem) return true;
     // The file last: until it is written all of this is done again.
     const authorities = { clusterPems: [certPem], keepsOthers: true } as const;
     await kubeconfig.edit<TrustingKubeconfig>((file) => withAuthorities(file, authorities));
@@ -183,9 +183,11 @@ async function renewAuthorityHere(
     await showIdentity(apiServer, identity, shown, clock);
     const until = new X509Certificate(certPem).validToDate.toISOString();
     logger.info({ until }, "the cluster's CA certificate was renewed");
+    return true;
   } catch (error) {
-    // Another member may have been quicker; there is a year for it.
+    // Not thrown, so that this member still renews its own certificates.
     logger.debug({ reason: describeError(error) }, 'cannot renew the CA certificate yet');
+    return false;
   }
 }
 
