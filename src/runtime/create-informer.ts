@@ -209,7 +209,7 @@ const lengths = { least: 4, most: 256 };
  * Thousands of objects of one kind say the same things of themselves: types, reasons and messages of conditions, times,
  * digests. These are half of what a cache of them takes.
  */
-export function createSharedTexts(): SharedTexts {
+function createSharedTexts(): SharedTexts {
   const texts = new Map<string, string>();
   const one = (text: string): string => {
     if (text.length < lengths.least || text.length > lengths.most) return text;

@@ -62,6 +62,10 @@ describe('cluster: what earlier commits have stored', function () {
       await expectObjects(commit);
       const level = 'kubectl get cluster cluster -o jsonpath={.status.featureLevel}';
       await expectOutput(level, String(ownFeatureLevels.newest));
+      // A field of level 4.
+      const proxy = '{"ignoreHosts":["example.org"]}';
+      const patch = `kubectl patch cluster cluster --type=merge -p '{"spec":{"proxy":${proxy}}}'`;
+      assert.equal(await host.run(`${patch} -o jsonpath={.spec.proxy}`), proxy);
       await expectInstanceFiles();
       const nic = `muster exec web -- ip addr show eth0 | awk '/ether|inet / { sub("/.*", "", $2); print $2 }' | xargs`;
       await expectOutput(nic, (await readFixture(`${commit}/lease.txt`)).trim());

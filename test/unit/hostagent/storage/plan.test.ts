@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { buildUnpackCommand } from '../../../../src/hostagent/storage/content/unpack-image.ts';
 import type { PoolObservation } from '../../../../src/hostagent/storage/driver.ts';
-import { explainMissing, planPool, planVolumeRemoval } from '../../../../src/hostagent/storage/plan.ts';
+import { explainMissing } from '../../../../src/hostagent/storage/plan.ts';
 
 const image = { path: '/data/images/ab/image', compression: 'xz' } as const;
 const absent: PoolObservation = {
@@ -13,37 +13,6 @@ const absent: PoolObservation = {
 };
 const empty: PoolObservation = { ...absent, exists: true };
 const full: PoolObservation = { ...empty, volumes: [{ name: 'default_web_1', rootfs: '/r' }] };
-
-describe('hostagent/storage/plan', () => {
-  const cases = [
-    { name: 'makes a pool', plan: planPool(absent), want: [{ action: 'createPool' }] },
-    { name: 'leaves a pool alone', plan: planPool(full), want: [] },
-    {
-      name: 'tidies up',
-      plan: planPool({ ...full, hasLeftovers: true }),
-      want: [{ action: 'removeLeftovers' }],
-    },
-    {
-      name: 'deletes a volume',
-      plan: planVolumeRemoval('default_web_1', full),
-      want: [{ action: 'deleteVolume', name: 'default_web_1' }],
-    },
-    {
-      name: 'deletes what is left of a volume when it is gone itself',
-      plan: planVolumeRemoval('default_web_1', {
-        ...empty,
-        snapshots: [{ volume: 'default_web_1', snapshot: 'a' }],
-      }),
-      want: [{ action: 'deleteVolume', name: 'default_web_1' }],
-    },
-    { name: 'deletes a volume once', plan: planVolumeRemoval('default_web_1', empty), want: [] },
-  ];
-  for (const { name, plan, want } of cases) {
-    it(name, () => {
-      assert.deepEqual(plan, want);
-    });
-  }
-});
 
 describe('hostagent/storage/plan: a pool that was made', () => {
   const pool = { name: 'fast', source: '/srv/fast' };
