@@ -1,56 +1,41 @@
+import { spawnSync } from 'node:child_process';
 import { glob } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
+import path from 'node:path';
 
-import { tryCommand } from './lab/run-command.ts';
+import { runCommand, tryCommand } from './lab/run-command.ts';
 import { readArguments } from './read-flags.ts';
 import { root } from './root.ts';
+import { readDurations, recordDuration } from './test/durations.ts';
 import { levels } from './test/levels.ts';
 import { openPassedRuns } from './test/passed-runs.ts';
-import { planRuns, type Run } from './test/plan-runs.ts';
+import { isNamed, planRuns, type Run } from './test/plan-runs.ts';
+import { chooseShare, divideIntoShares } from './test/rotation.ts';
 import { runInLanes } from './test/run-in-lanes.ts';
 import { findFailures, runMocha, type Outcome } from './test/run-mocha.ts';
 
-const { values: flags, positionals: wanted } = readArguments('[LEVEL...]', {
+const { values: flags, positionals: wanted } = readArguments('[LEVEL | FILE]...', {
   // The most runs at a time.
   lanes: { type: 'string', default: String(Math.min(3 * availableParallelism(), 24)) },
   // Of the long levels: run what has passed too, or count what has passed since that commit.
   again: { type: 'boolean', default: false },
   since: { type: 'string' },
+  // Write the duration of each run that passes into test/durations.json.
+  record: { type: 'boolean', default: false },
 });
-if (!/^[1-9]\d?$/.test(flags.lanes)) {
-  console.error('test: --lanes must be a number from 1 to 99');
-  process.exit(2);
-}
-const unknown = wanted.filter((name) => !levels.some((level) => level.name === name));
-if (unknown.length > 0) {
-  const known = levels.map((level) => level.name).join(', ');
-  console.error(`test: no level "${unknown.join('", "')}"; there are ${known}`);
-  process.exit(2);
-}
-// Less would run without root, and what did not run would look as if it had passed.
-if (process.getuid?.() !== 0) {
-  console.error('test: real containers, networks and mounts need root: sudo npm test');
-  process.exit(2);
-}
-
-const files = await Array.fromAsync(glob('test/**/*.test.ts', { cwd: root }));
-const chosen = levels.filter(({ name, isLong = false }) =>
-  wanted.length === 0 ? !isLong : wanted.includes(name),
+const allRuns = planRuns(levels, await Array.fromAsync(glob('test/**/*.test.ts', { cwd: root })));
+const asked = allRuns.filter((run) =>
+  wanted.length === 0 ? run.level.isLong !== true : wanted.some((word) => isNamed(run, word)),
 );
-if (
-  flags.since !== undefined &&
-  (await tryCommand('git', ['-C', root, 'cat-file', '-e', `${flags.since}^{commit}`])).code !== 0
-) {
-  console.error(`test: --since must name a commit, not "${flags.since}"`);
-  process.exit(2);
-}
-const passedRuns = chosen.some(({ isLong }) => isLong) ? await openPassedRuns(root, flags.since) : undefined;
-if (passedRuns === undefined && (flags.again || flags.since !== undefined)) {
-  console.error('test: --again and --since apply only to the levels of "npm run test:long"');
-  process.exit(2);
-}
+const isResumable = asked.some(({ level }) => level.isLong);
+await checkArguments();
+
+const durations = readDurations();
+const planned = wanted.length === 0 ? [...asked, ...(await takeShare())] : asked;
+setUp(planned.every(({ level }) => level.isLight) ? 'tests' : 'long');
+
+const passedRuns = isResumable ? await openPassedRuns(root, flags.since) : undefined;
 const outcomes = new Map<string, Outcome>();
-const planned = planRuns(chosen, files);
 for (const { name } of flags.again ? [] : planned) {
   const { passed, state } = passedRuns?.find(name) ?? {};
   if (passed === undefined || state === undefined) continue;
@@ -61,33 +46,73 @@ const runs = planned.filter(({ name }) => !outcomes.has(name));
 const untimed = runs.filter(({ level }) => level.isTimed !== true);
 // The slow ones first, so that the short ones fill the lanes at the end.
 await runInLanes(
-  untimed.toSorted((a, b) => weigh(b) - weigh(a)),
+  untimed.toSorted((a, b) => estimateSeconds(b) - estimateSeconds(a)),
   Number(flags.lanes),
   runOne,
 );
 for (const run of runs.filter(({ level }) => level.isTimed === true)) await runOne(run);
 
 const broken = [...outcomes].filter(([, { failed }]) => failed > 0);
-// Once more, and last: whoever keeps only the end of a long log has what matters.
+// Repeated at the end, because CI may keep only the end of a long log.
 for (const [name, { output }] of broken) console.log(`\nfailed: ${name}\n${findFailures(output)}`);
 const [passed, failed] = [count('passed'), count('failed')];
 console.log(`\n${passed} passed, ${failed} failed`);
 process.exitCode = failed === 0 && passed > 0 ? 0 : 1;
 
+async function checkArguments(): Promise<void> {
+  if (!/^[1-9]\d?$/.test(flags.lanes)) refuse('--lanes must be a number from 1 to 99');
+  const unknown = wanted.find((word) => !allRuns.some((run) => isNamed(run, word)));
+  if (unknown !== undefined) {
+    const known = levels.map((level) => level.name).join(', ');
+    refuse(`"${unknown}" is neither a level nor a test file; the levels are ${known}`);
+  }
+  // Less would run without root, and what did not run would look as if it had passed.
+  if (process.getuid?.() !== 0) refuse('real containers, networks and mounts need root: sudo npm test');
+  if (!isResumable && (flags.again || flags.since !== undefined))
+    refuse('--again and --since apply only to the levels of "npm run test:long"');
+  if (flags.since === undefined) return;
+  const { code } = await tryCommand('git', ['-C', root, 'cat-file', '-e', `${flags.since}^{commit}`]);
+  if (code !== 0) refuse(`--since must name a commit, not "${flags.since}"`);
+}
+
+function refuse(reason: string): never {
+  console.error(`test: ${reason}`);
+  process.exit(2);
+}
+
+async function takeShare(): Promise<readonly Run[]> {
+  const commit = await runCommand('git', ['-C', root, 'rev-parse', 'HEAD']).catch(() =>
+    refuse('the commit selects a share of the long tests, so this must be a Git checkout'),
+  );
+  const shares = divideIntoShares(allRuns, durations);
+  const index = chooseShare(commit, shares.length);
+  const share = shares[index] ?? [];
+  const names = share.map(({ name }) => name).join(' ');
+  console.log(`test: commit ${commit.slice(0, 8)} takes share ${index + 1} of ${shares.length}: ${names}`);
+  return share;
+}
+
+function setUp(extent: 'long' | 'tests'): void {
+  const { status } = spawnSync('sh', [path.join(root, 'scripts', 'setup'), extent], { stdio: 'inherit' });
+  if (status !== 0) process.exit(status ?? 1);
+}
+
 async function runOne(run: Run): Promise<void> {
   const started = performance.now();
   const outcome = await runMocha(run);
+  const seconds = (performance.now() - started) / 1000;
   outcomes.set(run.name, outcome);
+  if (flags.record && outcome.failed === 0) recordDuration(run.name, Math.ceil(seconds));
   if (run.level.isLong === true)
     await passedRuns?.record(run.name, outcome.failed === 0 ? outcome.passed : undefined);
-  const seconds = ((performance.now() - started) / 1000).toFixed(1);
-  const end = `${run.name} took ${seconds} s (${outcomes.size} of ${planned.length})`;
-  // All at once, so that what one run says stays together.
+  const end = `${run.name} took ${seconds.toFixed(1)} s (${outcomes.size} of ${planned.length})`;
+  // All at once, so that the output of one run stays together.
   console.log(`\n${run.name}: ${run.level.what}\n${outcome.output.trimEnd()}\n${end}`);
 }
 
-function weigh({ level, files }: Run): number {
-  return level.timeoutMs * files.length;
+/** A run without a recorded duration counts as slow. */
+function estimateSeconds({ name, level }: Run): number {
+  return durations[name] ?? level.timeoutMs / 1000;
 }
 
 function count(part: 'passed' | 'failed'): number {

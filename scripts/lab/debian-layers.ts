@@ -17,7 +17,7 @@ const debianSuites = ['bookworm', 'trixie'];
 /** A suite that is not Debian's is taken for one of Ubuntu, whose mirror has to be named. */
 export async function ensureBase(suite: string, mirror?: string): Promise<Stack> {
   const isDebian = debianSuites.includes(suite);
-  const base = await ensureDirectory(`base-${suite}`, async (draft) => {
+  const base = await ensureDirectory(`base-${suite}`, `a minimal ${suite}`, async (draft) => {
     if (!isDebian && mirror === undefined)
       throw new Error(`${suite} is none of ${debianSuites.join(' and ')}: name its mirror with --mirror URL`);
     const flags = ['--variant=minbase', `--components=${isDebian ? 'main' : 'main,universe'}`];
@@ -40,7 +40,7 @@ export async function ensureLayer(stack: Stack, packages: readonly string[]): Pr
   const sorted = [...new Set(packages)].toSorted();
   const key = JSON.stringify([stack.map((directory) => path.basename(directory)), sorted]);
   const name = `layer-${createHash('sha256').update(key).digest('hex').slice(0, 12)}`;
-  const layer = await ensureDirectory(name, async (draft) => {
+  const layer = await ensureDirectory(name, sorted.join(' '), async (draft) => {
     await runOnStack(stack, installScript, { args: sorted, upper: draft });
   });
   return [layer, ...stack];
@@ -96,11 +96,15 @@ export async function runOnStack(stack: Stack, script: string, options: RunOptio
 }
 
 /** Two who make the same directory at once do not disturb each other: the first to be done counts. */
-async function ensureDirectory(name: string, fill: (draft: string) => Promise<void>): Promise<string> {
+async function ensureDirectory(
+  name: string,
+  what: string,
+  fill: (draft: string) => Promise<void>,
+): Promise<string> {
   await mkdir(treesDirectory, { recursive: true });
   const directory = path.join(await realpath(treesDirectory), name);
   if (existsSync(directory)) return directory;
-  console.log(`installing Debian's packages into ${directory}, once`);
+  console.log(`installing ${what} into ${directory}`);
   const draft = `${directory}.${process.pid}`;
   await mkdir(draft, { mode: 0o755 });
   try {

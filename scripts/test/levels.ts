@@ -10,19 +10,34 @@ export interface Level {
   readonly hasFilesApart?: boolean;
   /** Judges how long something takes: nothing else runs meanwhile. */
   readonly isTimed?: boolean;
-  /** Runs only when it is asked for: before a release, and not at every change. */
+  /** `npm test` takes only a share of it (see `rotation.ts`), and `npm run test:long` all. */
   readonly isLong?: boolean;
+  /** Needs only `scripts/setup tests`, without Ceph, OVN and the Debian systems of test hosts. */
+  readonly isLight?: boolean;
   /** Directories whose lines have to be covered: where a wrong decision costs data. */
   readonly covered?: readonly string[];
 }
 
 export const levels: readonly Level[] = [
-  { name: 'unit', what: 'decisions, formats', timeoutMs: 10_000, covered: ['src/reconcilers'] },
-  { name: 'integration', what: 'rooms with real neighbours', timeoutMs: 30_000, hasFilesApart: true },
-  { name: 'conformance', what: "the API to Kubernetes' own clients", timeoutMs: 30_000 },
+  {
+    name: 'unit',
+    what: 'decisions, formats',
+    timeoutMs: 10_000,
+    isLight: true,
+    covered: ['src/reconcilers'],
+  },
+  {
+    name: 'integration',
+    what: 'modules with their real dependencies',
+    timeoutMs: 30_000,
+    isLight: true,
+    hasFilesApart: true,
+  },
+  { name: 'conformance', what: "the API to Kubernetes' own clients", timeoutMs: 30_000, isLight: true },
   { name: 'fuzz', what: 'the parsers of the C helpers, under libFuzzer', timeoutMs: 120_000 },
   { name: 'host', what: 'real containers, networks and disks', timeoutMs: 60_000, hasFilesApart: true },
   { name: 'cluster', what: 'several members in network namespaces', timeoutMs: 180_000, hasFilesApart: true },
+  { name: 'smoke', what: 'each capability once, on real members', timeoutMs: 300_000, hasFilesApart: true },
   { name: 'browser', what: 'the web page in Chromium', timeoutMs: 120_000, hasFilesApart: true },
   {
     name: 'proof',

@@ -16,6 +16,11 @@ export function planRuns(levels: readonly Level[], files: readonly string[]): re
   });
 }
 
+/** Whether a word of the command line selects the run: its level, or one of its files with or without `test/`. */
+export function isNamed({ level, files }: Run, word: string): boolean {
+  return word === level.name || files.includes(word) || files.includes(`test/${word}`);
+}
+
 function nameRun({ name, hasFilesApart = false }: Level, file: string): string {
   return hasFilesApart ? file.slice('test/'.length) : name;
 }

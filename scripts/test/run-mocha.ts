@@ -10,8 +10,8 @@ const c8 = path.join(root, 'node_modules', 'c8', 'bin', 'c8.js');
 const leastCoveredPercent = 90;
 const mocha = path.join(root, 'node_modules', 'mocha', 'bin', 'mocha.js');
 
-/** No run takes a third of this; whoever waits for us should hear of what hangs, and not give up on us. */
-const limitMinutes = { usual: 12, long: 60 };
+/** A run that hangs must fail with its output before CI reaches its own limit. */
+const limitMinutes = { usual: 25, long: 60 };
 /** After its last line a runner only has to end. Until then it may still hold what a test has left. */
 const endGraceMs = 20_000;
 const mostLines = 150;

@@ -1,20 +1,12 @@
 import assert from 'node:assert/strict';
 import { useGuestHost } from '../support/guest/guest-host.ts';
+import { useGuestMember } from '../support/guest/guest-member.ts';
 import { installZfs } from '../support/guest/zfs-host.ts';
 
 const guest = useGuestHost();
-const { image, run } = guest;
-const dataDir = '/tmp/member';
-const muster = (line: string): string =>
-  run(`KUBECONFIG=${dataDir}/admin.kubeconfig /mnt/build/bin/muster ${line}`);
-
-before(() => {
-  installZfs(guest);
-  run(`modprobe -a loop dm-mod veth bridge
-      /mnt/build/bin/musterd init --data-dir ${dataDir} --name n1 --address 127.0.0.1:8443 --manifests /mnt/manifests/default >/tmp/log 2>&1 &
-      timeout 300 sh -c 'until [ -d ${dataDir}/pools/local ]; do sleep 2; done' || { cat /tmp/log >&2; exit 1; }`);
-  muster(`image import ${image.path} --alias busybox`);
-});
+const { run } = guest;
+before(() => installZfs(guest));
+const { dataDir, muster } = useGuestMember(guest);
 
 for (const [pool, words, root] of [
   ['thin', 'lvm', /^\/dev\/mapper\/muster_\S+ \/ ext4/m],

@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict';
-import { spawn, type ChildProcess } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { runCommand } from '../../scripts/lab/run-command.ts';
-import { buildPackages } from '../../scripts/package/build-packages.ts';
 import { root } from '../../scripts/root.ts';
 import type { BareHost } from '../support/bare-hosts/bare-host.ts';
-import { BareHosts, uplinkGateway } from '../support/bare-hosts/bare-hosts.ts';
+import { BareHosts } from '../support/bare-hosts/bare-hosts.ts';
+import {
+  answerServiceQuestions,
+  cloudHardware,
+  cloudWaitMs,
+  diskOf,
+  useCloudHosts,
+} from '../support/bare-hosts/cloud-hosts.ts';
 import { importBusybox } from '../support/bare-hosts/form-cluster.ts';
 import { openTerminal } from '../support/bare-hosts/terminal.ts';
 import type { Step } from '../support/docs/parse-commands.ts';
@@ -15,26 +20,15 @@ import { parsePage } from '../support/docs/parse-page.ts';
 import { eventually } from '../support/eventually.ts';
 
 const page = 'docs/how-to/cloud.md';
-const hardware = {
-  suite: 'trixie',
-  furnishing: 'for muster-cloud',
-  disks: ['4G', '8G', '8G'],
-  hasUplink: true,
-} as const;
-const waitMs = 8 * 60_000;
 
 describe('long: a cloud of bare Debian 13 hosts, as its page says', function () {
   this.timeout(20 * 60_000);
   this.bail(true); // each goes on where the one before it ended
   const lab = new BareHosts('cloud', 224);
   const [n1, n2, n3, n4] = [lab.host(1), lab.host(2), lab.host(3), lab.host(4)];
-  const run = (script: string, host = n1) => host.run(script, { timeoutMs: waitMs });
-  const ceph = (words: string) => run(`ceph --conf /var/lib/muster/ceph/ceph.conf ${words}`);
-  const diskOf = ({ name }: BareHost, number: number) => `/dev/disk/by-id/${name}-disk-${number}`;
+  const { run, install, ceph, waitFor } = useCloudHosts(lab);
   const sums = new Map<string, string>();
-  let packages: readonly string[];
   let writer: string;
-  let nameServer: ChildProcess | undefined;
 
   async function readSteps(heading: string): Promise<readonly Step[]> {
     const sections = (await readFile(path.join(root, page), 'utf8')).split(/^## /m);
@@ -42,18 +36,10 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
   }
   const hostOf = ({ place }: Step): BareHost => lab.host(Number(place?.slice(1) ?? 1));
   async function type(step: Step): Promise<string> {
-    const { code, stdout, stderr } = await hostOf(step).try(step.command, { timeoutMs: waitMs });
+    const { code, stdout, stderr } = await hostOf(step).try(step.command, { timeoutMs: cloudWaitMs });
     assert.equal(code, step.exitCode ?? 0, `${step.command}\n${stdout}${stderr}`);
     return stdout;
   }
-  /** Slowly: a look starts two programs, and the hosts have two CPUs between them. */
-  const waitFor = <T>(what: string, look: () => Promise<T>) =>
-    eventually(what, waitMs, () =>
-      look().catch(async (error: unknown) => {
-        await run('sleep 3');
-        throw error;
-      }),
-    );
 
   /** By Ceph's word as well as Muster's; the data is whole, and the instance that writes has never failed to. */
   async function assertHealthy(): Promise<void> {
@@ -77,36 +63,10 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     await Promise.all(both.map((step) => type({ ...step, place: forHost(step.place ?? '') })));
   }
 
-  before(async () => {
-    packages = Object.values(await buildPackages({ suite: 'trixie', architecture: 'amd64' }));
-    await lab.create(3, hardware);
-    // The router of the uplink is its name server too, and knows no name.
-    const dnsmasq = [
-      'dnsmasq',
-      '--no-daemon',
-      '--conf-file=/dev/null',
-      '--no-resolv',
-      '--no-hosts',
-      '--address=/#/',
-    ];
-    nameServer = spawn('ip', ['netns', 'exec', lab.hubNamespace, ...dnsmasq], { stdio: 'ignore' });
-  });
-  afterEach(async function () {
-    if (this.currentTest?.state !== 'failed') return;
-    const { stdout } = await n1.try(
-      'muster cloud status || :; muster cloud disk list; muster list; journalctl -u muster -n 30 -o cat | cut -c1-500',
-    );
-    console.log(stdout);
-  });
-  after(async () => {
-    nameServer?.kill();
-    await lab.remove();
-  });
-
   it('has instances on Ceph and OVN ten minutes after the packages, also when it is interrupted', async () => {
     await run(`mkfs.ext4 -q ${diskOf(n2, 2)}`, n2);
     const startMs = performance.now();
-    await Promise.all([n1, n2, n3].map((host) => host.install(packages)));
+    await Promise.all([n1, n2, n3].map(install));
     const [first, ...others] = await readSteps('Set it up');
     const init = openTerminal(n1, first?.command ?? '');
     await init.answer(/Address at which/);
@@ -129,17 +89,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
       await init.answer(/Disks of/, diskOf(host, 2));
       if (host === n2) await init.answer(/contains ext4\. Wipe it/, 'yes');
     }
-    for (const question of [
-      /CephFS/,
-      /OVN, for/,
-      /Uplink interface of n1/,
-      /Uplink interface of n2/,
-      /Uplink interface of n3/,
-    ])
-      await init.answer(question);
-    await init.answer(/IPv4 gateway/, uplinkGateway);
-    await init.answer(/Free uplink addresses/, '198.51.100.100-198.51.100.199');
-    for (const question of [/IPv6 gateway/, /Name servers/]) await init.answer(question);
+    await answerServiceQuestions(init);
     await init.expect(/WIPE the ext4/);
     assert.match(await run(`blkid -p ${diskOf(n2, 2)}`, n2), /ext4/);
     await init.answer(/Continue\?/, 'yes');
@@ -200,7 +150,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
   });
 
   it('takes a fourth host meanwhile, and the third back', async () => {
-    await (await lab.add(4, hardware)).install(packages);
+    await install(await lab.add(4, cloudHardware));
     await addByPreseed(n4);
     await n3.boot();
     await assertHealthy();

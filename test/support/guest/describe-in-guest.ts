@@ -6,7 +6,7 @@ const limitMs = 50 * 60_000;
 
 /** The cases of `test/guest/NAME.ts`, as one case here. */
 export function describeInGuest(name: string, pattern?: string, cpus?: number): void {
-  describe(`long: ${name}, on a host that QEMU emulates`, function () {
+  describe(`guest: ${name}, on a host that QEMU emulates`, function () {
     this.timeout(limitMs + 60_000);
 
     it(`passes ${pattern === undefined ? 'every case' : `the cases with "${pattern}"`} of test/guest/${name}.ts`, async () => {

@@ -105,5 +105,5 @@ export function useBackedUpInstance(cluster: () => TestCluster) {
     held.backup = (await cluster().get(backupSchedules, 'nightly')).status?.lastRun?.id ?? '';
   });
 
-  return { held, muster, restore, tryRestore, request, finish, listNames, runOnDisk, describeDisks };
+  return { held, place, muster, restore, tryRestore, request, finish, listNames, runOnDisk, describeDisks };
 }

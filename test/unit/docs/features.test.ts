@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
+import { levels } from '../../../scripts/test/levels.ts';
+
 const docs = path.join(import.meta.dirname, '../../../docs');
 const page = readFileSync(path.join(docs, 'features.md'), 'utf8');
 const testLink = /\[([^\]]+)\]\((\.\.\/test\/[^)]+)\)/g;
@@ -19,6 +21,22 @@ const count = (wanted: string): number => rows.filter(({ state }) => state === w
 function isQuoted({ words, file }: { readonly words: string; readonly file: string }): boolean {
   const whole = path.join(docs, file);
   return existsSync(whole) && readFileSync(whole, 'utf8').includes(words);
+}
+
+/** Whether every run of `npm test` has the file. A share of the long levels does not count. */
+function isAlwaysRun(file: string): boolean {
+  const level = levels.find(({ name }) => file.startsWith(`../test/${name}/`));
+  // test/smoke/guest.test.ts runs this one.
+  return (
+    file === '../test/guest/smoke.ts' || (level !== undefined && !level.isLong && file.endsWith('.test.ts'))
+  );
+}
+
+/** The numbers in the table of limits.md that gives a reason for each. */
+function listExceptions(): readonly number[] {
+  const sections = readFileSync(path.join(docs, 'limits.md'), 'utf8').split(/^## /m);
+  const section = sections.find((one) => one.startsWith('Not checked on each commit')) ?? assert.fail();
+  return [...section.matchAll(/^\| +(\d+) +\|[^|]+\| +\S/gm)].map(([, number]) => Number(number));
 }
 
 describe('docs: the table of features', () => {
@@ -39,6 +57,15 @@ describe('docs: the table of features', () => {
       state === 'yes' ? tests.length === 0 : !['no', 'partly'].includes(state) || reason === '',
     );
     assert.deepEqual(silent, []);
+  });
+
+  it('cites a test that CI runs for each yes, unless limits.md gives a reason', () => {
+    const exceptions = listExceptions();
+    const unchecked = rows.filter(
+      ({ number, state, tests }) =>
+        state === 'yes' && !exceptions.includes(number) && !tests.some(({ file }) => isAlwaysRun(file)),
+    );
+    assert.deepEqual(unchecked, []);
   });
 
   it('quotes tests that are there', () => {

@@ -18,7 +18,7 @@ const nic = { network: 'fabric' };
 const secondaryPort = 5_300;
 
 /** A real secondary runs on the host of n2, and has n1 for its primary. */
-describe('long: zones for servers outside', function () {
+describe('smoke: zones for servers outside', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
   const cluster = useTestCluster({ name: 'zones', subnet: 161, members: 2, prepare: applyImage });

@@ -44,7 +44,7 @@ async function answerInit(member: LabMember, answers: Readonly<Record<string, st
   return shown;
 }
 
-describe('long: the questions of muster init, at a terminal', function () {
+describe('smoke: the questions of muster init, at a terminal', function () {
   this.timeout(300_000);
   let claim: ClaimedDirectory;
   let lab: ReturnType<typeof createLab>;

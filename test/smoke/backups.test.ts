@@ -2,15 +2,17 @@ import assert from 'node:assert/strict';
 import { instances } from '../../src/api/generated/resources.ts';
 import { nicHwaddr } from '../../src/api/instance/device-names.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
+import { restoreOnNewHosts } from '../support/clusters/restore-cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage } from '../support/workloads/instances.ts';
+import { applyImage, waitUntilReady } from '../support/workloads/instances.ts';
 import { runInside } from '../support/workloads/moves.ts';
 import { useBackedUpInstance } from '../support/workloads/restores.ts';
 
-describe('cluster: restoring into the running cluster', function () {
+describe('smoke: backups of real disks', function () {
   this.timeout(clusterTimeoutMs);
+  this.bail(true); // each case continues from the previous one
   const cluster = useTestCluster({ name: 'reinto', subnet: 197, members: 2, prepare: applyImage });
-  const { held, muster, restore, tryRestore, finish, listNames, describeDisks } =
+  const { held, place, muster, restore, tryRestore, finish, listNames, describeDisks } =
     useBackedUpInstance(cluster);
 
   it('refuses to replace an instance that exists, and changes nothing', async () => {
@@ -77,5 +79,25 @@ describe('cluster: restoring into the running cluster', function () {
     await eventually('the staged images are gone', 30_000, async () =>
       assert.equal(await listNames(), 'instance/web storagevolume/data image/busybox'),
     );
+  });
+
+  it('passes a drill whose command finds the data of the volume', async () => {
+    await runInside(cluster(), 'web', 'echo drilled >/data/mark');
+    const spec = { backup: { drillCommand: ['grep', '-q', 'drilled', '/data/mark'] } };
+    await cluster().kubectl(['patch', 'instance/web', '--type=merge', '-p', JSON.stringify({ spec })]);
+    held.disks = await describeDisks('web');
+    await muster('backup run nightly');
+    await runInside(cluster(), 'web', 'echo later >/data/mark');
+    await muster('backup set nightly --drill @yearly');
+    assert.match(await muster('backup drill nightly'), /^default\/web passed in /m);
+    assert.equal(await runInside(cluster(), 'web', 'cat /data/mark'), 'later\n');
+  });
+
+  it('restores the whole cluster on a new host, with the disks of a member that is not replaced', async () => {
+    await restoreOnNewHosts(cluster(), [place()], 1);
+    await muster(`backup restore ${place()} --replace n2=n1`);
+    await waitUntilReady(cluster(), ['web']);
+    assert.equal((await cluster().get(instances, 'web')).status?.member, 'n1');
+    assert.deepEqual(await describeDisks('web'), held.disks);
   });
 });

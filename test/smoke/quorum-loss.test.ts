@@ -14,7 +14,7 @@ import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { waitUntilDatabaseIsClosed } from '../support/consensus/wait-for-database.ts';
 import { eventually } from '../support/eventually.ts';
 
-describe('cluster: the loss of the quorum', function () {
+describe('smoke: the loss of the quorum', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
   const cluster = useTestCluster({ name: 'quorum', subnet: 22, members: 3 });

@@ -13,7 +13,7 @@ import { applyImage, buildInstance, buildList } from '../support/workloads/insta
 
 const waits = '-';
 
-describe('cluster: where instances go', function () {
+describe('smoke: where instances go', function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'placing', subnet: 152, members: 3, prepare: applyImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));

@@ -19,7 +19,7 @@ import { applyImage, applyInstances } from '../support/workloads/instances.ts';
 import { runInside } from '../support/workloads/moves.ts';
 import { assertNeverTwice, letIn, untilStates } from '../support/workloads/replication.ts';
 
-describe('long: a standby takes over when it has switched the leader off', function () {
+describe('smoke: a standby takes over when it has switched the leader off', function () {
   this.timeout(400_000);
   const open = useLinkedClusters({
     a: { name: 'xfoa', subnet: 164, members: 1, prepare: applyImage },

@@ -8,7 +8,7 @@ import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage } from '../support/workloads/instances.ts';
 
-describe('long: copies of an image', function () {
+describe('smoke: copies of an image', function () {
   this.timeout(600_000);
   const cluster = useTestCluster({ name: 'copies', subnet: 153, members: 3 });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));

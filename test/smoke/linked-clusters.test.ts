@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
-import { storageVolumes } from '../../src/api/generated/resources.ts';
+import { clusterLinks, storageVolumes } from '../../src/api/generated/resources.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs } from '../support/cluster.ts';
 import { useLinkedClusters } from '../support/clusters/linked-clusters.ts';
+import { eventually } from '../support/eventually.ts';
 import { applyImage } from '../support/workloads/instances.ts';
 import { launchDiarist, runInside } from '../support/workloads/moves.ts';
 import { assertNeverTwice, letIn, untilSnapshots, untilStates } from '../support/workloads/replication.ts';
 
-describe('cluster: an instance goes to a linked cluster', function () {
+describe('smoke: an instance goes to a linked cluster', function () {
   this.timeout(clusterTimeoutMs);
   const open = useLinkedClusters({
     a: { name: 'xmova', subnet: 43, members: 1, prepare: applyImage },
@@ -49,5 +50,21 @@ describe('cluster: an instance goes to a linked cluster', function () {
     await untilStates(a, { web: 'Running' });
     assert.equal(await runInside(a, 'web', 'cat /srv/note'), 'kept\n');
     await assert.rejects(runMuster(b, ['replicator', 'run', 'safe']), /leader both here and in cluster a/);
+  });
+
+  it('shows the remote member as active, as unreachable while it is off, and as unauthenticated after a revocation', async () => {
+    const { a, b } = open();
+    const untilState = (want: string) =>
+      eventually(`the state ${want}`, 60_000, async () =>
+        assert.equal((await a.get(clusterLinks, 'b')).status?.members?.[0]?.state, want),
+      );
+    await untilState('Active');
+    await b.kill(b.lab.member(1));
+    await untilState('Unreachable');
+    await b.lab.up(1);
+    await untilState('Active');
+    await runMuster(b, ['replicator', 'delete', 'safe']);
+    await runMuster(b, ['cluster', 'link', 'delete', 'a']);
+    await untilState('Unauthenticated');
   });
 });

@@ -11,7 +11,7 @@ import { applyWebSet, expectNoLoss, rollWebSet, waitForAnswer } from '../support
 
 const listenAddress = '198.51.100.80';
 
-describe('cluster: draining and liveness', function () {
+describe('smoke: draining and liveness', function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({
     ...{ name: 'drain', subnet: 112, members: 2 },

@@ -11,7 +11,7 @@ const subnet = 71;
 const address = `${describeNetwork({ checkout: claimCheckoutNumber(), subnet })}.100`;
 const virtualAddress = { address };
 
-describe('cluster: the virtual address', function () {
+describe('smoke: the virtual address', function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'vip', subnet, members: 3 });
   const wanted = { address };

@@ -35,7 +35,7 @@ interface Rib {
   >;
 }
 
-describe('long: BGP, against a router of FRR', function () {
+describe('smoke: BGP, against a router of FRR', function () {
   this.timeout(120_000);
   let host: TestHost;
   let router: TestHost;

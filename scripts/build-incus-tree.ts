@@ -1,3 +1,0 @@
-import { ensureIncusTree } from './lab/debian-tree.ts';
-
-await ensureIncusTree();

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { useGuestHost } from '../support/guest/guest-host.ts';
+import { useGuestMember } from '../support/guest/guest-member.ts';
+
+// Each command takes many seconds under emulation, so the cases share one container.
+const guest = useGuestHost();
+const { run } = guest;
+const { dataDir, muster } = useGuestMember(guest);
+// lxc starts in a fiftieth of the time that muster needs.
+const inside = (script: string): string =>
+  run(
+    `HOME=/tmp LXD_DIR=${dataDir}/lxd /mnt/build/lxd/usr/bin/lxc exec web -- sh -ec '${script}' </dev/null`,
+  );
+
+describe('a member with the kernel modules of Debian', function () {
+  this.bail(true);
+
+  it('runs a container on LVM, and restores its snapshot', () => {
+    muster('storage create thin lvm size=1GiB volume.size=64MiB');
+    muster('launch busybox web --storage thin');
+    assert.match(inside('echo before >/letter; cat /proc/mounts'), /^\/dev\/mapper\/muster_\S+ \/ ext4/m);
+    muster('snapshot web first');
+    inside('rm /letter');
+    muster('restore web first');
+    assert.equal(inside('cat /letter'), 'before\n');
+  });
+
+  it('writes a volume to an NFS server through the Linux client', () => {
+    run(`modprobe -a fuse nfsd nfsv4; mount -t nfsd nfsd /proc/fs/nfsd; mkdir -m 777 /tmp/nas
+      exportfs -o rw,fsid=0,no_subtree_check 127.0.0.1:/tmp/nas
+      rpc.mountd -N 2 -N 3 >/dev/null 2>&1; rpc.nfsd -N 3 -U --lease-time 15 --grace-time 10 4`);
+    muster('storage create nas nfs source=127.0.0.1:/ volume.size=16MiB');
+    muster('volume create nas data');
+    muster('volume attach nas data web /srv');
+    inside('echo on the server >/srv/note; sync');
+    assert.equal(
+      run('debugfs -R "cat /rootfs/note" /tmp/nas/muster-*/*/disk 2>/dev/null'),
+      'on the server\n',
+    );
+  });
+
+  it('puts a NIC into the VLAN of its network, and into no other', () => {
+    run(`modprobe -a 8021q macvlan
+      ip netns add lan; ip link add wire0 up type veth peer name wire1 netns lan; ip -n lan link set wire1 up
+      for id in 10 20; do
+        ip -n lan link add link wire1 name v$id up type vlan id $id; ip -n lan addr add 10.7.$id.9/24 dev v$id
+      done
+      ip netns exec lan sh -c 'echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore'`);
+    muster('network create office --type macvlan parent=wire0 vlan=10');
+    muster('network attach office web eth1');
+    const survey = `ip link set eth1 up
+      for id in 10 20; do ip addr add 10.7.$id.5/24 dev eth1; ping -c1 -W3 10.7.$id.9 >/dev/null && echo yes || echo no; done`;
+    assert.equal(inside(survey), 'yes\nno\n');
+  });
+});
