@@ -32,13 +32,6 @@ function isAlwaysRun(file: string): boolean {
   );
 }
 
-/** The numbers in the table of limits.md that gives a reason for each. */
-function listExceptions(): readonly number[] {
-  const sections = readFileSync(path.join(docs, 'limits.md'), 'utf8').split(/^## /m);
-  const section = sections.find((one) => one.startsWith('Not checked on each commit')) ?? assert.fail();
-  return [...section.matchAll(/^\| +(\d+) +\|[^|]+\| +\S/gm)].map(([, number]) => Number(number));
-}
-
 describe('docs: the table of features', () => {
   it('leaves no row out, and counts them rightly', () => {
     assert.deepEqual(
@@ -59,11 +52,9 @@ describe('docs: the table of features', () => {
     assert.deepEqual(silent, []);
   });
 
-  it('cites a test that CI runs for each yes, unless limits.md gives a reason', () => {
-    const exceptions = listExceptions();
+  it('cites a test that CI runs on each commit for each yes', () => {
     const unchecked = rows.filter(
-      ({ number, state, tests }) =>
-        state === 'yes' && !exceptions.includes(number) && !tests.some(({ file }) => isAlwaysRun(file)),
+      ({ state, tests }) => state === 'yes' && !tests.some(({ file }) => isAlwaysRun(file)),
     );
     assert.deepEqual(unchecked, []);
   });
