@@ -7,6 +7,7 @@ import { BareHosts } from '../support/bare-hosts/bare-hosts.ts';
 import { answerServiceQuestions, diskOf, useCloudHosts } from '../support/bare-hosts/cloud-hosts.ts';
 import { importBusybox } from '../support/bare-hosts/form-cluster.ts';
 import { openTerminal } from '../support/bare-hosts/terminal.ts';
+import { eventually } from '../support/eventually.ts';
 
 const router = '198.51.100.1';
 
@@ -78,14 +79,14 @@ describe('smoke: a cloud with Ceph and OVN, from the packages on three bare Debi
     await run(`muster network acl create db
       muster network acl rule add db ingress action=allow destination_port=80
       muster config device override db eth0 security.acls=db`);
-    await waitFor('the ACL', async () => assert.equal(await survey(), 'up\nblocked\n'));
+    await eventually('the ACL', 120_000, async () => assert.equal(await survey(), 'up\nblocked\n'));
   });
 
   it('has a CephFS volume in containers on two members', async () => {
     await run(`muster volume create remote-fs shared
       for name in web db; do muster volume attach remote-fs shared $name /srv; done`);
     for (const name of ['web', 'db'])
-      await waitFor('the mount', () => inside(name, 'grep /srv /proc/mounts'));
+      await eventually('the mount', 120_000, () => inside(name, 'grep /srv /proc/mounts'));
     await inside('db', 'echo from db >/srv/letter');
     assert.equal(await inside('web', 'cat /srv/letter'), 'from db\n');
     await run('muster volume detach remote-fs shared web');

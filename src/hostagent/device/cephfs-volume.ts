@@ -12,13 +12,15 @@ interface CephfsVolume {
   readonly volume: StorageVolume;
   readonly pool: StoragePool;
   readonly isMachine: boolean;
+  /** This member's configuration file for the managed Ceph cluster. */
+  readonly cephConfigFile: string | undefined;
 }
 
 /** The same on every member, whichever of them looks after the volume. */
 export function resolveCephfsVolume(
   id: string,
   disk: InstanceDeviceDisk,
-  { volume, pool, isMachine }: CephfsVolume,
+  { volume, pool, isMachine, cephConfigFile }: CephfsVolume,
 ): DeviceTrouble | ResolvedDisk {
   const found = resolveVolume(id, disk, volume);
   if ('reason' in found) return found;
@@ -27,7 +29,11 @@ export function resolveCephfsVolume(
       reason: 'NotServed',
       message: `volume ${volume.metadata.name} is on CephFS and can only be mounted, so its disk device needs a path`,
     };
-  const { cephfs } = pool.spec;
+  const stated = pool.spec.cephfs;
+  const cephfs =
+    stated?.managed === true && cephConfigFile !== undefined
+      ? { ...stated, configFile: cephConfigFile }
+      : stated;
   const base = join(
     locateInCephfs(pool.metadata.name, cephfs),
     volumesDirectory,

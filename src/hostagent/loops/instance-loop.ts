@@ -4,6 +4,7 @@ import { formatKey, parseKey } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
+import { configFileOf } from '../ceph/format-config.ts';
 import type { Reconcile } from '../agent-tools.ts';
 import { createDiskDriver } from '../device/disk.ts';
 import { createNicDriver } from '../device/nic-driver.ts';
@@ -53,6 +54,7 @@ export function createInstanceLoop(
   const reconcile = createInstanceAgent({
     ...{ ...deps, informers, disks, records, ownReports, strays, templates, volumeCopies },
     driver: host.instances,
+    cephConfigFile: configFileOf(host.places.ceph),
     cgroupVersion: host.cgroupVersion,
     guard: host.guard,
     readHostBoot: readOnce(() => readHostBoot(host.places.records)),

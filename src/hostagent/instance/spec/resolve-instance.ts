@@ -56,6 +56,8 @@ export interface InstanceWorld {
   readonly comingVolumes?: readonly string[];
   readonly cpuModel?: string | undefined;
   readonly cgroupVersion?: 'v1' | 'v2' | undefined;
+  /** This member's configuration file for the managed Ceph cluster. */
+  readonly cephConfigFile?: string | undefined;
   /** Whether the instance's namespace is a standby. */
   readonly isStandby?: boolean;
   /** The grants of this instance. */
@@ -293,7 +295,7 @@ function resolveVolumeDisk(
   const misuse = findVolumeMisuse(disk, volume, isMachine);
   if (misuse !== undefined) return misuse;
   if (volume !== undefined && pool?.spec.driver === 'cephfs')
-    return resolveCephfsVolume(id, disk, { volume, pool, isMachine });
+    return resolveCephfsVolume(id, disk, { volume, pool, isMachine, cephConfigFile: world.cephConfigFile });
   // Its path is that of another host.
   return resolveVolume(id, disk, volume?.status?.scope === 'Cluster' ? undefined : volume, name);
 }

@@ -20,16 +20,18 @@ export type WorldDeps = Uses<'memberName'> &
     | 'ports'
     | 'profiles'
     | 'volumes'
-  > & { readonly cgroupVersion?: InstanceWorld['cgroupVersion'] };
+  > &
+  Pick<InstanceWorld, 'cephConfigFile' | 'cgroupVersion'>;
 
 /** What an instance can refer to, as the caches of this member have it. */
 export function worldOf(
-  { cgroupVersion, informers, memberName }: WorldDeps,
+  { cephConfigFile, cgroupVersion, informers, memberName }: WorldDeps,
   { namespace = 'default', name }: Instance['metadata'],
 ): InstanceWorld {
   const inNamespace = (of: string): string => formatKey({ namespace, name: of });
   return {
     memberName,
+    cephConfigFile,
     cgroupVersion,
     getImage: (image) => informers.images.get(inNamespace(image)),
     getProfile: (profile) => informers.profiles.get(inNamespace(profile)),
