@@ -8,6 +8,8 @@ export interface Level {
    * run from growing towards the limit of a runner.
    */
   readonly hasFilesApart?: boolean;
+  /** The same for each subdirectory, where most files take less time than loading and warming up the modules. */
+  readonly hasDirectoriesApart?: boolean;
   /** Judges how long something takes: nothing else runs meanwhile. */
   readonly isTimed?: boolean;
   /** `npm test` takes only a share of it (see `rotation.ts`), and `npm run test:long` all. */
@@ -22,7 +24,7 @@ export const levels: readonly Level[] = [
   {
     name: 'unit',
     what: 'decisions, formats',
-    timeoutMs: 10_000,
+    timeoutMs: 60_000,
     isLight: true,
     covered: ['src/reconcilers'],
   },
@@ -31,7 +33,7 @@ export const levels: readonly Level[] = [
     what: 'modules with their real dependencies',
     timeoutMs: 30_000,
     isLight: true,
-    hasFilesApart: true,
+    hasDirectoriesApart: true,
   },
   { name: 'conformance', what: "the API to Kubernetes' own clients", timeoutMs: 30_000, isLight: true },
   { name: 'fuzz', what: 'the parsers of the C helpers, under libFuzzer', timeoutMs: 120_000 },

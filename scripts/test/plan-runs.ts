@@ -21,6 +21,8 @@ export function isNamed({ level, files }: Run, word: string): boolean {
   return word === level.name || files.includes(word) || files.includes(`test/${word}`);
 }
 
-function nameRun({ name, hasFilesApart = false }: Level, file: string): string {
-  return hasFilesApart ? file.slice('test/'.length) : name;
+function nameRun({ name, hasFilesApart = false, hasDirectoriesApart = false }: Level, file: string): string {
+  const parts = file.split('/').slice(1);
+  if (hasFilesApart) return parts.join('/');
+  return hasDirectoriesApart ? parts.slice(0, 2).join('/') : name;
 }

@@ -3,7 +3,7 @@ import type { Durations } from './durations.ts';
 import type { Run } from './plan-runs.ts';
 
 /** The most that the runs of one share take together. They run beside the other levels, so they add less than that. */
-export const maxShareSeconds = 480;
+export const maxShareSeconds = 300;
 
 const needsConda = 'needs micromamba, which Debian does not have';
 const needsZfs = 'needs the ZFS module, which takes too long to compile';

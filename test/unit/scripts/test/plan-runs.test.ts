@@ -15,6 +15,11 @@ describe('scripts/test/plan-runs', () => {
       level: { hasFilesApart: true },
       want: { 'a/x/1.test.ts': [1], 'a/x/2.test.ts': [2], 'a/y/3.test.ts': [3] },
     },
+    {
+      name: 'sets directories apart',
+      level: { hasDirectoriesApart: true },
+      want: { 'a/x': [1, 2], 'a/y': [3] },
+    },
   ];
   for (const { name, level, want } of cases) {
     it(name, () => {

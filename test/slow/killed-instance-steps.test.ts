@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findCondition, isTrue } from '../../../src/api/conditions.ts';
-import type { Instance } from '../../../src/api/generated/instance.ts';
-import type { Member } from '../../../src/api/generated/member.ts';
-import { instances, members, networks } from '../../../src/api/generated/resources.ts';
-import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { discardAnnotation } from '../../../src/api/names.ts';
-import type { LxcState } from '../../../src/hostagent/instance/lxc/lxc-state.ts';
-import { buildPlacedInstance, createSurroundings, getInstance } from '../../support/host/host-objects.ts';
-import type { KillPoint } from '../../support/host/kill-points.ts';
-import { createTestHost, eventually, type TestAgent, type TestHost } from '../../support/host/test-host.ts';
+import { findCondition, isTrue } from '../../src/api/conditions.ts';
+import type { Instance } from '../../src/api/generated/instance.ts';
+import type { Member } from '../../src/api/generated/member.ts';
+import { instances, members, networks } from '../../src/api/generated/resources.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import { discardAnnotation } from '../../src/api/names.ts';
+import type { LxcState } from '../../src/hostagent/instance/lxc/lxc-state.ts';
+import { buildPlacedInstance, createSurroundings, getInstance } from '../support/host/host-objects.ts';
+import type { KillPoint } from '../support/host/kill-points.ts';
+import { createTestHost, eventually, type TestAgent, type TestHost } from '../support/host/test-host.ts';
 
 const waitMs = 40_000;
 
-describe('host: what becomes of instances', function () {
+describe('slow: what becomes of instances', function () {
   this.timeout(90_000);
   let host: TestHost;
   let agent: TestAgent;

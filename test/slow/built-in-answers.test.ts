@@ -91,7 +91,7 @@ print(api.read_namespaced_pod('web', 'default').status.container_statuses[0].ima
 print(stream.stream(api.connect_get_namespaced_pod_exec, 'web', 'default', command=['echo', 'here'], stdout=True))
 `;
 
-describe("cluster: built-in answers have the fields that Kubernetes' OpenAPI requires", function () {
+describe("slow: built-in answers have the fields that Kubernetes' OpenAPI requires", function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'typed', subnet: 147, members: 1, prepare: applyImage });
   let api: TestClient;

@@ -6,7 +6,7 @@ import { eventually } from '../support/eventually.ts';
 import { watchFewestRunning } from '../support/observers/watch-fewest.ts';
 import { applyImage, listInstances } from '../support/workloads/instances.ts';
 
-describe('cluster: a set of instances', function () {
+describe('slow: a set of instances', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each test goes on where the one before it ended
   const cluster = useTestCluster({ name: 'sets', subnet: 123, members: 2, prepare: applyImage });

@@ -35,7 +35,7 @@ const reads: readonly (readonly [string, RegExp])[] = [
 ];
 
 /** The programs themselves are not run: these are their requests, written down by hand. */
-describe('cluster: what k9s, Headlamp and Grafana ask for', function () {
+describe('slow: what k9s, Headlamp and Grafana ask for', function () {
   this.timeout(clusterTimeoutMs);
   const smallDisk = describeTestDirectory('small-disk');
   let unmount: () => Promise<void>;

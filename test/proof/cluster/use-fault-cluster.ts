@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+
+import { openFaultCluster, type FaultCluster } from './fault-cluster.ts';
+
+/** Another one in each run, so that many runs see much; what failed is repeated with MUSTER_TEST_SEED. */
+export const seed = Number(process.env['MUSTER_TEST_SEED'] ?? Math.floor(Math.random() * 1e6));
+
+export const report = (line: string): void => console.log(`      ${line}`);
+
+/** Registers mocha's hooks for a cluster that the tests of one `describe` share. */
+export function useFaultCluster(options: Parameters<typeof openFaultCluster>[0]): () => FaultCluster {
+  const started: { cluster?: FaultCluster } = {};
+  const get = (): FaultCluster => started.cluster ?? assert.fail('the cluster has not started');
+  before(async () => {
+    started.cluster = await openFaultCluster(options);
+  });
+  afterEach(async function () {
+    if (this.currentTest?.state === 'failed') await get().printLogs();
+  });
+  after(() => started.cluster?.remove());
+  return get;
+}
