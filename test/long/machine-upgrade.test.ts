@@ -5,7 +5,7 @@ import { stopMember } from '../../scripts/lab/member-process.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import { ownFeatureLevels } from '../../src/api/cluster/feature-level.ts';
 import { clusters } from '../../src/api/generated/resources.ts';
-import { ensurePreviousRelease } from '../support/bare-hosts/previous-release.ts';
+import { ensureRelease, release020 } from '../support/bare-hosts/previous-release.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
@@ -16,12 +16,12 @@ const listHardware = `cd /sys
 grep . bus/pci/devices/*/modalias bus/virtio/devices/*/features class/virtio-ports/*/name block/vda/size
 ls bus/acpi/devices; for disk in block/*; do readlink $disk; done`;
 
-describe('long: a VM of the previous release', function () {
+describe('long: a VM of 0.2.0', function () {
   this.timeout(4 * bootMs);
-  this.bail(true); // the member begins as the previous release, and is then upgraded
+  this.bail(true); // the member begins as 0.2.0, and is then upgraded
   let previous: string | undefined;
   before(async () => {
-    previous = await ensurePreviousRelease();
+    previous = await ensureRelease(release020);
   });
   const cluster = useTestCluster({
     ...{ name: 'vmup', subnet: 145, members: 1, prepare: importMachineImage },
@@ -76,7 +76,7 @@ describe('long: a VM of the previous release', function () {
     assert.equal(await inside('old', `[ ! -e /run/word ] && ${listHardware}`), hardware);
   });
 
-  it('continues from the memory that the previous release has saved', async () => {
+  it('continues from the memory that 0.2.0 has saved', async () => {
     await muster('restore old moment');
     assert.equal(await inside('old', 'cat /run/word'), 'remembered');
     await muster('stop old');

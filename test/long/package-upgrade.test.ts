@@ -174,7 +174,7 @@ describe('long: three members go from the package of the release before to this 
       });
   });
 
-  it('carries out a kind that the release before has not had', async () => {
+  it('backs up the upgraded cluster', async () => {
     await first.run(
       'mkdir /var/backups/cluster; muster backup create nightly /var/backups/cluster --member n1',
     );

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { stopMember } from '../../scripts/lab/member-process.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
-import { ensurePreviousRelease } from '../support/bare-hosts/previous-release.ts';
+import { ensureRelease, release020 } from '../support/bare-hosts/previous-release.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
@@ -23,10 +23,10 @@ const describeSetUp =
 
 describe('long: images that rely on cloud-init and netplan', function () {
   this.timeout(30 * 60_000);
-  this.bail(true); // the member begins as the previous release, and is then upgraded
+  this.bail(true); // the member begins as 0.2.0, and is then upgraded
   let previous: string | undefined;
   before(async () => {
-    previous = await ensurePreviousRelease();
+    previous = await ensureRelease(release020);
   });
   const cluster = useTestCluster({
     ...{ name: 'stock', subnet: 139, members: 1 },
@@ -49,7 +49,7 @@ describe('long: images that rely on cloud-init and netplan', function () {
     assert.equal(await inside(name, 'systemctl is-system-running --wait || systemctl --failed'), 'running');
   }
 
-  it('leaves the containers of the previous release as they are', async () => {
+  it('leaves the containers of 0.2.0 as they are', async () => {
     for (const [alias, templates] of Object.entries({ ubuntu: {}, templated: seedTemplates })) {
       const { metadata, rootfs } = await provideUbuntuLikeImage(templates);
       await muster(`image import ${metadata} ${rootfs} --alias ${alias}`);

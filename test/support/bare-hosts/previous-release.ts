@@ -15,16 +15,24 @@ const setUpScript = `
   "$3" scripts/build.ts
   "$3" scripts/build-web.ts`;
 
-/** The sources of the commit in `packaging/previous-release`, set up once with their own dependencies. */
+/** 0.2.0, the last release with VMs of hardware version 1 and containers without a default cloud-init seed. */
+export const release020 = '3e5d5bdf7add19c1338163e721283e4e10a775ed';
+
+/** The sources of the commit in `packaging/previous-release`. */
 export async function ensurePreviousRelease(): Promise<string> {
-  const commit = (await readFile(path.join(root, 'packaging', 'previous-release'), 'utf8')).trim();
+  return ensureRelease((await readFile(path.join(root, 'packaging', 'previous-release'), 'utf8')).trim());
+}
+
+/** The sources of that commit, set up once with their own dependencies. */
+export async function ensureRelease(commit: string): Promise<string> {
   const tree = path.join(root, 'build', 'releases', commit);
   if (existsSync(tree)) return tree;
-  const draft = `${tree}.new`;
+  // Two tests may set up the same commit at once.
+  const draft = `${tree}.${process.pid}`;
   await rm(draft, { recursive: true, force: true });
   await mkdir(draft, { recursive: true });
   const script = ['bash', '-euo', 'pipefail', '-c', setUpScript, 'set-up', root, commit, process.execPath];
   await runCommand('env', ['-C', draft, ...script], { timeoutMs: 900_000 });
-  await rename(draft, tree);
+  await (existsSync(tree) ? rm(draft, { recursive: true }) : rename(draft, tree));
   return tree;
 }
