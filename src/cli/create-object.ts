@@ -3,6 +3,7 @@ import type { KubernetesObject, ObjectMeta } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { UsageError } from './usage-error.ts';
+import { waitForDeletion } from './wait-for-deletion.ts';
 
 /** Creates an object, in the current namespace if its kind has one. `ifTaken` is the usage error for a name that exists. */
 export async function createObject<T extends KubernetesObject>(
@@ -14,9 +15,16 @@ export async function createObject<T extends KubernetesObject>(
 ): Promise<T> {
   const { apiVersion, kind, namespaced } = resource;
   const metadata = { ...fields.metadata, name, ...(namespaced && { namespace }) };
+  const create = (): Promise<T> =>
+    clusterApi.create(resource, { apiVersion, kind, ...fields, metadata } as T, signal);
   try {
-    return await clusterApi.create(resource, { apiVersion, kind, ...fields, metadata } as T, signal);
+    return await create();
   } catch (error) {
+    if (isApiError(error, 'AlreadyExists') && error.message.startsWith('object is being deleted')) {
+      const previous = await clusterApi.get(resource, metadata, signal);
+      if (previous !== undefined) await waitForDeletion({ clusterApi, signal }, resource, previous);
+      return create();
+    }
     throw ifTaken !== undefined && isApiError(error, 'AlreadyExists') ? new UsageError(ifTaken) : error;
   }
 }

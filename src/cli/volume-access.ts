@@ -6,6 +6,7 @@ import { buildNewVolume, explainNotCreated } from '../api/storage/new-volume.ts'
 import type { ClusterConnection } from './cluster-connection.ts';
 import { requireExisting } from './instances/require-existing.ts';
 import { UsageError } from './usage-error.ts';
+import { waitForDeletion } from './wait-for-deletion.ts';
 import { waitUntilMade } from './wait-until-ready.ts';
 import { patchSpec } from '../lxd/translate-config.ts';
 import type { ObjectMeta } from '../api/meta.ts';
@@ -33,7 +34,13 @@ export async function nameVolume(
   member = spec.member,
 ): Promise<StorageVolume> {
   const { items } = await clusterApi.list(storageVolumes, { namespace }, signal);
-  const wanted = buildNewVolume({ name, namespace }, spec, member, items);
+  const others: StorageVolume[] = [];
+  for (const one of items) {
+    const isGone =
+      nameInPool(one) === name && (await waitForDeletion({ clusterApi, signal }, storageVolumes, one));
+    if (!isGone) others.push(one);
+  }
+  const wanted = buildNewVolume({ name, namespace }, spec, member, others);
   if (typeof wanted === 'string') throw new UsageError(wanted);
   return wanted;
 }

@@ -8,7 +8,7 @@ import { referToTarget } from '../api/operation.ts';
 import type { Call } from './call.ts';
 import { diskPatienceMs } from './instances/follow.ts';
 import { LxdError } from './reply.ts';
-import { waitUntil } from './wait.ts';
+import { waitUntil } from '../runtime/wait-for.ts';
 
 /** Copies or moves an instance or volume with its snapshots, also to another project. */
 export async function runTransfer(

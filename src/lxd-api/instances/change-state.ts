@@ -16,7 +16,7 @@ import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { getObject, listObjects } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
-import { waitFor } from '../wait.ts';
+import { waitFor } from '../../runtime/wait-for.ts';
 import { createOperation, followInstance, followOperation, resourcesOf } from './follow.ts';
 import { getInstance } from './read-surroundings.ts';
 

@@ -16,7 +16,7 @@ import { checkName, findObject, getObject } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { importBackup } from '../streams/backups.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
-import { waitFor } from '../wait.ts';
+import { waitFor } from '../../runtime/wait-for.ts';
 import { copyInstance } from './copy-instance.ts';
 import { diskPatienceMs, followInstance, resourcesOf } from './follow.ts';
 import { readSurroundings } from './read-surroundings.ts';

@@ -8,7 +8,7 @@ import { buildOperation, type OperationRequest } from '../../api/operation.ts';
 import { hasFinished } from '../../operations/advance-operation.ts';
 import type { Call, OperationOrder } from '../call.ts';
 import { pathOf } from '../collection.ts';
-import { waitFor, waitUntil } from '../wait.ts';
+import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 
 /** A disk that is being written reports no progress. */
 export const diskPatienceMs = 3 * 3_600_000;

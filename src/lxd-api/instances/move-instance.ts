@@ -8,7 +8,7 @@ import type { Call } from '../call.ts';
 import { checkName, findObject } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { runTransfer } from '../run-transfer.ts';
-import { waitFor } from '../wait.ts';
+import { waitFor } from '../../runtime/wait-for.ts';
 import { isUp } from './change-instance.ts';
 import { readPlacement } from './create-instance.ts';
 import { diskPatienceMs, followInstance, resourcesOf } from './follow.ts';

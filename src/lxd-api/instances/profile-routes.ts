@@ -10,7 +10,7 @@ import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
 import { checkEtag, etagOf } from '../etag.ts';
 import { changeObject, checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
 import { created, LxdError, sync, type Reply } from '../reply.ts';
-import { waitFor } from '../wait.ts';
+import { waitFor } from '../../runtime/wait-for.ts';
 import { readPoolsOfVolumes } from './read-surroundings.ts';
 import { readLayer, readOnlyFields, writeLayer } from './write-layer.ts';
 

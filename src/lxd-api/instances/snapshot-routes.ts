@@ -12,7 +12,7 @@ import { pathOf, replyWithList } from '../collection.ts';
 import { checkEtag, etagOf } from '../etag.ts';
 import { changeObject, checkName, listObjects } from '../objects.ts';
 import { LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
-import { waitFor, waitUntil } from '../wait.ts';
+import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 import { diskPatienceMs, resourcesOf } from './follow.ts';
 import { getInstance, readSurroundings } from './read-surroundings.ts';
 import { readOnlyFields } from './write-layer.ts';

@@ -7,7 +7,7 @@ import type { Resource } from '../../api/resource.ts';
 import type { Call } from '../call.ts';
 import { createOperation, followOperation } from '../instances/follow.ts';
 import { LxdError } from '../reply.ts';
-import { waitFor, waitUntil } from '../wait.ts';
+import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 
 /** Returns a new object of the project, or of the cluster. */
 export function build<T extends KubernetesObject>(

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { gitRepositoryLabel } from '../../../src/api/cluster/git.ts';
 import type { Operation } from '../../../src/api/generated/operation.ts';
 import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
@@ -58,6 +59,28 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     assert.equal((await api.send('PATCH', `${all}/${name}/status`, { status }, merge)).code, 200);
     return `${all}/${name}`;
   }
+
+  for (const [line, path] of [
+    ['storage create again dir', '/apis/muster.dev/v1alpha1/storagepools/again'],
+    ['volume create again data -n blue', instances.replace('instances', 'storagevolumes/data')],
+  ] as const)
+    it(`waits for the deletion of the previous object in "${line}"`, async () => {
+      const isPool = line.startsWith('storage');
+      const [kind, spec] = isPool ? ['StoragePool', { driver: 'dir' }] : ['StorageVolume', { pool: 'again' }];
+      const metadata = { name: basename(path), finalizers: ['example.org/keep'] };
+      const previous = { apiVersion: 'muster.dev/v1alpha1', kind, metadata, spec };
+      assert.equal((await api.send('POST', dirname(path), previous)).code, 201);
+      await api.send('DELETE', path);
+      const creating = muster(line);
+      await sleep(5_000);
+      await api.send('PATCH', path, { metadata: { finalizers: null } }, merge);
+      const status = { conditions: [buildCondition('Ready')] };
+      await eventually('the object is created again', 30_000, async () =>
+        assert.equal((await api.send('PATCH', `${path}/status`, { status }, merge)).code, 200),
+      );
+      const { code, stderr } = await creating;
+      assert.equal(code, 0, stderr);
+    });
 
   const withVolume = (volume: string) => ({
     image: 'i',

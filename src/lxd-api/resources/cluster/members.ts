@@ -21,7 +21,7 @@ import { isSet, pathOf, replyWithList } from '../../collection.ts';
 import { diskPatienceMs } from '../../instances/follow.ts';
 import { changeObject, findObject, getObject, listObjects } from '../../objects.ts';
 import { LxdError, sync, type Reply } from '../../reply.ts';
-import { waitFor, waitUntil } from '../../wait.ts';
+import { waitFor, waitUntil } from '../../../runtime/wait-for.ts';
 import { show, updateRoutes, type Merge } from '../requests.ts';
 import { remove } from '../writes.ts';
 

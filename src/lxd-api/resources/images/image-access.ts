@@ -5,7 +5,7 @@ import type { Call } from '../../call.ts';
 import { diskPatienceMs } from '../../instances/follow.ts';
 import { listObjects } from '../../objects.ts';
 import { LxdError } from '../../reply.ts';
-import { waitUntil } from '../../wait.ts';
+import { waitUntil } from '../../../runtime/wait-for.ts';
 import { create } from '../writes.ts';
 import { aliasOf, buildCatalog, generateImageName, type CatalogEntry } from './catalog.ts';
 

@@ -8,7 +8,7 @@ import { pathOf, replyWithList } from '../../collection.ts';
 import { diskPatienceMs } from '../../instances/follow.ts';
 import { changeObject } from '../../objects.ts';
 import { LxdError, sync } from '../../reply.ts';
-import { waitUntil } from '../../wait.ts';
+import { waitUntil } from '../../../runtime/wait-for.ts';
 import { readExpiry, show, updateRoutes } from '../requests.ts';
 import { remove } from '../writes.ts';
 import { addImage, refuseUnsupported } from './add-image.ts';

@@ -1,11 +1,16 @@
 import { isApiError } from '../api/api-error.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
+import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
-import { outlastElection } from '../runtime/outlast-election.ts';
-import type { Call } from './call.ts';
+import type { ClusterApi } from './cluster-api.ts';
+import { outlastElection } from './outlast-election.ts';
 
-type Waiter = Pick<Call, 'clock' | 'clusterApi' | 'signal'>;
+interface Waiter {
+  readonly clock: Clock;
+  readonly clusterApi: ClusterApi;
+  readonly signal: AbortSignal;
+}
 
 /** Returns true when done, or else what is being waited for. Throws to give up. */
 export type Check<T> = (object: T) => string | true;
