@@ -98,6 +98,14 @@ describe('long: draining on OVN', function () {
   const cluster = useOvnCluster({
     ...{ name: 'drainov', subnet: 111, members: 3 },
     async prepare(started) {
+      // OVN keeps the state of a forward's connections on the gateway, so the evacuated member must not be one.
+      await started.kubectl([
+        'patch',
+        'member/n3',
+        '--type=merge',
+        '-p',
+        '{"spec":{"roles":["ovn-chassis"]}}',
+      ]);
       // With NAT, some versions of OVN would translate the replies of a removed target by accident.
       const ipv4 = { address: '10.78.0.1/24', nat: false };
       await applyOvnNetwork(started, 'shop', { ovn: { uplink: 'world' }, ipv4, grants });
