@@ -5,8 +5,8 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { commit } from '../runtime/commit.ts';
 
 /**
- * What this member says on its own Member. Answers the Member as it was; undefined where it is not there, or somebody
- * else has just written to it: then the caller tries again.
+ * Edits the status of this member's own Member. Returns the Member as it was before the edit. Returns undefined if it does
+ * not exist or the write conflicted, in which case the caller retries.
  */
 export async function editOwnStatus(
   clusterApi: Pick<ClusterApi, 'get' | 'mergePatch'>,

@@ -14,20 +14,23 @@ export interface LedDeps {
   readonly peers: Pick<PeerDirectory, 'findByName'>;
 }
 
-/** What was posted; undefined where it is no JSON, which the caller refuses: the parser's text could quote a secret. */
+/**
+ * Returns the parsed POST body, or undefined if it is not JSON. The parser's error is dropped, because it could quote a
+ * secret.
+ */
 export async function readPosted(exchange: Exchange): Promise<unknown> {
   if (exchange.method !== 'POST') throw apiError('MethodNotAllowed', 'this path requires POST');
   const body = await readBody(exchange);
   return parseJson(body.toString());
 }
 
-/** SHA-256 of the key that the caller holds, as the handshake has proven. Nobody vouches for the rest of his certificate. */
+/** Returns the SHA-256 of the caller's key, as proven by the handshake. The rest of the certificate is not verified. */
 export function provenKeyOf({ request }: Exchange): string | undefined {
   const certificate = readPeerCertificate(connectionOf(request));
   return certificate === undefined ? undefined : pinOfKey(certificate.publicKey);
 }
 
-/** Where only the member that leads can answer: how the others do; undefined on that one. */
+/** For leader-only routes. Returns undefined on the leader and a redirect on other members. Throws if there is no leader. */
 export function answerElsewhere({ leadership, peers }: LedDeps, { url }: Exchange): Answer | undefined {
   const { leader, leadingTerm } = leadership;
   if (leadingTerm !== undefined) return undefined;

@@ -18,7 +18,7 @@ export const issuedPlace = { namespace: systemNamespace, name: 'acme-certificate
 
 const directoryAnnotation = 'muster.dev/acme-directory';
 const accountKey = 'account.key';
-// An CA may date a certificate from this very moment, by a clock that is ahead of ours.
+// A CA may issue a certificate that is valid from now by its own clock, which may be ahead of ours.
 const clockSkewMs = 5 * 60_000;
 
 export interface Issued extends CertificateFiles, HeldCertificate {
@@ -55,7 +55,7 @@ export function readIssued(secret: Secret, nowMs: number): ChainProblem | Issued
   };
 }
 
-/** One key for every CA, made when the first one is asked. */
+/** Returns the ACME account key, and creates it on first use. The same key is used with every CA. */
 export async function ensureAccountKey(
   clusterApi: Pick<ClusterApi, 'create' | 'get'>,
   signal: AbortSignal,
@@ -76,7 +76,7 @@ function readAccountKey({ data = {} }: Secret): string {
   return decodeSecretText(data[accountKey]);
 }
 
-/** RFC 7638, of an elliptic key. Undefined without one. */
+/** Returns the RFC 7638 thumbprint of the account's EC key, or undefined if there is no valid key. */
 export function readThumbprint(account: Secret | undefined): string | undefined {
   try {
     const { crv, kty, x, y } = createPublicKey(account === undefined ? '' : readAccountKey(account)).export({
@@ -84,6 +84,6 @@ export function readThumbprint(account: Secret | undefined): string | undefined 
     });
     return createHash('sha256').update(JSON.stringify({ crv, kty, x, y })).digest('base64url');
   } catch {
-    return undefined; // The leader says what is wrong with it, when it orders.
+    return undefined; // The leader reports an invalid key when it places an order.
   }
 }

@@ -12,8 +12,8 @@ const requestMs = 5_000;
 const mostConnections = 256;
 
 /**
- * The answer to a challenge is its token and the thumbprint of the account. That helps nobody but the holder of the account's
- * key, so every member answers every token, and none has to know of an order.
+ * The response to a challenge is its token plus the account's thumbprint, which is useless without the account key. So
+ * every member answers any token, and does not need to know about the order.
  */
 export function createChallengeListener(readThumbprint: () => string | undefined): ChallengeListener {
   let open: { readonly port: number; readonly server: Server } | undefined;
@@ -42,7 +42,7 @@ export function createChallengeListener(readThumbprint: () => string | undefined
       });
       server.maxConnections = mostConnections;
       server.timeout = requestMs;
-      server.on('error', () => undefined); // heard below; a later one costs a connection
+      server.on('error', () => undefined); // a listen error is thrown below; a later error affects one connection only
       await once(server.listen(port), 'listening');
       open = { port, server };
     },

@@ -8,7 +8,7 @@ export interface TxtRecord {
   readonly value: string;
 }
 
-/** Rejects with what the program has said. */
+/** Runs a DNS hook. Rejects with the end of its stderr if it fails. */
 export type DnsHook = (
   hook: string,
   action: 'cleanup' | 'present',
@@ -26,7 +26,7 @@ type Run = (
 const saidChars = 300;
 const [othersWrite, sticky] = [0o022, 0o1000];
 
-/** The API chooses among the programs that root of this host has put into one directory, and nothing else about them. */
+/** The API can only select a hook by name, from a directory that is controlled by root on this host. */
 export function openDnsHook(dataRoot: string, run: Run): DnsHook {
   return async (hook, action, { name, value }, signal) => {
     const program = await findProgram(path.join(dataRoot, acmeHooksDirectory), hook);
@@ -46,7 +46,7 @@ async function findProgram(directory: string, hook: string): Promise<string> {
     );
   });
   const realDirectory = await realpath(directory);
-  // Whoever can change a directory on either way can put another program there.
+  // A user who can write to any ancestor of the hook directory or of the program could replace the program.
   for (const place of [...listWay(realDirectory), ...listWay(program)]) {
     const found = await stat(place);
     const isGuarded = found.isDirectory() && (found.mode & sticky) !== 0 && place !== realDirectory;

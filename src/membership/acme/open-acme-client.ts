@@ -5,7 +5,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { fetchOutbound } from '../../base/net/outbound/fetch-outbound.ts';
 
-/** The CA has asked for a pause. */
+/** The CA is rate-limiting us. */
 export class LimitedError extends Error {
   override readonly name = 'LimitedError';
   readonly retryAfterMs: number;
@@ -26,8 +26,9 @@ const mostBytes = 256 * 1_024;
 const unsaidLimitMs = 3_600_000;
 
 /**
- * The library has one HTTP client for the process, which retries by itself, sleeps as long as a server says, and knows no
- * signal. Here it does none of that. So there is one session at a time, which holds since only the leader orders.
+ * acme-client has one HTTP client per process, which retries, sleeps for any Retry-After and ignores abort signals. This
+ * replaces its interceptors to turn that off, so only one session may exist at a time. That holds because only the leader
+ * orders certificates.
  */
 export async function openAcmeClient(
   { directoryURL, caBundle }: AcmeSettings,

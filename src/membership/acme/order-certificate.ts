@@ -24,11 +24,11 @@ interface Ordering extends OrderDeps {
 
 const orderMs = 10 * 60_000;
 const look = { firstMs: 500, longestMs: 10_000 };
-// The members hear of new settings and of the account at the moment at which the leader does, and have to open their port.
+// Time for the members to open their challenge port: they see new settings and the account no earlier than the leader.
 const membersMs = 2_000;
 const cleanupMs = 5_000;
 
-/** One attempt, with a new key. What the CA sends is not checked here. */
+/** Makes one attempt to order a certificate, with a new key. The caller must validate the result. */
 export async function orderCertificate(
   settings: AcmeSettings,
   accountKey: string,
@@ -49,7 +49,8 @@ export async function orderCertificate(
   try {
     await authority.createAccount({
       termsOfServiceAgreed: true,
-      // Also when empty: the library sends this again as an update of an account that exists, and one without it is refused.
+      // Send `contact` even if empty: for an existing account the library repeats this as an update, which is rejected
+      // without it.
       contact: email === undefined ? [] : [`mailto:${email}`],
     });
     const order = await authority.createOrder({
@@ -83,7 +84,7 @@ async function prove(ordering: Ordering, order: Order, parent: AbortSignal): Pro
       name: `_acme-challenge.${domain}.`,
       value: await authority.getChallengeKeyAuthorization(challenge),
     };
-    // Before it is made: a hook that fails may have done half of it.
+    // Register the cleanup first, because a hook that fails may already have created the record.
     records.defer(() => cleanUp(ordering, hook, record, parent));
     await ordering.dnsHook(hook, 'present', record, signal);
   }
@@ -92,7 +93,7 @@ async function prove(ordering: Ordering, order: Order, parent: AbortSignal): Pro
   await waitForOrder(ordering, order, 'ready');
 }
 
-/** The name reaches a program that can change DNS, so it has to be one of ours. */
+/** Selects the challenge. The domain is passed to a hook that can change DNS, so it must be one that we requested. */
 function chooseProof({ domains, dnsHook }: AcmeSettings, { identifier, challenges }: Authorization) {
   const domain = domains.map((one) => one.replace(/^\*\./, '')).find((one) => one === identifier.value);
   if (domain === undefined)
@@ -104,7 +105,7 @@ function chooseProof({ domains, dnsHook }: AcmeSettings, { identifier, challenge
   return { domain, challenge };
 }
 
-/** Also when the order was given up; a member that stops waits only a moment for it. */
+/** Removes the TXT record, even after the order was aborted. In that case the hook gets only a short timeout. */
 async function cleanUp(
   { dnsHook, clock, logger }: Ordering,
   hook: string,

@@ -39,12 +39,12 @@ interface PassDeps extends AcmeLoopDeps {
 
 const conditionType = 'ACMECertificateIssued';
 const fieldManager = 'muster-acme';
-// Finds a Secret that somebody has deleted, and a clock that has jumped.
+// Periodic resync, to notice a deleted Secret or a clock jump.
 const lookEveryMs = 5 * 60_000;
 const passMs = 3_600_000;
 const mostSaidChars = 500;
 
-/** Where the store leads: has a certificate for `spec.acme` in its Secret, from where every member takes it. */
+/** Runs on the leader. Keeps a certificate for `spec.acme` in the Secret from which every member loads it. */
 export async function reconcileAcme(deps: AcmeLoopDeps, signal: AbortSignal): Promise<void> {
   const { clusterApi, clock, random, memberName } = deps;
   const common = { clusterApi, clock, random, logger: deps.logger.child({ part: 'acme' }) };
@@ -120,7 +120,7 @@ async function attempt(
   }
 }
 
-/** Others write to the Cluster too, and what a CA has said must not be lost over that. */
+/** Writes the ACME status. Retries on conflict, so that a concurrent write to the Cluster does not lose the CA's response. */
 async function notify(deps: PassDeps, report: AcmeReport | undefined, signal: AbortSignal): Promise<void> {
   const { clusterApi, clock } = deps;
   const stored = await clusterApi.get(clusters, { name: clusterName }, signal);

@@ -30,7 +30,10 @@ const conditionType = 'ACMECertificateShown';
 const lookEveryMs = 5 * 60_000;
 const retryMs = 5_000;
 
-/** On every member: answers HTTP-01, and shows the certificate that the leader has fetched. Open connections keep theirs. */
+/**
+ * Runs on every member. Answers HTTP-01 challenges and serves the certificate that the leader obtained. Open connections
+ * keep their certificate.
+ */
 export async function serveAcme(deps: ServeAcmeDeps, signal: AbortSignal): Promise<void> {
   const { clock, config } = deps.context;
   const cluster = follow(deps, clusters, { name: clusterName }, signal);
@@ -40,7 +43,7 @@ export async function serveAcme(deps: ServeAcmeDeps, signal: AbortSignal): Promi
   using changes = followChanges([cluster, member, issued], clock);
   const listener = createChallengeListener(() => readThumbprint(account.get()));
   try {
-    // Before the first lists it would look as if nothing were asked for.
+    // Wait for the informers to sync, or ACME would appear to be disabled.
     await orAborted(Promise.all([cluster.synced, member.synced, issued.synced]), signal);
     while (!isAborted(signal)) {
       const settings = acmeSettings(cluster.get());
@@ -117,7 +120,7 @@ function show(
   return { status: 'False', reason: 'NameInUse', message };
 }
 
-/** Kubeconfigs that the cluster writes lead to these names, and trust its own CA alone. */
+/** Returns the member's own host names. Generated kubeconfigs use them, and trust only the cluster's CA. */
 function listOwnNames(member: Member | undefined): readonly string[] {
   const { address = '', clientAddresses = [] } = member?.spec ?? {};
   return [address, ...clientAddresses]
@@ -125,7 +128,7 @@ function listOwnNames(member: Member | undefined): readonly string[] {
     .flatMap((one) => (one.problem === undefined ? [one.host.toLowerCase()] : []));
 }
 
-/** Answers whether it stands on the Member. */
+/** Writes the condition to the Member. Returns false if the write must be retried. */
 async function report(
   { clusterApi, context }: ServeAcmeDeps,
   member: Member | undefined,
@@ -149,6 +152,6 @@ async function report(
       )) !== undefined
     );
   } catch {
-    return false; // Other parts of the member tell that there is no majority.
+    return false; // A loss of quorum is reported elsewhere.
   }
 }

@@ -21,7 +21,7 @@ export function createApiListeners(
   const open = new Map<string, Server>();
   const shut = (name: string, server: Server): void => {
     open.delete(name);
-    // Connections that it has accepted go on: those are the API server's.
+    // Accepted connections stay open, because they belong to the API server.
     server.close();
   };
   return {
@@ -65,7 +65,7 @@ async function openListener(
   return ignoreAcceptErrors(server);
 }
 
-/** By the text, because the listener of the database wraps the system's error. */
+/** Matches on the message, because the database's listener wraps the system error. */
 export function explainListenError(error: unknown): string {
   const text = describeError(error);
   if (text.includes('EADDRNOTAVAIL')) return 'no interface of this host has this address';

@@ -6,7 +6,7 @@ import { signIdentity } from '../files/sign-identity.ts';
 import type { AddressesDeps, Whereabouts } from './whereabouts.ts';
 import type { DesiredListeners } from './plan-listeners.ts';
 
-/** Under which names and addresses this member is reached: its certificate has to carry them all. */
+/** Returns the names and IP addresses at which this member is reached. Its certificate must cover all of them. */
 export function listCertificateHosts(
   address: string,
   { addresses, virtualAddress }: DesiredListeners,
@@ -21,7 +21,7 @@ export function listCertificateHosts(
   return [...new Set(hosts)];
 }
 
-/** Makes the certificate good for these hosts, unless it is. */
+/** Reissues the member's certificate if it does not cover all of `hosts`. */
 export async function certify(
   { context, apiServer }: AddressesDeps,
   at: Whereabouts,
@@ -39,7 +39,7 @@ export async function certify(
   at.certifiedFor = asked;
 }
 
-/** Whether somebody who knows the member by one of these hosts would refuse the certificate. */
+/** Whether the certificate fails host name verification for any of `hosts`. */
 function lacksHost(certPem: string, hosts: readonly string[]): boolean {
   const certificate = new X509Certificate(certPem);
   return hosts.some((host) => {

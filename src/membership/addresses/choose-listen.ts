@@ -4,16 +4,16 @@ import type { MemberConfig } from '../files/config.ts';
 
 type Whereabouts = Pick<MemberConfig, 'address' | 'listen'>;
 
-/** Where to listen: only on the member's address when that is one of this host's, else everywhere. */
+/** Returns the listen address: the configured host if it is an IP address, or the wildcard if it is a DNS name. */
 export function chooseListen({ address, listen }: Whereabouts): HostPort {
   const { host, port } = requireAddress(listen ?? address);
   return isIP(host) === 0 ? { host: '::', port } : { host, port };
 }
 
 /**
- * Where this member has to listen besides to be reached at its next address; undefined where it listens there already.
- * For a name that is so when the port stays: listening everywhere would clash with the address that it listens on now,
- * and whether the name leads there the other members find out.
+ * Returns the additional listener that the member's next address needs, or undefined if the current one covers it. A DNS
+ * name with the same port counts as covered, because a wildcard listener would conflict with the current one. The other
+ * members check that the name reaches this member.
  */
 export function chooseNextListen(next: Whereabouts, now: HostPort): HostPort | undefined {
   const wanted = chooseListen(next);

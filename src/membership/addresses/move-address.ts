@@ -17,8 +17,8 @@ const followLookMs = 200;
 const reachLimits = { connectMs: 1_000, replyMs: 5_000 };
 
 /**
- * Moves this member to another address while it runs: it listens there besides, lets the others try it, and tells them;
- * when they have followed, the former address is closed. Answers why it stays where it is, or nothing.
+ * Changes this member's address while it runs: opens a second listener, has the other members test it, and publishes it.
+ * The old listener is closed once they all know the new address. Returns why the move failed, or undefined on success.
  */
 export async function moveAddress(
   deps: AddressesDeps,
@@ -74,7 +74,7 @@ function findAddressProblem({ context, consensus }: AddressesDeps, to: string): 
   return owner === undefined ? undefined : `${to} is the address of member ${owner.name}`;
 }
 
-/** Waits until every other member knows the new address: one that does not would meet a closed listener. */
+/** Waits until every other member knows the new address, because the old listener is closed next. */
 async function waitForOthers(deps: AddressesDeps, to: string, signal: AbortSignal): Promise<void> {
   const { clock, logger } = deps.context;
   const endMs = clock.monotonicMs() + followLimitMs;
@@ -94,8 +94,8 @@ async function waitForOthers(deps: AddressesDeps, to: string, signal: AbortSigna
 }
 
 /**
- * Asks the other members whether they reach this one there, and at which address they know it. One that is off, or of a
- * release that cannot say, has nothing against the address, and hears of it when it is back.
+ * Asks each other member whether it can reach this one at `to`, and which address it has on record. Members that are
+ * offline or too old to answer are left out: they do not block the move, and learn the address when they return.
  */
 async function askOthers({ context, consensus }: AddressesDeps, to: string): Promise<readonly ReachAnswer[]> {
   const { config, identity, logger } = context;
@@ -105,7 +105,7 @@ async function askOthers({ context, consensus }: AddressesDeps, to: string): Pro
     others.map(async (peer): Promise<readonly ReachAnswer[]> => {
       const asked = { address: peer.address, path: reachPath, content };
       const { code, body, message } = await tryMember(asked, credentialsOf(identity, [peer]), reachLimits);
-      if (code === 200) return [body as unknown as ReachAnswer]; // from a member of the own CA
+      if (code === 200) return [body as unknown as ReachAnswer]; // sent by an authenticated member
       logger.debug(
         { member: peer.name, reason: message },
         'a member did not report whether it can reach this one',

@@ -32,8 +32,8 @@ export interface ListenerPlan {
 }
 
 /**
- * Which listeners have to be open. A wildcard is one listener for each address of the host: the member's own port may be the
- * same, and a socket for all addresses would clash with it.
+ * Returns the listeners that must be open. A wildcard becomes one listener per host address, because a wildcard socket
+ * would conflict with the member's main listener if the port is the same.
  */
 export function planListeners({ addresses, virtualAddress }: DesiredListeners, host: HostView): ListenerPlan {
   const requests = addresses.map((address) => planOne(address, host));
@@ -57,7 +57,7 @@ function planOne(address: string, { localAddresses, resolved }: HostView): Liste
     const own = localAddresses.filter((local) => family === undefined || isIP(local) === family);
     return { listeners: own.map((local) => ({ host: local, port })), problems: [] };
   }
-  // Whether it can be had shows when it is opened: a host has more addresses than it lists.
+  // Let the bind decide whether the address is available: a host can bind more addresses than it lists.
   if (isIP(host) !== 0) return { listeners: [{ host, port }], problems: [] };
   const ips = resolved.get(host) ?? [];
   const own = ips.filter((ip) => localAddresses.includes(ip) || ip.startsWith('127.'));
@@ -65,7 +65,7 @@ function planOne(address: string, { localAddresses, resolved }: HostView): Liste
   return { listeners: [], problems: [explain(address, host, ips)] };
 }
 
-/** Another member has it most of the time. */
+/** Most of the time another member holds the virtual address, so its absence is not a problem. */
 function planVirtual(address: string, { localAddresses }: HostView): readonly ListenAddress[] {
   const { host, port } = requireAddress(address);
   return localAddresses.includes(host) ? [{ host, port, isOptional: true }] : [];

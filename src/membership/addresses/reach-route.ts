@@ -10,7 +10,7 @@ import { parseAddress } from '../client/address.ts';
 import { provenKeyOf, readPosted } from '../member-routes.ts';
 import type { KeyedCertificate } from '../pki/certificates.ts';
 
-/** Where a member asks another whether it would reach it at an address, before it moves there. */
+/** The endpoint at which a member asks a peer to test its new address before it switches to it. */
 export const reachPath = '/muster/v1/reach';
 
 /** Sent with the member's certificate, so that the handshake proves its key. */
@@ -37,7 +37,7 @@ export interface ReachRouteDeps {
   readonly clock: Clock;
 }
 
-/** Open to everybody; only who holds the key of a member gets an answer, and only about that member. */
+/** The route is public, but it answers only a caller that holds a member's key, and only about that member. */
 export function createReachRoute(deps: ReachRouteDeps): ExtraRoute {
   return { prefix: reachPath, isPublic: true, handle: (exchange) => answerReach(deps, exchange) };
 }
@@ -68,7 +68,7 @@ async function findProblem(
     (await connectToPeer(peer, createMemberContext(member), clock, signal)).destroy();
     return undefined;
   } catch (error) {
-    const { cause } = error as Error; // what connecting failed of, without what it was for
+    const { cause } = error as Error; // the underlying connection error, without the wrapper's context
     return describeError(cause ?? error);
   }
 }

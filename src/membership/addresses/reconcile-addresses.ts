@@ -17,13 +17,13 @@ import type { AddressesDeps, Whereabouts } from './whereabouts.ts';
 import { planListeners, type DesiredListeners } from './plan-listeners.ts';
 import { createNameResolver } from './resolve-names.ts';
 
-// Addresses of the host come and go without a word; a virtual one that has moved here should be served at once.
+// Host addresses change without notification, and a virtual address that moves here must be served promptly.
 const lookEveryMs = 500;
-// While nothing depends on the host's addresses: a change of a request wakes the member.
+// The interval when nothing depends on the host's addresses. A change to the Member or the Cluster wakes the loop.
 const settledLookMs = 30_000;
 const fieldManager = 'muster-addresses';
 
-/** Serves clients where the Member and the Cluster say, as the host's addresses come and go. Works until the abort. */
+/** Keeps the client listeners in line with the Member, the Cluster and the host's addresses. Runs until aborted. */
 export async function reconcileAddresses(deps: AddressesDeps, signal: AbortSignal): Promise<void> {
   const { context, consensus, apiServer, members: informer, clusters } = deps;
   const { config, identity, clock, logger } = context;
@@ -53,7 +53,7 @@ export async function reconcileAddresses(deps: AddressesDeps, signal: AbortSigna
   }
 }
 
-/** Answers whether nothing is left to do until the Member or the Cluster changes, whatever the host's addresses do. */
+/** Reconciles once. Returns true if only a change to the Member or the Cluster, not to host addresses, can need more work. */
 async function look(deps: AddressesDeps, at: Whereabouts, signal: AbortSignal): Promise<boolean> {
   const own = deps.members.get(at.config.name);
   if (own === undefined || (await handOver(deps, at, own, signal))) return false;
@@ -66,7 +66,7 @@ async function look(deps: AddressesDeps, at: Whereabouts, signal: AbortSignal): 
   const localAddresses = listLocalAddresses();
   const resolved = await at.resolveNames(addresses);
   const plan = planListeners(requests, { localAddresses, mainAddress: at.listen, resolved });
-  // First the certificate: a client that finds the listener open should find itself expected.
+  // Update the certificate first, so that it is valid for an address by the time clients can connect to it.
   await certify(deps, at, listCertificateHosts(at.config.address, requests, localAddresses));
   const failures = await at.listeners.set(plan.listeners);
   const problems = stays === undefined ? [] : [`${stays}; it stays at ${at.config.address}`];
@@ -74,7 +74,7 @@ async function look(deps: AddressesDeps, at: Whereabouts, signal: AbortSignal): 
   return stays === undefined && addresses.length === 0 && requests.virtualAddress === undefined;
 }
 
-/** Writes into the Member what init, join or a person has left in the configuration. Answers whether that was anything. */
+/** Copies addresses that init, join or an offline edit left in the config to the Member. Returns whether there were any. */
 async function handOver(
   { context, clusterApi }: AddressesDeps,
   at: Whereabouts,
@@ -86,7 +86,7 @@ async function handOver(
   const { name, address, clientAddresses, isMoved = false } = at.config;
   if (clientAddresses === undefined && !isMoved) return false;
   const spec = {
-    // What somebody has written into the Member in the meantime is newer.
+    // A value that is already on the Member is newer than the config.
     ...(own.spec.clientAddresses === undefined && clientAddresses !== undefined ? { clientAddresses } : {}),
     ...(isMoved ? { address } : {}),
   };
@@ -104,7 +104,7 @@ async function report(
   signal: AbortSignal,
 ): Promise<void> {
   const known = findCondition(own.status, 'Listening');
-  // Nothing to say where nothing was asked for.
+  // Do not add the condition unless addresses were configured or there is a problem.
   const isAsked = own.spec.clientAddresses !== undefined || own.status?.address !== undefined;
   if (known === undefined && problems.length === 0 && !isAsked) return;
   const told = [address, ...listeners.list()].join(', ');
@@ -122,6 +122,6 @@ async function report(
 
 function listLocalAddresses(): readonly string[] {
   const all = Object.values(networkInterfaces()).flatMap((entries) => entries ?? []);
-  // A link-local address is none that clients could be given.
+  // Link-local addresses cannot be given to clients.
   return all.map(({ address }) => address).filter((address) => !/^fe80:/i.test(address));
 }

@@ -25,13 +25,13 @@ export interface KubeconfigDeps {
 const retryMs = 1_000;
 const lookEveryMs = 60_000;
 
-/** Keeps the administrator's kubeconfig of this host up to date, as members come, go and move. Works until the abort. */
+/** Updates this host's admin kubeconfig as members join, leave or change address. Runs until aborted. */
 export async function reconcileKubeconfig(deps: KubeconfigDeps, signal: AbortSignal): Promise<void> {
   using changes = followChanges([deps.members, deps.clusters], deps.clock);
   for (let written = ''; !isAborted(signal);) {
     const cluster = describeReachable(deps);
     const key = JSON.stringify(cluster);
-    // Before the first list it would look as if everybody were gone.
+    // The member list is empty until the informer has synced.
     if (key !== written && cluster.members.length > 0 && (await tryRefresh(deps, cluster))) written = key;
     await changes.wait(key === written ? lookEveryMs : retryMs, signal);
   }

@@ -3,10 +3,10 @@ import { isIP } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
 import { parseAddress } from '../client/address.ts';
 
-/** The IP addresses of those hosts of `host:port` that are names; none where a name cannot be resolved. */
+/** Resolves the DNS names among `host:port` addresses. A name that does not resolve maps to an empty list. */
 export type NameResolver = (addresses: readonly string[]) => Promise<ReadonlyMap<string, readonly string[]>>;
 
-// A name that moves is followed, but not asked for with every look at the host.
+// How long a lookup is cached, so that DNS changes are noticed without a query on every poll.
 const askEveryMs = 15_000;
 
 export function createNameResolver({ monotonicMs }: Pick<Clock, 'monotonicMs'>): NameResolver {
@@ -25,7 +25,7 @@ export function createNameResolver({ monotonicMs }: Pick<Clock, 'monotonicMs'>):
   };
 }
 
-/** Why nobody can reach a member there; undefined for an IP address, and for a name that has one. */
+/** Returns an error message if the address has a DNS name that does not resolve, otherwise undefined. */
 export async function findUnknownName(
   resolveNames: NameResolver,
   address: string,
@@ -38,6 +38,6 @@ async function ask(host: string): Promise<readonly string[]> {
   try {
     return (await lookup(host, { all: true })).map(({ address }) => address);
   } catch {
-    return []; // Told as "has no address", which is what it comes to.
+    return []; // The caller reports the name as unresolvable.
   }
 }

@@ -12,7 +12,7 @@ export interface AuthorityControlDeps {
   readonly clock: Pick<Clock, 'now'>;
 }
 
-/** The exchange of the CA as the controllers of one term see and advance it. They never see a key. */
+/** Lets the controllers of one term read and advance the CA rotation, without access to the keys. */
 export function createAuthorityControl(
   record: StoredRotation,
   { peers, term, clock }: AuthorityControlDeps,
@@ -21,7 +21,7 @@ export function createAuthorityControl(
   return {
     exchange() {
       const { revision, exchange } = record.read();
-      // The controllers ask every second, and reading a certificate costs more than comparing revisions.
+      // Cache by revision: the controllers poll every second, and parsing a certificate is expensive.
       if (held.revision !== revision) {
         held.view = exchange === undefined ? undefined : viewOf(exchange);
         held.revision = revision;

@@ -23,7 +23,7 @@ export interface AuthorityRoutesDeps extends ChangeRotationDeps {
 
 const longestSeconds = 366 * 24 * 3_600;
 
-/** Tell everybody who the CA is, and let those exchange it whom RBAC lets at that path. */
+/** Creates a public route that returns the trusted CAs, and an RBAC-protected route that controls their rotation. */
 export function createAuthorityRoutes(deps: AuthorityRoutesDeps): readonly ExtraRoute[] {
   return [
     {

@@ -20,7 +20,7 @@ export interface CarryOutDeps {
   readonly kubeconfig: KubeconfigEditor;
 }
 
-/** Takes a step of the exchange on this member. One that was killed in the middle takes it again, to the same end. */
+/** Applies one step of the CA rotation on this member. Idempotent, so a step that was interrupted can be repeated. */
 export async function carryOut(deps: CarryOutDeps, exchange: OpenRotation): Promise<void> {
   const { context } = deps;
   const { dataDir, identity, logger } = context;
@@ -30,8 +30,8 @@ export async function carryOut(deps: CarryOutDeps, exchange: OpenRotation): Prom
   );
   const isSwitching = identity.authority.certPem !== state.signing.certPem;
   await writeRotationFile(dataDir, exchange);
-  // A member that was away first renews the administrator whom the other CA has signed. One that has switched
-  // does not come here after a restart: it would trust again what has ended.
+  // A member that was offline must first reissue the admin certificate that the other CA signed. A member that has already
+  // switched skips this after a restart, or it would trust a retired CA again.
   if (isSwitching && other !== undefined) {
     identity.authority.take({ ...state, other });
     await reissueCertificates(deps);
@@ -39,14 +39,14 @@ export async function carryOut(deps: CarryOutDeps, exchange: OpenRotation): Prom
   }
   identity.authority.take(state);
   await reissueCertificates(deps);
-  // Before the kubeconfig changes: it may not trust any more what this member has shown so far.
+  // Serve the new certificate first, because the updated kubeconfig may no longer trust the old one.
   await show(deps);
   await editKubeconfig(deps, exchange);
   await writeFileAtomically(dataDir.clusterKey, state.signing.keyPem, 0o600);
   await writeFileAtomically(dataDir.clusterCert, state.signing.certPem, 0o644);
   const { step, id } = viewOf(exchange);
   if (step === 'Ended' || step === 'Canceled') {
-    // From here on `cluster.crt` and `cluster.key` alone say what counts.
+    // From here on, only `cluster.crt` and `cluster.key` define the CA.
     identity.authority.take({ signing: state.signing, shown: state.shown });
     await removeRotationFile(dataDir);
     deps.apiServer.closeRevokedLogins();
@@ -54,7 +54,7 @@ export async function carryOut(deps: CarryOutDeps, exchange: OpenRotation): Prom
   logger.info({ step, authority: id }, 'applied a step of the CA rotation');
 }
 
-/** Signs this member's certificates with the CA that signs now, unless they are. The member keeps its key. */
+/** Reissues this member's certificates, with the same key, if the current signing CA did not issue them. */
 async function reissueCertificates({ context }: CarryOutDeps): Promise<void> {
   const { config, dataDir, identity, clock } = context;
   const certificate = new X509Certificate(await readFile(dataDir.memberCert, 'utf8'));
@@ -73,7 +73,7 @@ async function show({ context, apiServer }: CarryOutDeps): Promise<void> {
   await showIdentity(apiServer, identity, { name: config.name, certPem }, clock);
 }
 
-/** Has the administrator's kubeconfig of this host follow. A broken file there must not keep the member from going on. */
+/** Updates this host's admin kubeconfig. Errors are only logged, so that a broken file does not block the rotation. */
 async function editKubeconfig(
   { context, kubeconfig }: CarryOutDeps,
   { formerCert, newCert }: OpenRotation,

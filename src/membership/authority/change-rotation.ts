@@ -17,7 +17,7 @@ export interface ChangeRotationDeps {
 const mostConflicts = 5;
 const defaultEndsInSeconds = 30 * 24 * 3_600;
 
-/** Begins an exchange, or changes when one that goes on ends. */
+/** Starts a CA rotation, or changes the end time of the one in progress. */
 export async function beginRotation(
   deps: ChangeRotationDeps,
   endsInSeconds: number | undefined,
@@ -31,7 +31,7 @@ export async function beginRotation(
       if (stored.step === 'Trusted' || stored.step === 'Signing') {
         return endsInSeconds === undefined ? stored : { ...stored, endsAt: endsAt(endsInSeconds) };
       }
-      // Whoever asks once more wants to see how far it is.
+      // A repeated request only asks for the progress.
       if (stored.step === 'Ended' && endsInSeconds === undefined) return stored;
       throw apiError('Conflict', `the last CA rotation has not finished: ${describeOpen(stored.step)}`);
     },
@@ -45,7 +45,7 @@ function describeOpen(step: RotationStep): string {
     : 'it was cancelled, and members are rolling back';
 }
 
-/** Goes back: what the new CA has signed so far will not count. */
+/** Rolls the rotation back. Certificates that the new CA has signed become invalid. */
 export async function cancelRotation(deps: ChangeRotationDeps, signal: AbortSignal): Promise<CaRotation> {
   return change(
     deps,
@@ -79,8 +79,8 @@ async function foundNext(
 }
 
 /**
- * An exchange in one step: from the moment in which a member hears of it only the new CA counts there. For keys
- * that somebody else has, also those of an exchange that goes on.
+ * Creates a one-step rotation: each member trusts only the new CA as soon as it sees the record. Used when keys have
+ * leaked, including those of a rotation in progress.
  */
 export async function createImmediateRotation(
   deps: Pick<ChangeRotationDeps, 'authority' | 'clock'>,
@@ -93,7 +93,7 @@ async function createNext({
   authority: { certPem, keyPem },
   clock,
 }: Pick<ChangeRotationDeps, 'authority' | 'clock'>): Promise<Omit<OpenRotation, 'endsAt' | 'step'>> {
-  // Under the same name: what tells the two apart is the identifier of the key, which each certificate carries.
+  // Keep the subject. The two CAs are distinguished by the key identifier in each certificate.
   const id = /^CN=muster-(.+)$/.exec(new X509Certificate(certPem).subject)?.[1] ?? 'cluster';
   const newKey = createPrivateKeyPem();
   const newCert = await createAuthority(id, newKey, clock.now());
@@ -101,7 +101,7 @@ async function createNext({
   return { startedAt, formerCert: certPem, newCert, keys: { former: keyPem, new: newKey } };
 }
 
-/** Any member may write it: of several that do so at once the store takes one. */
+/** Updates the rotation record. Any member may write it, so the write is conditional and is retried on conflict. */
 async function change(
   { record }: ChangeRotationDeps,
   edit: (stored: CaRotation | undefined) => CaRotation | Promise<CaRotation>,

@@ -19,12 +19,12 @@ export interface FollowRotationDeps extends CarryOutDeps {
   readonly clusterApi: Pick<ClusterApi, 'get' | 'mergePatch'>;
 }
 
-// A change wakes it; this is for what failed without a word.
+// A fallback resync. Changes to the record wake the loop.
 const lookEveryMs = 600_000;
 const retryMs = 1_000;
 const barrierMs = 5_000;
 
-/** Carries out each step of an exchange of the cluster's CA on this member, and says so. Works until the abort. */
+/** Applies each step of a CA rotation on this member, and reports it on the Member. Runs until aborted. */
 export async function followRotation(deps: FollowRotationDeps, signal: AbortSignal): Promise<void> {
   const { context, record } = deps;
   const { clock } = context;
@@ -44,14 +44,14 @@ export async function followRotation(deps: FollowRotationDeps, signal: AbortSign
 
 interface Done {
   duty: string;
-  /** This member's copy of the store has caught up since the start: by an older one it would carry out what is over. */
+  /** Whether this member's cache has caught up since startup. A stale cache could make it apply a step that is over. */
   isCurrent: boolean;
 }
 
-/** Answers whether there is nothing left to do. */
+/** Reconciles once. Returns false if it must be retried. */
 async function look(deps: FollowRotationDeps, done: Done, signal: AbortSignal): Promise<boolean> {
   const { context, record } = deps;
-  // Without a majority nobody takes a step either, and this member goes on with what it has.
+  // Without quorum the rotation cannot advance either, so this member keeps its current certificates.
   if (!done.isCurrent)
     done.isCurrent = await succeedsWithin(context.clock, barrierMs, (until) => record.refresh(until), signal);
   if (!done.isCurrent) return false;
@@ -66,7 +66,7 @@ async function look(deps: FollowRotationDeps, done: Done, signal: AbortSignal): 
   return true;
 }
 
-/** Says on the Member how far this member is. Answers whether that could be written. */
+/** Writes this member's progress to its Member. Returns whether the write succeeded. */
 async function report(
   { context, clusterApi }: FollowRotationDeps,
   duty: Exclude<OwnDuty, { readonly kind: 'rest' }>,

@@ -25,7 +25,7 @@ export interface HeldAuthority extends KeyedCertificate {
   take(state: AuthorityState): void;
 }
 
-/** What a step means for the member that carries it out. */
+/** Returns the role of each CA on a member that has applied the rotation's current step. */
 export function stateIn(exchange: OpenRotation): AuthorityState {
   const former = formerOf(exchange);
   const next = newOf(exchange);

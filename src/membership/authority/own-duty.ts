@@ -1,21 +1,21 @@
 import { X509Certificate } from 'node:crypto';
 import { isOpen, type CaRotation, type OpenRotation } from './rotation-record.ts';
 
-/** What a member has to do about the exchange that it finds. */
+/** What a member must do about the stored CA rotation. */
 export type OwnDuty =
   | { readonly kind: 'rest' }
   | { readonly kind: 'carry out'; readonly exchange: OpenRotation }
-  /** The others have finished without it, and nobody has the key for it any more. */
+  /** The rotation finished without this member, and the new key is no longer in the store. */
   | { readonly kind: 'missed'; readonly exchange: CaRotation; readonly problem: string };
 
-/** From what the store says, what this member was carrying out when it looked last, and with what it signs (PEM). */
+/** Decides from the stored rotation, the one in this member's rotation file, and the PEM of its signing CA. */
 export function planOwnDuty(
   stored: CaRotation | undefined,
   begun: OpenRotation | undefined,
   signing: string,
 ): OwnDuty {
   if (isOpen(stored)) return { kind: 'carry out', exchange: stored };
-  // The store was founded again from a copy of before the exchange.
+  // There never was a rotation, or the store was recreated from a copy that predates it.
   if (stored === undefined) {
     return begun === undefined
       ? { kind: 'rest' }
@@ -32,7 +32,7 @@ export function planOwnDuty(
   return { kind: 'missed', exchange: stored, problem };
 }
 
-/** Another certificate over the same key is the same CA, renewed. */
+/** A different certificate with the same key is a renewal of the same CA. */
 function isSameKey(certPem: string, other: string): boolean {
   return new X509Certificate(certPem).publicKey.equals(new X509Certificate(other).publicKey);
 }

@@ -25,17 +25,16 @@ export interface ReplaceKeysDeps {
   readonly logger: Logger;
 }
 
-// A removal wakes it.
+// A fallback resync. Removing a member wakes the loop.
 const lookEveryMs = 600_000;
 const retryMs = 500;
 const attemptMs = 10_000;
-// Each is an operation of one transaction; the next look takes the others.
+// Each leak adds an operation to one transaction. The next pass handles the rest.
 const mostLeaks = 50;
 
 /**
- * Exchanges the cluster's keys as soon as a member is out that was removed as compromised; before that, it would hear
- * of the new ones. Its tombstone says that this is still to be done, so that any later leader does it. Works until the
- * abort.
+ * Rotates the cluster's keys once a compromised member has been removed. Any earlier, that member would receive the new
+ * keys. Its tombstone marks the rotation as pending, so that a later leader can still do it. Runs until aborted.
  */
 export async function replaceLeakedKeys(deps: ReplaceKeysDeps, signal: AbortSignal): Promise<void> {
   const { store, clock } = deps;
@@ -76,7 +75,9 @@ function findLeaks(store: StoreReader): readonly Leak[] {
     .slice(0, mostLeaks);
 }
 
-/** The write of the exchange also marks the tombstones as done: until then the next look does all of this again. */
+/**
+ * The write that stores the rotation also marks the tombstones as handled. Until it commits, each pass repeats all of this.
+ */
 async function replace(
   { record, clusterApi, authority, term, clock, logger }: ReplaceKeysDeps,
   leaks: readonly Leak[],
@@ -84,11 +85,11 @@ async function replace(
 ): Promise<void> {
   const { revision } = record.read();
   const exchange = await createImmediateRotation({ authority, clock });
-  // Whoever has the disk can try lists of passwords against this one's hash.
+  // An attacker with the member's disk can run a dictionary attack on the trust password's hash.
   await clusterApi.delete(secrets, trustPasswordPlace, {}, signal);
   if (!(await record.write(exchange, { revision, term, leaks }, signal))) return;
   const members = leaks.map(({ tombstone }) => tombstone.name);
   logger.warn({ members }, "rotated the cluster's keys: the old ones were on a compromised host");
-  // Whoever has the former keys was an administrator up to now, and may have set another password.
+  // An attacker with the old keys had admin access until now, and may have set a new trust password.
   await clusterApi.delete(secrets, trustPasswordPlace, {}, signal);
 }

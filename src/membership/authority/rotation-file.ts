@@ -5,8 +5,8 @@ import { writeFileAtomically } from '../files/write-file.ts';
 import { parseRotation, type OpenRotation } from './rotation-record.ts';
 
 /**
- * While a CA is exchanged, one file says which keys count on this member, and not `cluster.crt` and
- * `cluster.key`: two files cannot change at once, and a member has to start after a power cut between them.
+ * During a CA rotation, this one file holds the member's CAs instead of `cluster.crt` and `cluster.key`. Two files cannot
+ * be replaced atomically, and the member must be able to start after a power failure between the two writes.
  */
 export async function readRotationFile({ exchange }: DataDir): Promise<OpenRotation | undefined> {
   const text = await readFile(exchange, 'utf8').catch(ignoreCodes('ENOENT'));

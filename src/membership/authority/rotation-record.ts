@@ -17,7 +17,7 @@ export interface CaRotation {
   readonly keys?: { readonly former: string; readonly new: string };
 }
 
-/** An exchange of which members still have something to carry out. */
+/** A rotation that some members have not finished applying. */
 export type OpenRotation = CaRotation & Required<Pick<CaRotation, 'keys'>>;
 
 export function parseRotation(text: string, where: string): CaRotation {
@@ -34,7 +34,7 @@ export function idOf({ newCert }: Pick<CaRotation, 'newCert'>): string {
   return fingerprintOf(newCert);
 }
 
-/** What people and controllers may know of it: all but the keys. */
+/** Returns the rotation without its keys, for users and controllers. */
 export function viewOf(exchange: CaRotation): RotationView {
   const { step, startedAt, endsAt, finishedAt } = exchange;
   const end = finishedAt === undefined ? {} : { finishedAt };

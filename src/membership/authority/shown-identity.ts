@@ -19,7 +19,7 @@ interface Shown {
   readonly certPem: string;
 }
 
-/** The CA goes along, so that a host with nothing but a join token can compare its fingerprint. */
+/** The chain includes the CA, so that a host with only a join token can check the CA's fingerprint. */
 export async function describeShown(
   { authority, member: { keyPem } }: Pick<MemberIdentity, 'authority' | 'member'>,
   { name, certPem }: Shown,
@@ -42,14 +42,14 @@ export async function showIdentity(
   for (;;) {
     const { trusted } = identity.authority;
     const { tls, outward } = await describeShown(identity, shown, clock);
-    // Signing takes a moment, in which the CA may have been exchanged.
+    // Retry if the CA was rotated during the signing.
     if (identity.authority.trusted !== trusted) continue;
     apiServer.replaceCertificate(tls, outward);
     return;
   }
 }
 
-/** The names and addresses that a certificate carries. */
+/** Returns the DNS names and IP addresses in a certificate. */
 export function listHosts(certPem: string): readonly string[] {
   const { subjectAltName = '' } = new X509Certificate(certPem);
   return subjectAltName.split(', ').map((entry) => entry.replace(/^(DNS|IP Address):/, ''));

@@ -5,8 +5,8 @@ import type { WritableStore } from '../../consensus/store/writable-store.ts';
 import { parseRotation, type CaRotation } from './rotation-record.ts';
 
 /**
- * Where the exchange is in the store. It is no object of the API: whoever may read Secrets there, and whoever has made
- * himself an administrator with the key that has leaked, would have the new key too.
+ * The store key of the rotation. It is deliberately not an API object: otherwise any user who can read Secrets, including
+ * an attacker who became an admin with the leaked key, would get the new key too.
  */
 const key = '/muster/authority-exchange';
 

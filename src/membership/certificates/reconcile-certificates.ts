@@ -33,7 +33,7 @@ export interface CertificatesDeps {
   readonly kubeconfig: KubeconfigEditor;
 }
 
-/** What clients are shown of what people have brought. */
+/** The custom certificate that is being served to clients. */
 interface Shown {
   fingerprint?: string | undefined;
 }
@@ -41,11 +41,11 @@ interface Shown {
 const memberCondition = 'CertificateValid';
 const customCondition = 'APICertificateValid';
 const fieldManager = 'muster-certificates';
-// What is shown lasts for months; what people bring comes with a change of its Secret.
+// Certificates are valid for months, and a change to the custom certificate's Secret wakes the loop.
 const lookEveryMs = 5 * 60_000;
 const retryMs = 1_000;
 
-/** Keeps what this member shows to clients: its own certificate fresh, and the one that people have brought. */
+/** Renews this member's certificates, and serves the custom API certificate if there is one. */
 export async function reconcileCertificates(deps: CertificatesDeps, signal: AbortSignal): Promise<void> {
   const { context, clusterApi } = deps;
   const { config, clock, random } = context;
@@ -60,7 +60,7 @@ export async function reconcileCertificates(deps: CertificatesDeps, signal: Abor
   const telling = events.run(signal);
   using changes = followChanges([informer], clock);
   const shown: Shown = {};
-  // Before the first list it would look as if nobody had brought any.
+  // Wait for the informer to sync, or it would appear that there is no custom certificate.
   await Promise.race([informer.synced, changes.wait(lookEveryMs, signal)]);
   while (!isAborted(signal)) {
     const isDone = await look(
@@ -99,7 +99,7 @@ async function look(
       const before = findCondition(status, type);
       const observedGeneration = metadata.generation;
       setCondition(status, { type, ...saying, observedGeneration }, context.clock.now());
-      // A certificate that is good from the start is no news.
+      // Record no Event for a certificate that is valid from the start.
       const isNews = before === undefined ? saying.status !== 'True' : before.reason !== saying.reason;
       if (isNews) news.push(saying);
     };
@@ -115,7 +115,7 @@ async function look(
   return isAuthorityCurrent;
 }
 
-/** What ends first: the member's certificate, or that of the CA which vouches for it. */
+/** Returns the condition for whichever expires first: the member's certificate or the CA's. */
 function evaluateOwn({ context: { identity, clock } }: CertificatesDeps, expiresMs: number): ConditionText {
   const authorityMs = new X509Certificate(identity.authority.certPem).validToDate.getTime();
   return authorityMs < expiresMs
@@ -123,7 +123,7 @@ function evaluateOwn({ context: { identity, clock } }: CertificatesDeps, expires
     : evaluateExpiry("this member's certificate", expiresMs, clock.now());
 }
 
-/** Shows the custom certificate while it is good; one that cannot be used takes nothing away from what was shown. */
+/** Serves the custom certificate until it expires. If the Secret is invalid, the previous certificate stays in use. */
 async function showCustom(
   { context, apiServer, kubeconfig }: CertificatesDeps,
   secret: Secret | undefined,
@@ -146,7 +146,7 @@ async function showCustom(
   if ('problem' in chain) {
     const message = `the Secret ${keyOf(secret)} cannot be used: ${chain.problem}`;
     if (chain.isExpired !== true) return { status: 'False', reason: 'Refused', message };
-    // The kubeconfigs that we write trust the cluster's own CA too, so that clients are not cut off.
+    // Fall back to the cluster's own certificate, which generated kubeconfigs also trust.
     apiServer.showCustom(undefined);
     shown.fingerprint = undefined;
     return { status: 'False', reason: 'Expired', message };
@@ -168,12 +168,12 @@ async function renewAuthorityHere(
 ): Promise<boolean> {
   const { config, dataDir, identity, clock, logger } = context;
   const { authority } = identity;
-  // While it is exchanged, the other one takes its place anyway.
+  // No renewal is needed during a rotation, which replaces the CA anyway.
   if (authority.exchange !== undefined) return true;
   try {
     const certPem = await renewAuthority(authority, { clusterApi, clock }, signal);
     if (certPem === authority.certPem) return true;
-    // The file last: until it is written all of this is done again.
+    // Write the CA file after the kubeconfig: until it is written, the next pass repeats all of this.
     const authorities = { clusterPems: [certPem], keepsOthers: true } as const;
     await kubeconfig.edit<TrustingKubeconfig>((file) => withAuthorities(file, authorities));
     await writeFileAtomically(dataDir.clusterCert, certPem, 0o644);
@@ -191,7 +191,10 @@ async function renewAuthorityHere(
   }
 }
 
-/** The file is read each time: another part may have signed it again, for more addresses. */
+/**
+ * Renews the member's certificate if due, and returns its expiry time. Rereads the file, because it may have been reissued
+ * for more addresses.
+ */
 async function renewOwn({ context, apiServer }: CertificatesDeps): Promise<number> {
   const { dataDir, identity, config, clock, logger } = context;
   const certificate = new X509Certificate(await readFile(dataDir.memberCert, 'utf8'));
@@ -205,7 +208,7 @@ async function renewOwn({ context, apiServer }: CertificatesDeps): Promise<numbe
   return validToDate.getTime();
 }
 
-/** Renews the administrator's certificate of this host. A broken kubeconfig must not keep the member from its own. */
+/** Renews this host's admin certificate. Errors are only logged, so that a broken kubeconfig blocks no other renewal. */
 async function renewUsers({ context, kubeconfig }: CertificatesDeps): Promise<void> {
   const { identity, clock, logger } = context;
   const fields = { file: kubeconfig.path };

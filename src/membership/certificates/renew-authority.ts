@@ -13,12 +13,12 @@ export interface RenewAuthorityDeps {
 }
 
 const dayMs = 24 * 3_600_000;
-// People have as long to renew their kubeconfigs, which trust the former one until it ends.
+// Gives users a year to update their kubeconfigs, which work with the old CA certificate until it expires.
 const aheadMs = 365 * dayMs;
 
 /**
- * The certificate of the cluster's CA as it has to be: another one over the same key in the last year of its
- * life, and the same on every member. What either has signed stays good, as it is the key that vouches for it.
+ * Returns the CA certificate to use. In its last year, that is a new certificate for the same key, shared by all members.
+ * Certificates signed under either stay valid, because the key is unchanged.
  */
 export async function renewAuthority(
   own: KeyedCertificate,
@@ -30,7 +30,7 @@ export async function renewAuthority(
     return await takeOrMake(own, deps, signal);
   } catch (error) {
     if (!isApiError(error, 'AlreadyExists', 'Conflict')) throw error;
-    // Another member was quicker, and this one takes what that one has made.
+    // Another member renewed it first. Use that certificate.
     return takeOrMake(own, deps, signal);
   }
 }
@@ -49,7 +49,7 @@ async function takeOrMake(
   return certPem;
 }
 
-/** The subject must not change: it is what the certificates that were signed name as their issuer. */
+/** The subject must not change, because issued certificates name it as their issuer. */
 function readAuthorityId(certPem: string): string {
   const { subject } = new X509Certificate(certPem);
   const id = /^CN=muster-(.+)$/.exec(subject)?.[1];
@@ -63,7 +63,7 @@ function isDue(certPem: string, nowMs: number): boolean {
   return nowMs >= validToDate.getTime() - Math.min(aheadMs, lifeMs / 3);
 }
 
-/** Of several members that do so at once one succeeds; the others hear of a conflict. */
+/** Stores the renewed certificate. If several members try at once, one succeeds and the others get a conflict. */
 async function publish(
   clusterApi: RenewAuthorityDeps['clusterApi'],
   stored: ConfigMap | undefined,

@@ -25,9 +25,8 @@ export interface SigningAuthority extends KeyedCertificate {
 }
 
 /**
- * The file with every certificate of its own signed again, over the same key, when that is due, or another CA
- * signs by now. Those that belong to an Identity are given out and voided by people, and are left alone. Undefined when
- * nothing changes.
+ * Returns the file with its client certificates reissued for the same keys, if they are due or the signing CA has changed.
+ * Certificates of an Identity are left alone, because users issue and revoke those. Returns undefined if nothing changes.
  */
 export async function withRenewedUsers<T extends UsersFile>(
   file: T,
@@ -45,7 +44,7 @@ async function renew(named: NamedUser, authority: SigningAuthority, nowMs: numbe
   const certificate = new X509Certificate(decodeSecretText(certData));
   const vouching = authority.trusted.find((pem) => isIssuedBy(certificate, new X509Certificate(pem)));
   const subject = readSubject(certificate);
-  // What somebody else has signed, or can void, is not ours to give out.
+  // Never reissue a certificate from a foreign CA, or a revocable one (that of an Identity).
   if (vouching === undefined || subject === undefined) return named;
   const isDue = isRenewalDue(certificate.validFromDate.getTime(), certificate.validToDate.getTime(), nowMs);
   if (vouching === authority.certPem && !isDue) return named;

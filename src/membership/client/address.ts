@@ -22,14 +22,14 @@ export function parseAddress(text: string): ParsedAddress {
   return { host, port: Number(port) };
 }
 
-/** The same for a text that was checked when it came in. */
+/** Like `parseAddress`, but throws. For addresses that have already been validated. */
 export function requireAddress(text: string): HostPort {
   const parsed = parseAddress(text);
   if (parsed.problem !== undefined) throw new Error(parsed.problem);
   return parsed;
 }
 
-/** The unspecified addresses say where to listen; nobody can be reached there. */
+/** Whether this is an unspecified address, which can be listened on but not connected to. */
 export function isWildcard(host: string): boolean {
   return host === '0.0.0.0' || host === '::';
 }

@@ -2,7 +2,7 @@ import type { Secret } from '../../api/builtin.ts';
 import { decodeSecretText, encodeSecretText } from '../../api/formats/secret-text.ts';
 import { systemNamespace } from '../../api/names.ts';
 
-/** Where the certificate is kept that people have brought for the API: a Secret as other tools make them too. */
+/** The Secret with the custom API certificate. It is a standard TLS Secret, so other tools can write it too. */
 export const apiCertificatePlace = { namespace: systemNamespace, name: 'api-certificate' } as const;
 
 const secretType = 'kubernetes.io/tls';
@@ -22,7 +22,7 @@ export function buildApiCertificateSecret({ certPem, keyPem }: CertificateFiles)
   };
 }
 
-/** Texts that are missing are empty: reading the chain says what is wrong with it. */
+/** Missing keys become empty strings, which `readCertificateChain` then reports as invalid. */
 export function parseApiCertificateSecret({ data = {} }: Secret): CertificateFiles {
   return { certPem: decodeSecretText(data['tls.crt']), keyPem: decodeSecretText(data['tls.key']) };
 }

@@ -39,7 +39,7 @@ export interface Approach {
   readonly request: JoinRequest;
 }
 
-/** Finds a member of the token that answers. Nothing is sent before it has shown the certificate that the token names. */
+/** Finds a reachable member among the token's addresses. Sends nothing until its CA matches the token's fingerprint. */
 export async function approachCluster(host: JoiningHost, signal: AbortSignal): Promise<Approach> {
   const { token, address, keyPem, version, featureLevels, memberConfig = [], clock } = host;
   const { serverName: name, secret } = token;
@@ -61,7 +61,7 @@ export interface AskingHost extends Pick<JoiningHost, 'address' | 'report' | 'to
 const questionsMs = 60_000;
 const questionLimits = { connectMs: 5_000, replyMs: 30_000 };
 
-/** What the cluster would have this host answer before it joins. Asking changes nothing, and any member can say it. */
+/** Fetches the member-specific settings that this host may set when it joins. Read-only, and any member can answer. */
 export async function lookUpQuestions(
   { keyPem = createPrivateKeyPem(), ...asking }: AskingHost,
   clock: Clock,
@@ -73,11 +73,11 @@ export async function lookUpQuestions(
   const { memberAddress, credentials, request: content } = await approachCluster(host, signal);
   const question = { address: memberAddress, path: joinQuestionsPath, content };
   const { code, body, message } = await postToMember(question, credentials, questionLimits, signal);
-  if (code === 200) return (body as unknown as QuestionsAnswer).questions; // from a member that the token vouches for
+  if (code === 200) return (body as unknown as QuestionsAnswer).questions; // sent by a member that matches the token's fingerprint
   throw explainRefusal(host, message);
 }
 
-/** The cluster forgets a token that has expired, and then cannot tell it from one that was used. */
+/** The cluster deletes expired tokens, so it cannot distinguish one from a used token. Check the expiry locally. */
 export function explainRefusal(
   { token, clock }: Pick<JoiningHost, 'clock' | 'token'>,
   message: string,

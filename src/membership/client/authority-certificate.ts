@@ -2,14 +2,14 @@ import { X509Certificate } from 'node:crypto';
 import type { ConfigMap } from '../../api/builtin.ts';
 import { systemNamespace } from '../../api/names.ts';
 
-/** Where the certificate of the cluster's CA is when those that were given out come to their end. It is no secret. */
+/** The ConfigMap that holds the renewed CA certificate once the original nears expiry. The certificate is not secret. */
 export const authorityPlace = { namespace: systemNamespace, name: 'cluster-authority' } as const;
 
 export const authorityCertificateKey = 'ca.crt';
 
 /**
- * The certificate in the ConfigMap, if it is a later one over the same key. Whoever can write ConfigMaps may not be
- * trusted with more than that: the key says whose it is.
+ * Returns the ConfigMap's certificate if it has the same subject and key as `ownPem` and expires later. The key is checked
+ * because permission to write ConfigMaps must not be enough to replace the CA.
  */
 export function readSuccessor(stored: ConfigMap | undefined, ownPem: string): string | undefined {
   const certPem = stored?.data?.[authorityCertificateKey];
@@ -21,6 +21,6 @@ export function readSuccessor(stored: ConfigMap | undefined, ownPem: string): st
     const isLater = offered.validToDate.getTime() > own.validToDate.getTime();
     return isOurs && isLater && offered.verify(own.publicKey) ? certPem : undefined;
   } catch {
-    return undefined; // No certificate at all.
+    return undefined; // Not a certificate.
   }
 }

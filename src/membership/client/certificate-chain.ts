@@ -19,7 +19,7 @@ export interface ChainProblem {
 
 const serverAuthUsage = '1.3.6.1.5.5.7.3.1';
 
-/** Reads a chain and its key, or says in one sentence what is wrong with them; never repeats the key. */
+/** Validates a chain and its key. On failure, returns a one-sentence problem that never quotes the key. */
 export function readCertificateChain(
   certPem: string,
   keyPem: string,
@@ -90,7 +90,7 @@ function parseCertificates(pem: string): readonly X509Certificate[] | undefined 
   try {
     return blocks.map((block) => new X509Certificate(block));
   } catch {
-    return undefined; // That it is none is all there is to say.
+    return undefined; // The caller reports that the input is not a certificate.
   }
 }
 
@@ -98,7 +98,7 @@ function parseKey(pem: string): KeyObject | undefined {
   try {
     return createPrivateKey(pem);
   } catch {
-    return undefined; // The parser's text could quote the key.
+    return undefined; // The parser's error could quote the key.
   }
 }
 

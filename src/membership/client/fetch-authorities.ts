@@ -8,8 +8,8 @@ import { createRequester } from '../../runtime/request.ts';
 const deadlineMs = 10_000;
 
 /**
- * Who the CA of the cluster is by now: a member says so that one vouches for whom the caller knows. Undefined
- * where members are of a release that cannot say.
+ * Fetches the cluster's current CAs from a member that the caller already trusts. Returns undefined if the member's release
+ * does not have this endpoint.
  */
 export async function fetchAuthorities(
   endpoint: ApiEndpoint,
@@ -23,7 +23,7 @@ export async function fetchAuthorities(
   );
 }
 
-/** The one that join tokens have to name, which a kubeconfig may not know yet. */
+/** Returns the current signing CA, which join tokens must name. The caller's kubeconfig may not have it yet. */
 export async function fetchSigningAuthority(
   endpoint: ApiEndpoint,
   clock: Clock,
@@ -33,7 +33,7 @@ export async function fetchSigningAuthority(
   return answer?.certificates[0] ?? endpoint.caPem;
 }
 
-/** For a kubeconfig that is given to somebody: those of now, and whom the caller trusts besides. */
+/** Returns the CA bundle for a new kubeconfig: the cluster's current CAs, plus any others that the caller trusts. */
 export async function fetchTrusted(
   endpoint: ApiEndpoint,
   clock: Clock,

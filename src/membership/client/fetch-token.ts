@@ -32,7 +32,7 @@ const limits = { connectMs: 5_000, replyMs: 30_000 };
 const patienceMs = 30_000;
 const retryMs = 1_000;
 
-/** Gets a join token for the trust password. The password is sent to nobody whom the fingerprint does not vouch for. */
+/** Exchanges the trust password for a join token. The password is sent only to servers that match the fingerprint. */
 export async function fetchToken(
   { addressOfMember, fingerprint, name, password }: FetchTokenOptions,
   clock: Clock,
@@ -57,7 +57,7 @@ export async function fetchToken(
   let problem = 'no member responded';
   while (!signal.aborted) {
     const reply = await tryMember({ address, path: trustPath, content }, credentials, limits, signal);
-    if (reply.code === 200) return (reply.body as unknown as TrustAnswer).token; // from a member that the fingerprint vouches for
+    if (reply.code === 200) return (reply.body as unknown as TrustAnswer).token; // sent by a member that matches the fingerprint
     problem = reply.message;
     if (reply.leaderAddress !== undefined && reply.leaderAddress !== address) {
       address = reply.leaderAddress;

@@ -19,8 +19,8 @@ interface Attempt {
 }
 
 /**
- * Connects to an address and returns the certificate of the CA in the presented chain when it has the
- * fingerprint, undefined when it has not. Nothing is sent: at this point nobody is trusted yet.
+ * Connects to `address` and returns the CA certificate in its chain that has the fingerprint, or undefined if there is
+ * none. Sends no data, because the server is not trusted yet.
  */
 export async function fetchAuthority(
   address: string,
@@ -33,7 +33,7 @@ export async function fetchAuthority(
     ?.toString();
 }
 
-/** The fingerprint that somebody has to recognise before this host trusts the address. */
+/** Returns the fingerprint of the CA at `address`, which the user must confirm before this host trusts it. */
 export async function fetchFingerprint(address: string, clock: Clock): Promise<string> {
   const chain = await fetchChain(address, { clock }).catch((error: unknown) => {
     throw new OperatorError(`cannot connect to ${address}: ${describeError(error)}`);

@@ -29,16 +29,16 @@ export interface IssueJoinTokenDeps {
 }
 
 interface IssueManner {
-  /** The Secret has the token itself. */
+  /** Stores the token itself in the Secret, not only its hash. */
   readonly isKept?: boolean;
-  /** One that somebody makes meanwhile stays. */
+  /** Does not replace a token that another client creates concurrently. */
   readonly isFirst?: boolean;
 }
 
 const lookAgainMs = 100;
 const mostLooks = 100;
 
-/** Makes the one token with which a member of this name can join. An earlier token for the name becomes void. */
+/** Creates the single join token for a member name, and revokes any earlier one. */
 export async function issueJoinToken(
   { clusterApi, caPem, clock }: IssueJoinTokenDeps,
   memberName: string,
@@ -62,7 +62,7 @@ export async function issueJoinToken(
     ...{ memberName, secretSha256: hashJoinSecret(secret), expiresAt, authoritySha256: fingerprint },
     ...(isKept ? { token: encodeJoinToken(token) } : {}),
   });
-  // The controller offers one for a Member without a host, as after a restore. That of a person comes first.
+  // The controller also creates tokens, for a Member without a host (as after a restore). A user's token takes precedence.
   for (let triesLeft = isKept ? 0 : 2; ; triesLeft -= 1) {
     if (!isFirst) await clusterApi.delete(secrets, nameJoinTokenSecret(memberName), {}, signal);
     try {
@@ -79,8 +79,8 @@ export async function issueJoinToken(
 }
 
 /**
- * Makes sure that a Member that was applied has a token that is good, and keeps it where it can be found: whoever
- * may read Secrets of the system may let the host in. Answers the Secret as `namespace/name`.
+ * Ensures that a Member declared in advance has a valid join token, and returns its Secret as `namespace/name`. The Secret
+ * holds the token itself, so any user who can read Secrets in the system namespace can let the host join.
  */
 export async function ensureJoinToken(
   deps: IssueJoinTokenDeps,
@@ -99,7 +99,7 @@ export async function ensureJoinToken(
   return `${place.namespace}/${place.name}`;
 }
 
-/** A cluster that was founded a moment ago has no Member yet, and a token without an address lets nobody in. */
+/** Waits for the first Member. A newly created cluster has none yet, and a token without an address is useless. */
 async function listMembers(
   clusterApi: Pick<ClusterApi, 'list'>,
   clock: Clock,
@@ -115,7 +115,7 @@ async function listMembers(
   throw new JoinTokenError('the cluster has no member address to put in a token yet; try again');
 }
 
-/** Members that can answer; all of them while nothing is known of any. */
+/** Returns the addresses of the members that are online and not evacuated, or of all members if there are none. */
 function chooseAddresses(all: readonly Member[]): string[] {
   const available = all.filter(({ spec, status }) => status?.state === 'Online' && spec.evacuated !== true);
   return (available.length === 0 ? all : available).map(memberAddressOf);

@@ -2,7 +2,7 @@ import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
 import { asObject } from '../../base/json-object.ts';
 
 export const joinPath = '/muster/v1/join';
-/** Where a host hears what it may decide before it joins. That does not use its token up. */
+/** The endpoint that lists the settings a host may choose before it joins. It does not consume the token. */
 export const joinQuestionsPath = `${joinPath}/questions`;
 
 /**
@@ -40,7 +40,7 @@ export interface QuestionsAnswer {
   readonly questions: readonly MemberConfigQuestion[];
 }
 
-/** The fields as text, or which of them is missing. */
+/** Validates a join request. Returns it, or the first problem found. */
 export function parseJoinRequest(body: unknown): JoinRequest | { readonly problem: string } {
   if (typeof body !== 'object' || body === null) return { problem: 'the body is not a JSON object' };
   const fields = body as Readonly<Record<string, unknown>>; // checked field by field

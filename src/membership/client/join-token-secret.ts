@@ -23,7 +23,7 @@ export interface StoredJoinToken {
 export const joinTokenSecretType = 'muster.dev/join-token';
 export const joinTokenLabel = 'muster.dev/join-token';
 
-/** One name per member: a second token takes the place of the first. */
+/** There is one Secret per member name, so a new token replaces the previous one. */
 export function nameJoinTokenSecret(memberName: string): ObjectName & { readonly namespace: string } {
   return { namespace: systemNamespace, name: `join-token-${memberName}` };
 }
@@ -46,7 +46,7 @@ export function buildJoinTokenSecret(token: StoredJoinToken): Secret {
   };
 }
 
-/** Undefined when somebody has put another Secret in its place. */
+/** Returns undefined if the Secret is not a join token. */
 export function parseJoinTokenSecret({ type, data = {} }: Secret): StoredJoinToken | undefined {
   const { memberName, secretSha256, expiresAt, authoritySha256, claimedBy } = data;
   if (type !== joinTokenSecretType || memberName === undefined || secretSha256 === undefined)
@@ -60,7 +60,7 @@ export function parseJoinTokenSecret({ type, data = {} }: Secret): StoredJoinTok
   };
 }
 
-/** A token that names a CA which was exchanged since is void: whoever had its key may have seen it. */
+/** A CA rotation revokes the tokens issued before it, because a holder of the old key may have read them. */
 export function isOfAuthority(
   { authoritySha256 }: Pick<StoredJoinToken, 'authoritySha256'>,
   certPem: string,

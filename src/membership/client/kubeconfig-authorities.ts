@@ -18,8 +18,8 @@ export interface Authorities {
 const certificatePattern = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g;
 
 /**
- * The file with these CAs at every entry for the cluster of its current context. The cluster's own come
- * first: join tokens name the first one. Undefined when nothing changes.
+ * Returns the file with these CAs in every cluster entry that shares the current context's CA, or undefined if nothing
+ * changes. The cluster's own CAs come first, because join tokens name the first one.
  */
 export function withAuthorities<T extends TrustingKubeconfig>(
   file: T,
@@ -40,14 +40,14 @@ export function withAuthorities<T extends TrustingKubeconfig>(
   };
 }
 
-/** The same for the certificates alone, PEM. */
+/** Like `withAuthorities`, for a PEM bundle. */
 export function mergeAuthorities(
   before: string,
   { clusterPems, anchorPem, keepsOthers = false }: Authorities,
 ): string {
   const known = before.match(certificatePattern) ?? [];
   const [first] = known;
-  // One that takes the place of another has its name.
+  // A CA that replaces another has the same subject.
   const isOfCluster = (pem: string): boolean =>
     first !== undefined && (pem === first || isSameSubject(pem, first));
   const own = clusterPems ?? known.filter(isOfCluster);
@@ -61,11 +61,11 @@ function isSameSubject(pem: string, other: string): boolean {
   try {
     return new X509Certificate(pem).subject === new X509Certificate(other).subject;
   } catch {
-    return false; // Whatever stands there is nobody's certificate.
+    return false; // Not a valid certificate.
   }
 }
 
-/** Of the cluster of the current context. */
+/** Returns the base64 CA bundle of the current context's cluster. */
 function findAuthorities(file: TrustingKubeconfig): string | undefined {
   const { clusters = [], contexts = [] } = file;
   const current = contexts.find(({ name }) => name === file['current-context'])?.context.cluster;

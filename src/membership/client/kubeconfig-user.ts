@@ -33,7 +33,7 @@ export interface UserSettings {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Throws for what is invalid or not supported. Relative paths start at `directory`, that of the kubeconfig. */
+/** Throws on invalid or unsupported settings. Relative paths are resolved against `directory`, that of the kubeconfig. */
 export function parseUserSettings(user: Fields, directory: string): UserSettings {
   // As in kubectl, these take precedence, so a leftover login of another kind does no harm.
   const hasLogin = ['token', 'tokenFile', 'client-certificate', 'client-certificate-data'].some((field) =>

@@ -14,7 +14,7 @@ export interface LinkToken {
   readonly expiresAt: string;
 }
 
-/** More members than this are not asked; the others do. */
+/** The maximum number of addresses of a linked cluster. Further members are not contacted. */
 export const mostLinkAddresses = 100;
 
 const tokenType = 'Cluster link certificate';
@@ -31,7 +31,7 @@ export function encodeLinkToken({
   return Buffer.from(JSON.stringify({ ...fields, type: tokenType })).toString('base64');
 }
 
-/** Says what is wrong with it, and never repeats it. */
+/** Returns the token, or a problem that never quotes it. */
 export function decodeLinkToken(text: string): LinkToken | { readonly problem: string } {
   const fields = asObject(parseJson(Buffer.from(text.trim(), 'base64').toString()));
   const { server_name: serverName, fingerprint, addresses, secret, expires_at: expiresAt, type } = fields;

@@ -30,8 +30,8 @@ export interface ReachableCluster {
 }
 
 /**
- * The file with one context for each member beside the current one, named `CONTEXT-MEMBER`. Those of members that are
- * gone go; contexts of other clusters and of other people stay. Undefined when nothing changes, or it has no current context.
+ * Returns the file with one context per member, named `CONTEXT-MEMBER`, next to the current one. Removes the contexts of
+ * former members and keeps unrelated ones. Returns undefined if nothing changes or there is no current context.
  */
 export function withMemberContexts<T extends KubeconfigFile>(
   file: T,
@@ -42,7 +42,7 @@ export function withMemberContexts<T extends KubeconfigFile>(
   const cluster = clusters.find(({ name }) => name === base?.context.cluster);
   if (base === undefined || cluster === undefined || members.length === 0) return undefined;
   const authority = cluster.cluster['certificate-authority-data'];
-  // A file whose contexts are called like the members goes on that way.
+  // If the contexts are already named after the members, keep that convention.
   const isPlain = members.some(({ name }) => name === base.name);
   const nameOf = (member: string): string => (isPlain ? member : `${base.name}-${member}`);
   const isOurs = (name: string): boolean => isPlain || name.startsWith(`${base.name}-`);
@@ -70,7 +70,7 @@ export function withMemberContexts<T extends KubeconfigFile>(
   return JSON.stringify(changed) === JSON.stringify(file) ? undefined : changed;
 }
 
-/** The context that the others are named after: the current one may be one of them. */
+/** Returns the context that the per-member contexts are named after. The current context may be a per-member one. */
 function findBase({ contexts = [], 'current-context': current }: KubeconfigFile): NamedContext | undefined {
   const chosen = contexts.find(({ name }) => name === current);
   const bases = contexts.filter(

@@ -3,7 +3,7 @@ import { asObject, isJsonObject } from '../../base/json-object.ts';
 
 export interface KubeconfigDocument {
   readonly content: unknown;
-  /** Of its file, where relative paths start. */
+  /** The file's directory, against which relative paths are resolved. */
   readonly directory: string;
 }
 

@@ -45,7 +45,7 @@ export interface Elsewhere {
   readonly leaderAddress: string;
 }
 
-/** `postToMember` for callers that try again: where nobody replies, it answers as if the member had refused for now. */
+/** Like `postToMember`, but returns a connection failure as a 503 reply. For callers that retry. */
 export async function tryMember(...sent: Parameters<typeof postToMember>): Promise<MemberReply> {
   try {
     return await postToMember(...sent);
@@ -54,7 +54,7 @@ export async function tryMember(...sent: Parameters<typeof postToMember>): Promi
   }
 }
 
-/** Sends JSON to one member, whoever of them it is: the CA vouches for it. */
+/** Posts JSON to `address`. Accepts any member as the server, verified by the CA or by a known key. */
 export async function postToMember(
   { address, path, content }: MemberRequest,
   credentials: MemberCredentials,
@@ -62,7 +62,7 @@ export async function postToMember(
   signal?: AbortSignal,
 ): Promise<MemberReply> {
   const { authorities, knownKeys = [], certPem, keyPem } = credentials;
-  // The CA vouches for the member; the address may be one that only the caller's network uses.
+  // Skip host name verification, because the address may be one that only the caller's network uses.
   const isServer = isMemberOf({
     authorities: () => authorities,
     isKnownKey: (publicKeySha256) => knownKeys.includes(publicKeySha256),
@@ -85,7 +85,7 @@ export async function postToMember(
       .once('socket', (socket) => socket.once('secureConnect', () => connecting.lift()))
       .on('error', () => undefined)
       .end(JSON.stringify(content));
-    const [response] = (await once(request, 'response')) as [IncomingMessage]; // what the event carries
+    const [response] = (await once(request, 'response')) as [IncomingMessage]; // the event's argument type
     return readReply(response.statusCode ?? 0, asObject(parseJson(await text(response))));
   } catch (error) {
     connecting.signal.throwIfAborted();

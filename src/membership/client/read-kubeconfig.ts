@@ -84,7 +84,7 @@ function readServer(cluster: KubeconfigEntry): Server {
   return { server, caPem, ...defined({ serverName: readText(cluster.fields, 'tls-server-name') }) };
 }
 
-/** Of a context that is not the current one: its files may be gone with its cluster. */
+/** Like `readServer`, but returns undefined on error. The files of a context other than the current one may be gone. */
 function findServer(cluster: KubeconfigEntry): Server | undefined {
   try {
     return readServer(cluster);
@@ -134,7 +134,7 @@ function followTokenFile(file: string): CredentialSource {
   };
 }
 
-/** From the file that `field` names, or else from `field`-data. */
+/** Reads PEM from the file that `field` names, or else from `field`-data. */
 function readPem({ fields, directory }: KubeconfigEntry, field: string): string | undefined {
   const file = readText(fields, field);
   if (file !== undefined) return readFileSync(path.resolve(directory, file), 'utf8');
@@ -142,7 +142,7 @@ function readPem({ fields, directory }: KubeconfigEntry, field: string): string 
   return data === undefined ? undefined : Buffer.from(data, 'base64').toString();
 }
 
-/** Leaves out what is undefined, as exact optional properties want it. */
+/** Drops undefined values, as `exactOptionalPropertyTypes` requires. */
 function defined<K extends string>(values: Record<K, string | undefined>): Partial<Record<K, string>> {
   const entries = Object.entries<string | undefined>(values).filter(([, value]) => value !== undefined);
   return Object.fromEntries(entries) as Partial<Record<K, string>>; // the filter removed the undefined ones

@@ -3,7 +3,7 @@ import type { Secret } from '../../api/builtin.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { scrypt } from '../../base/scrypt.ts';
 
-/** Where the cluster keeps what it needs to recognise the trust password. */
+/** The Secret that holds the hash of the trust password. */
 export const trustPasswordPlace = { namespace: systemNamespace, name: 'trust-password' } as const;
 
 const secretType = 'muster.dev/trust-password';
@@ -12,7 +12,7 @@ const hashBytes = 64;
 const shortestPassword = 8;
 const longestPassword = 1_024;
 
-/** Why this cannot be the password; never repeats it. */
+/** Returns why the password is unacceptable, without quoting it, or undefined. */
 export function findPasswordProblem(password: string): string | undefined {
   if (password.length < shortestPassword) {
     return `the trust password must have at least ${shortestPassword} characters: it lets hosts join the cluster`;
@@ -22,7 +22,7 @@ export function findPasswordProblem(password: string): string | undefined {
     : undefined;
 }
 
-/** As LXD kept it: scrypt (N=16384, r=8, p=1) over the password, with the salt before it. */
+/** Uses LXD's format: the salt, followed by the scrypt hash (N=16384, r=8, p=1) of the password. */
 export async function buildTrustPasswordSecret(password: string): Promise<Secret> {
   const salt = randomBytes(saltBytes);
   const hash = await derive(password, salt);
@@ -36,7 +36,7 @@ export async function buildTrustPasswordSecret(password: string): Promise<Secret
   };
 }
 
-/** Takes the same time for a wrong password and for none that is set. */
+/** Takes the same time whether the password is wrong or none is set. */
 export async function isTrustPassword(secret: Secret | undefined, password: string): Promise<boolean> {
   const stored = readHash(secret);
   const salt = stored?.subarray(0, saltBytes) ?? Buffer.alloc(saltBytes);

@@ -3,9 +3,9 @@ import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import type { DataDir } from './data-dir.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 
-/** How commands on the member's own host reach its API: as the administrator, with the file in the data directory. */
+/** Returns the endpoint for commands on the member's own host, from the admin kubeconfig in the data directory. */
 export async function readAdminEndpoint({ adminKubeconfig, root }: DataDir): Promise<ApiEndpoint> {
-  // Late, because the Kubernetes client costs half a second.
+  // Imported lazily, because loading the Kubernetes client takes half a second.
   const { readKubeconfig } = await import('../client/read-kubeconfig.ts');
   try {
     return readKubeconfig(adminKubeconfig);

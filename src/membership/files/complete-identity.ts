@@ -6,11 +6,11 @@ import { writeFileAtomically } from './write-file.ts';
 import { signControllerCertificate } from '../pki/certificates.ts';
 import { publicKeyPemOf } from '../pki/keys.ts';
 
-/** Makes what members of the first release did not have: a certificate with which one speaks for the whole cluster. */
+/** Creates the controller certificate if it is missing, as it is on members from the first release. */
 export async function completeIdentity(dataDir: DataDir, name: string, clock: Clock): Promise<void> {
   if (await isThere(dataDir.controllerCert)) return;
   const files = [dataDir.clusterCert, dataDir.clusterKey, dataDir.memberKey];
-  // `readIdentity` comes next, and says what else is missing.
+  // `readIdentity` runs next, and reports the missing file.
   if (!(await Promise.all(files.map((file) => isThere(file)))).every(Boolean)) return;
   const [certPem = '', keyPem = '', memberKeyPem = ''] = await Promise.all(
     files.map((file) => readFile(file, 'utf8')),

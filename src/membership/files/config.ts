@@ -80,7 +80,7 @@ export async function changeConfig(
 export function parseConfig(text: string, file: string): MemberConfig {
   let config: MemberConfig;
   try {
-    config = JSON.parse(text) as MemberConfig; // written by us, but for what is checked here
+    config = JSON.parse(text) as MemberConfig; // written by musterd, except for the parts checked below
     const needed = ['clusterId', 'id', 'name', 'address'] as const;
     if (!needed.every((field) => Object.hasOwn(config, field)))
       throw new Error(`it needs ${needed.join(', ')}`);
@@ -91,7 +91,7 @@ export function parseConfig(text: string, file: string): MemberConfig {
   return config;
 }
 
-/** The one part that people write. */
+/** Validates `timing`, the only part of the file that users edit. */
 function checkTiming(timing: unknown, file: string): void {
   if (!isJsonObject(timing))
     throw new OperatorError(`${file}: timing must be an object such as { "networkLatencyMs": 20 }`);

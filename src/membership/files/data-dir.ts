@@ -52,14 +52,14 @@ export function describeDataDir(dataDir: string): DataDir {
   };
 }
 
-/** What makes the directory a member: its configuration and its keys. */
+/** Returns the files that make the directory a member: its configuration, certificates and keys. */
 export function listMemberFiles(dataDir: DataDir): readonly string[] {
   const { config, clusterCert, clusterKey, memberCert, memberKey, controllerCert, exchange, lxdCert } =
     dataDir;
   return [config, clusterCert, clusterKey, memberCert, memberKey, controllerCert, exchange, lxdCert];
 }
 
-/** Creates the directory for a new member, closed to other users; refuses one that already holds something. */
+/** Creates a new member's data directory, with mode 0700. Rejects a path that is too long for the sockets in it. */
 export async function createDataDir({ root }: DataDir): Promise<void> {
   const spare = socketPathBytes - 2 - longestSocketName.length;
   if (Buffer.byteLength(root) > spare) {

@@ -6,8 +6,9 @@ import type { DataDir } from './data-dir.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 
 /**
- * One musterd per data directory. A listening socket is a lock that the kernel drops when its process dies, seen
- * across network namespaces; the database helper's own lock closes the gap while a dead socket is taken over.
+ * Ensures one musterd per data directory. The lock is a listening socket, which the kernel releases when the process dies
+ * and which is visible across network namespaces. The dqlite helper's own lock covers the race while a stale socket is
+ * replaced.
  */
 export async function lockDataDir({ root, lockSocket }: DataDir): Promise<AsyncDisposable> {
   const server = await tryListen(lockSocket);
@@ -26,7 +27,7 @@ export async function isDataDirLocked({ lockSocket }: DataDir): Promise<boolean>
 }
 
 async function tryListen(path: string): Promise<Server | undefined> {
-  const server = createServer((socket) => socket.destroy()).on('error', () => undefined); // a later one costs a probe
+  const server = createServer((socket) => socket.destroy()).on('error', () => undefined); // an error after listening affects one probe only
   try {
     await once(server.listen(path), 'listening');
     return server.unref();

@@ -41,7 +41,7 @@ export async function readIdentity(dataDir: DataDir): Promise<MemberIdentity> {
     const exchange = await readRotationFile(dataDir);
     const authority = new X509Certificate(own.certPem);
     const certificate = new X509Certificate(certPem);
-    // In an exchange these files are on their way, and its own file says what counts.
+    // During a rotation these files may not match each other yet, and the rotation file takes precedence.
     const isSettled = exchange === undefined;
     if (isSettled && !certificate.verify(authority.publicKey)) {
       throw new Error(`${memberCert} was not signed by ${clusterCert}: they belong to different clusters`);

@@ -15,7 +15,7 @@ export interface SignedAs {
   readonly hosts: readonly string[];
 }
 
-/** Signs the member's certificates again, over the key that it has, and writes them. Trust between members is by key. */
+/** Reissues and writes the member's certificates. The key stays the same, because members trust each other by key. */
 export async function signIdentity(
   dataDir: DataDir,
   { authority, member }: Pick<MemberIdentity, 'authority' | 'member'>,
@@ -31,7 +31,7 @@ export async function signIdentity(
     const controllerPem = await signControllerCertificate(by, { name, publicKeyPem }, nowMs);
     await writeFileAtomically(dataDir.memberCert, certPem, 0o644);
     await writeFileAtomically(dataDir.controllerCert, controllerPem, 0o644);
-    // The CA may have been exchanged meanwhile, and the next start expects certificates of the newest.
+    // Repeat if the CA was rotated meanwhile, because the next start expects certificates from the current CA.
     if (by.certPem === authority.certPem) return { certPem, keyPem };
   }
 }

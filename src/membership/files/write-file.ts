@@ -1,6 +1,6 @@
 import { rename, rm, writeFile } from 'node:fs/promises';
 
-/** Readers see the old file or the new one, whole, also after a power cut. */
+/** Readers see either the complete old file or the complete new one, even after a power failure. */
 export async function writeFileAtomically(file: string, content: string, mode: number): Promise<void> {
   const draft = `${file}.new`;
   await rm(draft, { force: true });

@@ -24,8 +24,8 @@ export interface NewMember {
 }
 
 /**
- * Writes what makes a directory a member. The config file comes last: without it there is no member, so a crash
- * in between leaves a directory that init and join accept again.
+ * Writes a new member's files. The config file marks the directory as a member and is written last, so init and join can be
+ * repeated after a crash.
  */
 export async function writeMember(dataDir: DataDir, newMember: NewMember, clock: Clock): Promise<void> {
   const { config, authority, member, exchange } = newMember;
@@ -47,7 +47,7 @@ export async function writeMember(dataDir: DataDir, newMember: NewMember, clock:
   await writeConfig(dataDir, config);
 }
 
-/** Takes back what an attempt that failed has written; the key, the lock and what people put there stay. */
+/** Removes the files that a failed init or join wrote. Keeps the member's key, the lock and the user's own files. */
 export async function removeMember(dataDir: DataDir): Promise<void> {
   const { adminKubeconfig, peers, memberKey } = dataDir;
   const made = [...listMemberFiles(dataDir), adminKubeconfig, peers].filter((file) => file !== memberKey);

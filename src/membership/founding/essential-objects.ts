@@ -11,10 +11,10 @@ import { changeConfig, requireConfig } from '../files/config.ts';
 import type { DataDir } from '../files/data-dir.ts';
 import { ensureMember } from '../joining/accept-join.ts';
 
-// The uid of kube-system is what many tools take for the identity of a cluster.
+// Many tools use the uid of kube-system as the cluster's identity.
 const namespaceNames = [defaultNamespace, systemNamespace, 'kube-system'];
 
-/** Creates the objects that a cluster cannot be without. What exists is left as it is. */
+/** Creates the objects that every cluster needs. Existing objects are not changed. */
 export async function createEssentialObjects(
   clusterApi: Pick<ClusterApi, 'create' | 'get' | 'list'>,
   peers: Pick<PeerDirectory, 'list'>,
@@ -33,7 +33,7 @@ export async function createEssentialObjects(
   await createMissingMembers(clusterApi, peers, signal);
 }
 
-/** A join that was cut short leaves a peer without a Member, and nobody could remove it. */
+/** An interrupted join can leave a peer without a Member, and such a peer could not be removed. */
 async function createMissingMembers(
   clusterApi: Pick<ClusterApi, 'create' | 'get' | 'list'>,
   peers: Pick<PeerDirectory, 'list'>,
@@ -41,12 +41,12 @@ async function createMissingMembers(
 ): Promise<void> {
   const { items } = await clusterApi.list(members, {}, signal);
   const known = new Set(items.map(({ metadata }) => metadata.name));
-  // Read after the Members: whoever is removed is struck off before its Member goes, and must not come back.
+  // List the peers after the Members. Removal deletes the peer before its Member, so a removed Member is not recreated.
   const missing = peers.list().filter(({ name }) => !known.has(name));
   for (const peer of missing) await ensureMember(clusterApi, peer, signal);
 }
 
-/** Makes the pool "local" as `musterd init` was told. The default manifests come later, and leave it there. */
+/** Creates the pool "local" from the options of `musterd init`. The default manifests are applied later and keep it. */
 export async function createGivenPool(
   clusterApi: Pick<ClusterApi, 'create' | 'get'>,
   { dataDir, logger }: { readonly dataDir: DataDir; readonly logger: Logger },
@@ -57,7 +57,7 @@ export async function createGivenPool(
   const { apiVersion, kind } = storagePools;
   const driver = poolSpec?.driver ?? 'dir';
   const spec = {
-    // Otherwise the default manifest says that it is a directory.
+    // Otherwise the description from the default manifest would call it a directory.
     ...(driver !== 'dir' && { description: `A pool of the driver ${driver}` }),
     ...{ ...poolSpec, driver },
     ...(source !== undefined && { members: [{ name, source }] }),
@@ -65,7 +65,7 @@ export async function createGivenPool(
   try {
     await ensure(clusterApi, storagePools, { apiVersion, kind, metadata: { name: 'local' }, spec }, signal);
   } catch (error) {
-    // It would be refused at each start, and nobody would ever lead.
+    // Do not rethrow a validation error: it would recur at every start, and no member could ever lead.
     if (!isApiError(error, 'Invalid') && !isApiError(error, 'BadRequest')) throw error;
     logger.error(
       { problem: error.message },
@@ -75,7 +75,7 @@ export async function createGivenPool(
   await changeConfig(dataDir, ({ poolSource: _made, poolSpec: _too, ...settled }) => settled);
 }
 
-/** Creates an object unless one of its name is there. */
+/** Creates an object unless one with its name exists. */
 async function ensure<T extends KubernetesObject>(
   clusterApi: Pick<ClusterApi, 'create' | 'get'>,
   resource: Resource<T>,

@@ -25,15 +25,15 @@ export interface EssentialsDeps {
 const lookEveryMs = 30_000;
 
 /**
- * Puts back what a cluster cannot be without, and takes away what nobody can use any more. Where nothing was written
- * since the last time nothing can be missing, and only tokens grow old by themselves.
+ * Recreates missing essential objects and deletes unusable join tokens. If the store has not changed since the last pass,
+ * nothing can be missing, so only token expiry is checked.
  */
 export async function reconcileEssentials(deps: EssentialsDeps, signal: AbortSignal): Promise<void> {
   const { store, clusterApi, clock, logger, hasArrived, authority, syncDefinitions } = deps;
   let settledRevision: number | undefined;
   let waitingTokens = 0;
   while (await pause(clock, inStep(clock, lookEveryMs), signal)) {
-    // Read first: what is written meanwhile, and be it by ourselves, is looked at the next time.
+    // Read the revision first, so that any write during this pass, including our own, triggers another pass.
     const { revision } = store;
     const hasNews = revision !== settledRevision;
     try {

@@ -32,8 +32,8 @@ export interface AcceptJoinDeps {
 }
 
 /**
- * Takes a host into the cluster; runs on the member that leads. Every step can be repeated by the same host with
- * the same token, so an interrupted join is finished by trying again. Refuses with an `ApiError`.
+ * Admits a host to the cluster. Runs on the leader, and throws an `ApiError` to refuse. Every step is idempotent for the
+ * same host and token, so a retry completes an interrupted join.
  */
 export async function acceptJoin(
   deps: AcceptJoinDeps,
@@ -72,7 +72,7 @@ export async function acceptJoin(
   };
 }
 
-/** Tells a host with a good token what it may decide before it joins. Changes nothing. */
+/** Returns the member-specific settings that a host with a valid token may choose. Changes nothing. */
 export async function answerQuestions(
   deps: Pick<AcceptJoinDeps, 'authority' | 'clusterApi'> & { readonly memberName: string },
   body: unknown,
@@ -88,7 +88,7 @@ export async function answerQuestions(
   };
 }
 
-/** The Member object of a peer, unless it is there. */
+/** Creates the peer's Member object if it does not exist. */
 export async function ensureMember(
   clusterApi: Pick<ClusterApi, 'create' | 'get'>,
   { name, address }: Peer,
@@ -138,7 +138,7 @@ async function checkName({ resolveNames }: AcceptJoinDeps, { address }: JoinRequ
   throw apiError('BadRequest', `other members cannot connect to ${address}: ${problem} on the leader`);
 }
 
-/** A host that could not work with the others would only be Blocked: better that it learns it now. */
+/** Rejects an incompatible release now, because the host would otherwise join only to be Blocked. */
 async function checkRelease(
   { clusterApi, version }: Pick<AcceptJoinDeps, 'clusterApi' | 'version'>,
   { version: joining, featureLevels }: JoinRequest,
@@ -150,7 +150,7 @@ async function checkRelease(
   throw apiError('Conflict', `the cluster runs Muster ${version}; the joining host's ${joining} ${problem}`);
 }
 
-/** Where somebody has applied the Member beforehand, the host has to come to the address that it names. */
+/** If the Member was declared in advance, the host must join with the address in its spec. */
 async function checkDeclaration(
   clusterApi: Pick<ClusterApi, 'get'>,
   { name, address }: JoinRequest,

@@ -21,7 +21,7 @@ export async function readMemberConfigTargets(
   return { pools: pools.items, networks: (await clusterApi.list(networks, {}, signal)).items };
 }
 
-/** Refuses, before anything is changed, what could not be applied. */
+/** Validates the member-specific settings with a dry run, before the join changes anything. */
 export async function checkMemberConfig(
   clusterApi: MemberConfigApi,
   member: string,
@@ -34,7 +34,7 @@ export async function checkMemberConfig(
   await writeMemberConfig(clusterApi, { member, entries, isDryRun: true }, signal);
 }
 
-/** Comes before the Member, so that its host agent never makes a pool or network at the wrong place. */
+/** Must run before the Member is created, so that its host agent never creates a pool or network with the wrong settings. */
 export async function applyMemberConfig(
   clusterApi: MemberConfigApi,
   member: string,
@@ -60,7 +60,7 @@ async function writeMemberConfig(
       await patchTargets(clusterApi, config, signal);
       return;
     } catch (error) {
-      // Hosts that join at the same time write to the same objects; each time one of them has got through.
+      // Hosts that join concurrently write the same objects. Each conflict means that one of them succeeded, so retry.
       if (!isApiError(error, 'Conflict')) throw error;
     }
   }

@@ -24,18 +24,17 @@ export interface JoinOptions extends JoiningHost {
   readonly report: (progress: string) => void;
 }
 
-// A cluster that elects a leader, or is changing its configuration, is back in seconds; one that takes in fifty hosts
-// at once may need minutes for the last of them.
+// An election or a configuration change takes seconds, but when fifty hosts join at once, the last may wait for minutes.
 const patienceMs = 180_000;
 const retryMs = 1_000;
 const longestRetryMs = 5_000;
-// Adding a member waits for the database, and for a change of its configuration that is under way.
+// Adding a member waits for the database, and for any Raft configuration change in progress.
 const replyMs = 30_000;
 const connectMs = 5_000;
-// Fifty hosts that join at once keep a member busy: who gives up each time as soon as before only adds to that.
+// The connect timeout grows to this. When fifty hosts join at once, retries with a short timeout only add to the load.
 const longestConnectMs = 30_000;
 
-/** Asks the members of the token, one after the other, until one takes this host in. */
+/** Tries the token's addresses in turn, until a member admits this host. */
 export async function joinCluster(options: JoinOptions, parent: AbortSignal): Promise<JoinAnswer> {
   const { token, clock } = options;
   const { memberAddress: first, credentials, request: content } = await approachCluster(options, parent);
@@ -51,18 +50,18 @@ export async function joinCluster(options: JoinOptions, parent: AbortSignal): Pr
     const limits = { connectMs: Math.min(connectMs * tries, longestConnectMs), replyMs };
     const sent = { address, path: joinPath, content };
     const { code, body, message, leaderAddress } = await tryMember(sent, credentials, limits, signal);
-    if (code === 200) return body as unknown as JoinAnswer; // from a member that the token vouches for
+    if (code === 200) return body as unknown as JoinAnswer; // sent by a member that matches the token's fingerprint
     if (code < 500 && code !== 429 && code !== 307) throw explainRefusal(options, message);
     if (leaderAddress === undefined) {
       problem = message;
       report(`${address} cannot accept this host now (${problem}); retrying`);
-      // Asks another member next: until a new leader is elected, some still name the one that is gone.
+      // Try another member next: until a new leader is elected, some still redirect to the old one.
       address = addresses[tries % addresses.length] ?? first;
     } else if (leaderAddress !== address) {
       report(`${address} is not the leader; asking ${leaderAddress}`);
       address = leaderAddress;
       redirects += 1;
-      // Two members that name each other, in the middle of an election, would keep us running in a circle.
+      // Limit immediate redirects, because two members can redirect to each other during an election.
       if (redirects <= addresses.length) continue;
     }
     redirects = 0;

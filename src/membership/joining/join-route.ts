@@ -11,7 +11,7 @@ export interface JoinRouteDeps extends AcceptJoinDeps {
   readonly memberName: string;
 }
 
-/** Where hosts that are no members yet ask to become one. The token is the credential, so it is open to everybody. */
+/** Creates the route through which hosts join. It is public, because the join token is the credential. */
 export function createJoinRoute(deps: JoinRouteDeps): ExtraRoute {
   return { prefix: joinPath, isPublic: true, handle: (exchange) => answerJoin(deps, exchange) };
 }

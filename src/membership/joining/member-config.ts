@@ -19,7 +19,7 @@ const networkKeys: ReadonlyMap<string, (member: NetworkMember) => string | undef
   ['parent', ({ parent }: NetworkMember) => parent],
 ]);
 
-/** What a host that joins may decide for itself, each with the value that the answering member has. */
+/** Returns the settings that a joining host may choose, each with the value that the responding member uses. */
 export function listQuestions(
   { pools, networks }: MemberConfigTargets,
   member: string,
@@ -39,7 +39,7 @@ export function listQuestions(
   return [...ofPools, ...ofNetworks].toSorted((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
 }
 
-/** What is wrong with the first entry that is, with what would be right; undefined when all can be applied. */
+/** Returns the problem with the first invalid entry, including the valid choices, or undefined if all are valid. */
 export function findMemberConfigProblem(
   entries: readonly MemberConfigEntry[],
   { pools, networks }: MemberConfigTargets,
@@ -60,7 +60,7 @@ export function findMemberConfigProblem(
   return undefined;
 }
 
-/** The pool's parts with that of the member as the entries say; undefined when they say nothing about it. */
+/** Returns the pool's `spec.members` with the entries applied for `member`, or undefined if no entry concerns this pool. */
 export function poolMembersWith(
   { metadata, spec }: StoragePool,
   member: string,
@@ -91,7 +91,7 @@ export function networkMembersWith(
   });
 }
 
-/** Where the answering member keeps a pool in a file, the next one may well have a disk for it. */
+/** Block-based pools always get a `source` question: the responding member may use a file where the new one has a disk. */
 function describePoolPart({ spec }: StoragePool, member: string): PoolMember | undefined {
   const part = findEntry(spec.members, member);
   return ['btrfs', 'lvm', 'zfs'].includes(spec.driver) ? { name: member, source: '', ...part } : part;

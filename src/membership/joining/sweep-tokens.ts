@@ -21,7 +21,7 @@ export interface SweepTokensDeps {
   readonly clock: Clock;
 }
 
-/** Deletes tokens that nobody can or need use any more. Answers how many are left. */
+/** Deletes join tokens that are used, expired or revoked. Returns the number that remain. */
 export function sweepTokens(
   { clusterApi, hasArrived, authority, clock }: SweepTokensDeps,
   signal: AbortSignal,
@@ -33,7 +33,7 @@ export function sweepTokens(
   return deleteTokens(clusterApi, (token) => isDone(token) || isRevoked(token), signal);
 }
 
-/** Before a member goes: the tokens of its name, and those that its host has used, under whatever name that was. */
+/** Called before a member is removed. Deletes the tokens for its name, and those that its host claimed under any name. */
 export async function revokeJoinTokens(
   {
     clusterApi,
@@ -48,7 +48,7 @@ export async function revokeJoinTokens(
   await deleteTokens(clusterApi, isItsOwn, signal);
 }
 
-/** Answers how many are left. Rejects when somebody has used or replaced one meanwhile: the callers look again. */
+/** Returns the number of tokens that remain. Rejects if one was used or replaced concurrently; the callers retry. */
 async function deleteTokens(
   clusterApi: TokensApi,
   isOver: (token: StoredJoinToken) => boolean,

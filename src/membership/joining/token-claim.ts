@@ -31,8 +31,8 @@ interface FoundToken {
 }
 
 /**
- * Looks the token up and refuses a wrong one. What it finds is not used up: the caller checks everything else
- * first, so that a host that cannot join for another reason keeps its token.
+ * Looks the token up, and throws if it is invalid. Does not consume it: the caller runs its other checks first, so that a
+ * host that is rejected for another reason keeps its token.
  */
 export async function findToken(
   { clusterApi, authority }: Omit<TokenClaimDeps, 'clock'>,
@@ -55,8 +55,8 @@ export async function findToken(
 }
 
 /**
- * Uses the token up: from here on only the same host may present it again, to finish what was interrupted. An
- * expired token is deleted, so that it cannot be tried again either.
+ * Consumes the token. Afterwards only the same host may present it, to complete an interrupted join. An expired token is
+ * rejected and deleted.
  */
 export async function claimToken(
   { clusterApi, clock }: Omit<TokenClaimDeps, 'authority'>,

@@ -17,16 +17,19 @@ export interface Question {
 }
 
 export type Reply =
-  /** The body is a stranger's, and not checked. */
+  /** The body comes from another cluster, and has not been validated. */
   | { readonly kind: 'answered'; readonly body: Readonly<Record<string, unknown>>; readonly key: string }
-  /** `stranger`: it is not who is meant. `refused`: it is, and says no. `silent`: nothing can be told, though one that `isBusy` lives. */
+  /**
+   * `stranger`: the server's key does not match. `refused`: the right server rejected the request. `silent`: there was no
+   * usable response, although `isBusy` shows that the server is alive.
+   */
   | { readonly kind: 'refused' | 'silent' | 'stranger'; readonly message: string; readonly isBusy?: boolean };
 
 const answerMs = 8_000;
 const mostBytes = 64 * 1_024;
 const mostSaidChars = 200;
 
-/** One question to one member of another cluster. Whatever that does costs a bounded time and memory, and throws nothing. */
+/** Sends one request to a member of another cluster, with bounded time and memory. Throws only if `signal` is aborted. */
 export async function askMember(
   question: Question,
   trust: LinkTrust,
@@ -58,8 +61,8 @@ async function exchange(
     const method = content === undefined ? 'GET' : 'POST';
     const headers = { host: address, 'content-type': 'application/json', 'user-agent': 'muster' };
     const asked = request({ createConnection: () => socket, method, path, headers, signal });
-    asked.on('error', () => undefined).end(content && JSON.stringify(content)); // heard below, or by who reads the answer
-    const [response] = (await once(asked, 'response', { signal })) as [IncomingMessage]; // what the event carries
+    asked.on('error', () => undefined).end(content && JSON.stringify(content)); // errors surface below, or while reading the response
+    const [response] = (await once(asked, 'response', { signal })) as [IncomingMessage]; // the event's argument type
     const { statusCode: code = 0 } = response;
     const said: unknown = JSON.parse(await readText(response, mostBytes));
     const body = isJsonObject(said) ? said : {};

@@ -19,15 +19,15 @@ export interface LinkTrust {
   readonly context?: SecureContext | undefined;
 }
 
-/** Somebody answers, and is not who is meant. Nothing was sent. */
+/** The server's key is not the expected one. No request was sent. */
 export class UntrustedPeerError extends Error {
   override readonly name = 'UntrustedPeerError';
 }
 
 const connectMs = 5_000;
-// The next address is tried without waiting longer for those before it: a host that is off does not answer at all.
+// The delay before the next address is tried in parallel, because a host that is powered off never answers.
 const headStartMs = 300;
-// Finds a host that was switched off below a connection on which nothing is said.
+// TCP keepalive, to detect that the host behind an idle connection was powered off.
 const keepAliveMs = 15_000;
 
 export function trustPeer(
@@ -45,7 +45,7 @@ export function trustSite({ authorities, memberKeys }: PublicSite): LinkTrust {
   return { serverName: memberServerName, isPeer };
 }
 
-/** Resolves when the other end has proven who it is. The signal counts until then. */
+/** Resolves once the server has been authenticated. The signal has no effect after that. */
 export async function dialMember(
   address: string,
   trust: LinkTrust,
@@ -56,7 +56,7 @@ export async function dialMember(
   const socket = connect({
     ...requireAddress(address),
     ...(trust.context === undefined ? {} : { secureContext: trust.context }),
-    // Node tries several addresses of a name by itself, and so asks for all.
+    // Node tries the addresses of a name itself, so it always asks for all of them.
     lookup: (name, _all, found) => {
       lookUpName(name, deadline.signal).then(
         (addresses) => found(null, [...addresses]),
@@ -68,7 +68,7 @@ export async function dialMember(
     minVersion: 'TLSv1.3',
     rejectUnauthorized: false,
   });
-  socket.on('error', () => undefined); // whoever uses it hears of that by his request
+  socket.on('error', () => undefined); // callers see errors through their request
   try {
     await once(socket, 'secureConnect', { signal: deadline.signal });
     const certificate = readPeerCertificate(socket);
@@ -81,7 +81,7 @@ export async function dialMember(
   }
 }
 
-/** The first of the addresses at which the other cluster proves itself. */
+/** Returns a connection to the first address at which the other cluster authenticates. */
 export async function dialAny(
   addresses: readonly string[],
   trust: LinkTrust,

@@ -20,7 +20,7 @@ import { trustPeer } from './dial-link.ts';
 import type { LinkPass } from './link-pass.ts';
 import { linkPath, tokenEndMs, type Activation } from './link-protocol.ts';
 
-/** Keeps the token where people find it, with the addresses of now, for as long as it is good. */
+/** Publishes the link token in a Secret, and keeps its addresses current until it expires. */
 export async function offerToken(pass: LinkPass): Promise<Pending> {
   const { link, clusterApi, ownAddresses: addresses, clock, signal } = pass;
   const endMs = tokenEndMs(link);
@@ -52,7 +52,10 @@ export async function offerToken(pass: LinkPass): Promise<Pending> {
   return { ...pending('TokenIssued', message), tokenSecret: place.name };
 }
 
-/** Undefined when the other cluster has accepted it. Until then nothing of the token is kept, and nobody is trusted. */
+/**
+ * Redeems the token in the Secret `name`. Returns undefined once the other cluster has accepted it. Until then, nothing
+ * from the token is stored or trusted.
+ */
 export async function takeToken(pass: LinkPass, name: string): Promise<Pending | undefined> {
   const { clusterApi, signal } = pass;
   const text = readLinkTokenSecret(
@@ -77,7 +80,7 @@ async function activate(pass: LinkPass, token: LinkToken): Promise<Pending | und
   const trust = trustPeer(token, buildLinkContext(pass.record()));
   const addresses = isAnswering(link) ? ownAddresses : [];
   const content: Activation = { secret, type: linkTypeOf(link), serverName: linkServerName(link), addresses };
-  // All at once: one that hangs holds up nobody, and of the same key the other cluster takes any number.
+  // Ask in parallel, so that a hung member delays no other. The other cluster accepts repeated requests from the same key.
   const replies = await Promise.all(
     (link.spec.addresses ?? token.addresses).map(async (address) => ({
       address,
@@ -103,7 +106,7 @@ async function activate(pass: LinkPass, token: LinkToken): Promise<Pending | und
   return pending('Unreachable', `no member of the other cluster answers: ${problems.join('; ')}`);
 }
 
-/** Only one that belongs to the link: a Secret that people have made is theirs. */
+/** Deletes the token's Secret if the link owns it. A Secret that a user created is kept. */
 export async function removeToken({ link, clusterApi, signal }: LinkPass): Promise<void> {
   const place = linkTokenPlace(link.metadata.name);
   const { uid, ownerReferences = [] } = (await clusterApi.get(secrets, place, signal))?.metadata ?? {};

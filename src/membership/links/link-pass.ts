@@ -33,8 +33,8 @@ export interface LinkPass extends PassDeps {
 }
 
 /**
- * The key is stored before anybody hears of it, so that a pass which is cut short is simply run again. Undefined where one is
- * lost that the other cluster knows: with a new one would come a token that nobody has asked for.
+ * Stores the link's key before it is used, so that an interrupted pass can be repeated. Returns undefined if a key that the
+ * other cluster knows has been lost, because a new key would come with a token that no user requested.
  */
 export async function openPass(link: ClusterLink, deps: PassDeps): Promise<LinkPass | undefined> {
   const { clusterApi, clock, signal } = deps;
@@ -44,7 +44,7 @@ export async function openPass(link: ClusterLink, deps: PassDeps): Promise<LinkP
   if (found === undefined && isKeyKnown(link)) return undefined;
   let record = found ?? (await createRecord(link, clock));
   if (stored === undefined || found === undefined) {
-    // That of an earlier link of the name, which has not been collected yet.
+    // The Secret is left over from an earlier link with this name, and has not been garbage-collected yet.
     if (stored !== undefined) await clusterApi.delete(secrets, place, {}, signal);
     stored = await clusterApi.create(secrets, buildLinkRecordSecret(link, record), signal);
   }
@@ -66,7 +66,10 @@ export async function openPass(link: ClusterLink, deps: PassDeps): Promise<LinkP
   };
 }
 
-/** But for a public link, which has no key, the status has a fingerprint only once the two have exchanged theirs. */
+/**
+ * The status has a fingerprint only after the clusters have exchanged keys. The exception is a public link, which has no
+ * key.
+ */
 function isKeyKnown(link: ClusterLink): boolean {
   return link.status?.fingerprint !== undefined && linkTypeOf(link) !== 'public';
 }

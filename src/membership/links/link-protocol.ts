@@ -6,7 +6,7 @@ import type { Estate } from '../../api/link/failover.ts';
 import type { LinkType } from '../../api/link/link.ts';
 import { mostLinkAddresses } from '../client/link-token.ts';
 
-/** GET asks a member how it is, POST uses a token. Either counts only on a connection for a link. */
+/** GET probes a member, and POST redeems a token. Both work only on a TLS connection with a link's server name. */
 export const linkPath = '/muster/v1/link';
 
 /** The request that redeems a link token. The caller's key is that of the connection. */
@@ -24,7 +24,7 @@ export interface Greeting {
   readonly estate: Estate;
 }
 
-/** Where other clusters reach this one: as clients do. */
+/** Returns the addresses at which other clusters reach this one, which are the members' client addresses. */
 export function listOwnAddresses(members: readonly Member[]): readonly string[] {
   const joined = members.filter(({ status }) => status?.id !== undefined);
   return [...new Set(joined.map(clientAddressOf))].toSorted().slice(0, mostLinkAddresses);

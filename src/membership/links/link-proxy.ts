@@ -14,7 +14,7 @@ import { passOn } from './pass-on.ts';
 
 interface Way {
   readonly trust: LinkTrust;
-  /** Those that answered last come first. */
+  /** Addresses that answered the last probe come first. */
   readonly addresses: readonly string[];
 }
 
@@ -26,10 +26,12 @@ interface Line {
 }
 
 const dialMs = 10_000;
-// A connection to a host that is off costs the request that is sent on it, so none is kept for long.
+// Idle connections are closed soon, because a request fails if it reuses a connection to a host that was powered off.
 const idleMs = 5_000;
 
-/** `clusterlinks/NAME/proxy/PATH`: asks the other cluster as the link's identity. Who may is for RBAC to say. */
+/**
+ * `clusterlinks/NAME/proxy/PATH`: forwards a request to the other cluster under the link's identity. RBAC controls access.
+ */
 export function createLinkProxy(links: Links, clock: Clock): Disposable & StreamedSubresource {
   const lines = new Map<string, Line>();
   const end = (name: string, { agent, revoked }: Line): void => {
@@ -104,7 +106,7 @@ function openLine(uid: string, find: () => Way, clock: Clock): Line {
   };
   const agent = new Agent({ keepAlive: true, keepAliveMsecs: 15_000, timeout: idleMs });
   agent.createConnection = (_options, connected) => {
-    const report = connected as (error: unknown, stream?: Duplex) => void; // Node looks at no stream after an error
+    const report = connected as (error: unknown, stream?: Duplex) => void; // Node ignores the stream if there is an error
     dial().then((stream) => report(null, stream), report);
     return undefined;
   };

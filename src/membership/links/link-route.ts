@@ -32,7 +32,7 @@ export interface LinkRouteDeps {
   readonly logger: Logger;
 }
 
-/** What the other cluster of a link may ask whatever its rights are. Any member answers. */
+/** Serves the requests that a linked cluster may send regardless of its permissions. Any member can answer. */
 export function createLinkRoute(deps: LinkRouteDeps): ExtraRoute {
   return {
     prefix: linkPath,
@@ -62,7 +62,7 @@ async function greet(
   link: string,
   signal: AbortSignal,
 ): Promise<Answer> {
-  // It could serve nothing, and may know of members that are long gone.
+  // A member without a leader cannot serve requests, and its member list may be stale.
   if (leadership.leader === undefined)
     throw apiError('ServiceUnavailable', `member ${memberName} has no leader`);
   const { items } = await clusterApi.list(members, { resourceVersion: '0' }, signal);
@@ -71,7 +71,7 @@ async function greet(
   return jsonAnswer(200, greeting);
 }
 
-/** Pins the caller's key. Of two that come with the same token one wins; that one may ask again, if the answer was lost. */
+/** Redeems the token and pins the caller's key. Only the first caller succeeds, and it may retry if the response was lost. */
 async function activate(
   { clusterApi, clock, logger }: LinkRouteDeps,
   { link, key }: { readonly link: ClusterLink; readonly key: string },

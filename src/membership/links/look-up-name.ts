@@ -3,10 +3,10 @@ import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { resolveName } from '../../base/net/resolve-name.ts';
 
-// No more are tried within the time that a connection has.
+// Per address family. No more could be tried within the connect timeout.
 const mostOfFamily = 4;
 
-/** The addresses of a name that another cluster has told: from the file of hosts, or else the name servers. Search domains do not count. */
+/** Resolves a name that another cluster sent, from /etc/hosts or else from DNS. Search domains are not used. */
 export async function lookUpName(name: string, signal: AbortSignal): Promise<readonly LookupAddress[]> {
   const listed = findInHosts(await readFile('/etc/hosts', 'utf8').catch(() => ''), name);
   if (listed.length > 0) return listed.map((address) => ({ address, family: isIP(address) }));

@@ -10,9 +10,9 @@ import type { SubresourceRequest } from '../../apiserver/subresources/streamed-s
 import { describeError } from '../../base/describe-error.ts';
 import { headersBack, headersOn, pathBehind } from './proxied-head.ts';
 
-// Longer than the other cluster gives itself for a request. What has a body may take any time, but not without a byte.
+// The idle timeout, longer than the other cluster's request timeout. A request with a body has no limit on its total time.
 const silenceMs = 150_000;
-// Room for the longest lists. A watch that has brought as much is begun again.
+// Large enough for the longest lists. A watch that exceeds it is restarted.
 const mostKeptBytes = 64 * 2 ** 20;
 
 export interface Target {
@@ -22,32 +22,32 @@ export interface Target {
   readonly preferred: string;
 }
 
-/** One request to the other cluster, and its answer back. Bytes pass as they come, in both directions. */
+/** Proxies one request to the other cluster, streaming in both directions. */
 export async function passOn(asked: SubresourceRequest, { name, agent, preferred }: Target): Promise<void> {
   const { request: incoming, response, signal, verb } = asked;
   const { method = 'GET', url = '/' } = incoming;
   const upgrade = asUpgrade(response);
   if (upgrade !== undefined && verb !== 'create')
     throw apiError('BadRequest', 'this path does not support protocol upgrades');
-  // Whatever a client sends behind a request without a body would be read there as a request of its own.
+  // Forward no bytes after a request without a body: the other cluster would parse them as a second request.
   const hasBody = upgrade === undefined && method !== 'GET' && method !== 'HEAD';
   const headers = {
     ...headersOn(incoming.headers, { hasBody, isUpgrade: upgrade !== undefined }),
     host: preferred,
   };
   const outgoing = request({ agent, host: preferred, method, path: pathBehind(url), headers, signal });
-  outgoing.on('error', () => undefined); // heard by who waits for the answer, or reads it
+  outgoing.on('error', () => undefined); // errors surface while waiting for the response or reading it
   outgoing.setTimeout(silenceMs, () => outgoing.destroy(new Error('it stopped responding')));
   try {
-    // Not a pipeline: a refusal comes before the end of the body, and has to reach the client.
+    // Do not use `pipeline`: a rejection can arrive before the body ends, and must still reach the client.
     if (hasBody) incoming.pipe(outgoing).flushHeaders();
     else outgoing.end();
     const [answer, socket, head] = await waitForAnswer(outgoing, name, signal);
-    // A watch, a log or a shell may have nothing to say for hours.
+    // A watch, a log or a shell may be idle for hours.
     if (!hasBody) (socket ?? answer.socket).setTimeout(0);
     await (socket === undefined ? passAnswer(answer, asked) : passUpgrade({ answer, socket, head }, asked));
   } finally {
-    // Only a connection whose request and answer were both whole serves the next one.
+    // The connection is reused only if both the request and the response were complete.
     outgoing.destroy();
     incoming.unpipe().resume();
   }
@@ -60,7 +60,7 @@ async function waitForAnswer(
 ): Promise<[IncomingMessage, Socket?, Buffer?]> {
   try {
     return await Promise.race([
-      once(outgoing, 'response', { signal }) as Promise<[IncomingMessage]>, // what the events carry
+      once(outgoing, 'response', { signal }) as Promise<[IncomingMessage]>, // the events' argument types
       once(outgoing, 'upgrade', { signal }) as Promise<[IncomingMessage, Socket, Buffer]>,
     ]);
   } catch (error) {
@@ -90,7 +90,7 @@ async function passUpgrade(
 async function passAnswer(answer: IncomingMessage, asked: SubresourceRequest): Promise<void> {
   const { response, signal } = asked;
   const { statusCode = 0 } = answer;
-  // A client would take that for a word about its own login.
+  // Do not forward a 401, which the client would take for a rejection of its own credentials.
   if (statusCode === 401) throw apiError('ServiceUnavailable', 'the other cluster does not know this link');
   response.writeHead(statusCode >= 200 && statusCode < 600 ? statusCode : 502, headersBack(answer.headers));
   response.flushHeaders();
@@ -103,7 +103,7 @@ async function passAnswer(answer: IncomingMessage, asked: SubresourceRequest): P
   response.end();
 }
 
-/** What parts of a member read into their memory: objects and refusals, and not disks. */
+/** Whether a member's own component will buffer the response. That applies to objects and errors, but not to disks. */
 function isKeptWhole({ user, request: { headers } }: SubresourceRequest, code: number): boolean {
   const isOwn = user.groups.includes(controllersGroup) || user.groups.includes(membersGroup);
   return isOwn && (headers.accept === 'application/json' || code !== 200);

@@ -10,7 +10,7 @@ import { trustPeer } from './dial-link.ts';
 import type { LinkPass } from './link-pass.ts';
 import { linkPath } from './link-protocol.ts';
 
-/** Asks every member of the other cluster, all at once, and learns from them where the members are by now. */
+/** Probes all members of the other cluster in parallel, and updates the stored addresses from their responses. */
 export async function probePeer(pass: LinkPass, peer: LinkPeer): Promise<Asked> {
   const { link, clock, signal } = pass;
   const trust = trustPeer(peer, buildLinkContext(pass.record()));
@@ -30,7 +30,7 @@ export async function probePeer(pass: LinkPass, peer: LinkPeer): Promise<Asked> 
 }
 
 function readGreeting(address: string, reply: Reply): Probed {
-  // Whoever can keep a cluster busy must not have its heir switch it off.
+  // A busy member counts as active. Otherwise an attacker could overload a cluster to make its failover target fence it.
   if (reply.kind === 'silent' && reply.isBusy === true)
     return { address, state: 'Active', message: reply.message };
   if (reply.kind !== 'answered') return describeFailure(address, reply);

@@ -10,10 +10,10 @@ import { trustSite } from './dial-link.ts';
 import type { LinkPass } from './link-pass.ts';
 import { describeFailure } from './probe-peer.ts';
 
-// One, and a second one while it is exchanged.
+// One CA, plus a second one during a rotation.
 const mostAuthorities = 2;
 
-/** A public link: the other cluster knows nothing of it, and is recognised as its own clients recognise it. */
+/** Probes a public link. The other cluster does not know the link, and is verified by its CA, as its own clients do. */
 export async function probeSite(pass: LinkPass): Promise<Asked | Pending> {
   const { link, clock, signal } = pass;
   const { site: known } = pass.record();
@@ -79,6 +79,6 @@ function readAuthorities(told: unknown): readonly string[] | undefined {
   try {
     return told.map((pem) => new X509Certificate(String(pem)).toString());
   } catch {
-    return undefined; // What was known before goes on counting.
+    return undefined; // The caller keeps the CAs that it already has.
   }
 }

@@ -1,18 +1,18 @@
 import type { IncomingHttpHeaders } from 'node:http';
 
-// Named one by one: whatever says who asks, be it a token, a cookie or a term of the leader, means something in one cluster only.
+// An allowlist, because headers that identify the caller (a token, a cookie, the leader's term) apply to one cluster only.
 const passedOn =
   /^(?:accept|content-type|range|user-agent|x-stream-protocol-version|sec-websocket-(?:key|protocol|version)|muster-(?!leader-term$|forwarded-by$).+)$/;
-// Without Location, a hostile cluster cannot send a client with its own login to another path of ours.
+// Location is dropped, so that a hostile cluster cannot redirect a client, with its credentials, to another path of ours.
 const passedBack =
   /^(?:content-(?:length|range|type)|retry-after|warning|x-stream-protocol-version|sec-websocket-(?:accept|protocol)|muster-.+)$/;
-// Nor does a browser run what it sends as a page of ours.
+// Keeps a browser from running the other cluster's response as a page of our origin.
 const harmless = { 'content-security-policy': 'sandbox', 'x-content-type-options': 'nosniff' };
 
 /** `/apis/muster.dev/v1alpha1/clusterlinks/NAME/proxy` */
 const ownSegments = 6;
 
-/** What follows the proxy in a request's target, read as it was when its rights were checked. */
+/** Returns the path and query after `/proxy`, parsed the same way as for authorization. */
 export function pathBehind(target: string): string {
   const { pathname, search } = new URL(`https://localhost${target}`);
   const segments = pathname.split('/').filter((segment) => segment !== '');

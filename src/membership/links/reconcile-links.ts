@@ -35,7 +35,7 @@ export interface LinksDeps {
 
 const passMs = 60_000;
 
-/** Where the store leads: makes keys and tokens, takes those of other clusters, and says how each link is. */
+/** Runs on the leader. Creates keys and tokens, redeems the tokens of other clusters, and reports each link's status. */
 export async function reconcileLinks(deps: LinksDeps, signal: AbortSignal): Promise<void> {
   const { clusterApi, clock, random, memberName } = deps;
   const common = { clusterApi, clock, random, logger: deps.logger.child({ part: 'links' }) };
@@ -45,7 +45,7 @@ export async function reconcileLinks(deps: LinksDeps, signal: AbortSignal): Prom
   const queue = createWorkQueue({
     ...common,
     name: 'links',
-    // A pass mostly waits for another cluster, and no link may have to wait for that of another.
+    // Unlimited, because a pass mostly waits for another cluster, and one slow link must not delay the others.
     workers: Infinity,
     deadlineMs: passMs,
     handle: (name, until) => tend(links.get(name), { ...deps, events }, until),
@@ -53,20 +53,20 @@ export async function reconcileLinks(deps: LinksDeps, signal: AbortSignal): Prom
   links.subscribe(({ key, before, after }) => {
     const [was, is] = [before, after].map((link) => `${link?.metadata.uid} ${link?.metadata.generation}`);
     if (was !== is) queue.add(key);
-    // With the first link: among these Secrets are the commits of all Git repositories.
+    // Start this informer only once a link exists, because these Secrets include the commits of all Git repositories.
     ownSecrets.start(signal);
   });
   ownSecrets.subscribe(({ key }) => {
     for (const link of links.list())
       if (isWaitingFor(link, parseKey(key).name)) queue.add(link.metadata.name);
   });
-  // A token that is taken without our addresses leaves the other cluster with nobody to ask, for good.
+  // Wait for the Members: if a token is redeemed without our addresses, the other cluster can never contact us.
   await orAborted(deps.members.synced, signal);
   links.start(signal);
   await Promise.all([queue.run(signal), events.run(signal)]);
 }
 
-/** Not an active one: by telling new addresses each time, the other cluster would have the store written without a pause. */
+/** Active links are excluded, or the other cluster could cause a write loop by reporting new addresses on every probe. */
 function isWaitingFor({ metadata: { name }, spec, status }: ClusterLink, secretName: string): boolean {
   const own = [spec.tokenSecret, linkRecordPlace(name).name, linkTokenPlace(name).name];
   return status?.identityStatus !== 'active' && own.includes(secretName);

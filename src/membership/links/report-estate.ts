@@ -15,19 +15,24 @@ import type { ClusterReader } from '../../runtime/cluster-api.ts';
 
 type Reader = Pick<ClusterReader, 'get' | 'list'>;
 
-/** As the leader: what the other cluster may take over, and whom it has to switch off for that. */
+/**
+ * On the primary cluster: returns the namespaces that the linked cluster may take over, and the members it must fence
+ * first.
+ */
 export async function reportEstate(api: Reader, link: string, signal: AbortSignal): Promise<Estate> {
   const names = await listNamespaces(api, (one) => findHeir(one) === link, signal);
   if (names.length === 0) return noEstate;
-  // Read second: a member that is missing here has joined when there was an heir already, and so asks it before any start.
+  // List the members second. One that joins later already sees the failover target, and asks it before starting an
+  // instance.
   const { items } = await api.list(members, {}, signal);
   const joined = items.filter(({ status }) => status?.id !== undefined);
   return { namespaces: names, members: joined.map(({ metadata }) => metadata.name) };
 }
 
-/** As the heir: what it has not taken over, and the members that it would switch off before it does. */
+/** On the failover target: returns the namespaces it has not taken over, and the members it would fence before it does. */
 export async function reportStarts(api: Reader, link: string, signal: AbortSignal): Promise<Estate> {
-  // Read first: a fencing that this misses is either still to come, and ends what is started, or has made its promotions.
+  // Read the link first. A fencing that this read misses either comes later and stops whatever is started, or has already
+  // promoted its namespaces.
   const { status } = (await api.get(clusterLinks, { name: link }, signal)) ?? {};
   if (findCondition(status, failoverCondition)?.reason === fencingReason) return noEstate;
   const { namespaces: left, members: known } = status?.estate ?? noEstate;

@@ -39,14 +39,14 @@ interface CertificateRequest {
 }
 
 const dayMs = 24 * 3_600_000;
-// Trust between members is by key; a date in the near future would only be an outage waiting to happen.
+// Ten years. Members trust each other by key, so a shorter lifetime would only risk an outage.
 const validityMs = 3_650 * dayMs;
-// Clocks of hosts that meet for the first time differ.
+// Certificates are backdated, because the clock of a joining host may differ from the cluster's.
 const clockSkewMs = 3_600_000;
 const userIdType = '0.9.2342.19200300.100.1.1'; // OpenSSL calls it UID
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
-/** Loaded late: the library costs 80 ms, and a member that only runs seldom signs anything. */
+/** Imported lazily, because the library takes 80 ms to load and a running member rarely signs anything. */
 async function loadX509() {
   await import('reflect-metadata');
   return import('@peculiar/x509');
@@ -93,8 +93,8 @@ export function signMemberCertificate(
 }
 
 /**
- * With what a member speaks for the whole cluster while it leads. It is over the member's own key, so that removing
- * the member voids it.
+ * Signs the certificate with which the leader acts for the whole cluster. It uses the member's own key, so removing the
+ * member revokes it.
  */
 export function signControllerCertificate(
   authority: KeyedCertificate,
@@ -126,7 +126,7 @@ export function signClientCertificate(
   );
 }
 
-/** For programs that serve and call one another, and ask only who has signed. */
+/** Signs a server and client certificate without host names, for programs that verify only the issuer. */
 export function signPeerCertificate(
   authority: KeyedCertificate,
   commonName: string,
@@ -140,7 +140,7 @@ export function signPeerCertificate(
   );
 }
 
-/** A certificate that can only be served, for these names and addresses in this order. */
+/** Signs a server-only certificate for `hosts`, in the given order. */
 export function signServerCertificate(
   issuer: KeyedCertificate,
   request: Pick<CertificateRequest, 'commonName' | 'hosts' | 'publicKeyPem'>,
@@ -149,7 +149,10 @@ export function signServerCertificate(
   return sign(issuer, { ...request, organizations: [], usages: ['server'] }, nowMs);
 }
 
-/** Says nothing but that its bearer holds the key: what a host presents before anybody has signed it one. */
+/**
+ * Creates a self-signed certificate, which proves only possession of the key. A host uses it until the CA has issued it
+ * one.
+ */
 export async function signOwnCertificate(keyPem: string, commonName: string, nowMs: number): Promise<string> {
   const x509 = await loadX509();
   const name = toName([['CN', commonName]]);
@@ -229,7 +232,7 @@ function importPrivateKey(pem: string): Promise<webcrypto.CryptoKey> {
   return webcrypto.subtle.importKey('pkcs8', der, algorithm, true, ['sign']);
 }
 
-/** Certificates are joined to chains: each has to end with a line break. */
+/** Adds a final line break, so that certificates can be concatenated into chains. */
 function pemLine(pem: string): string {
   return pem.endsWith('\n') ? pem : `${pem}\n`;
 }

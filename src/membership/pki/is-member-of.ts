@@ -10,9 +10,8 @@ export interface Vouching {
 }
 
 /**
- * Recognises a member's certificate by its key, or by the signature of the cluster's CA. Dates do not count: a
- * certificate that has expired must never keep members from talking. The name does not either: who serves is found by
- * address.
+ * Recognises a member's certificate by its key or by the CA's signature. Validity dates are ignored, because an expired
+ * certificate must never stop members from communicating. The name is ignored too, because members are selected by address.
  */
 export function isMemberOf({
   authorities,

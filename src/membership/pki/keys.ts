@@ -24,19 +24,19 @@ export function pinOfKey(key: KeyObject): string {
   return sha256Hex(key.export({ type: 'spki', format: 'der' }));
 }
 
-/** Reads a public key in PEM; undefined when it is none, or not of the one kind that members use. */
+/** Parses a PEM public key. Returns undefined if it is invalid or not ECDSA P-256. */
 export function parsePublicKey(pem: string): KeyObject | undefined {
   let key: KeyObject;
   try {
     key = createPublicKey(pem);
   } catch {
-    return undefined; // The text came from outside; that it is no key is all there is to say.
+    return undefined; // The caller reports that the input is not a key.
   }
   const isP256 = key.asymmetricKeyType === 'ec' && key.asymmetricKeyDetails?.namedCurve === 'prime256v1';
   return isP256 ? key : undefined;
 }
 
-/** SHA-256 of a certificate (DER), of several in PEM the first one, lower-case hex: what a join token carries. */
+/** Returns the SHA-256 of a certificate (DER) in lower-case hex, as in a join token. Of a PEM bundle, uses the first one. */
 export function fingerprintOf(certificate: X509Certificate | string): string {
   return sha256Hex((typeof certificate === 'string' ? new X509Certificate(certificate) : certificate).raw);
 }

@@ -6,8 +6,8 @@ import { signIdentity } from '../files/sign-identity.ts';
 import type { MemberIdentity } from '../files/member-identity.ts';
 
 /**
- * Writes what this member has to be started with under its new name: certificates over the same key, and the
- * config. The config comes last: cut short before it, the next start finds the name in the store and does it again.
+ * Reissues the member's certificates for its new name, with the same key, and updates the config. The config is written
+ * last: after a crash before that, the next start finds the new name in the store and repeats this.
  */
 export async function adoptName(
   dataDir: DataDir,

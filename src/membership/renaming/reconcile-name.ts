@@ -37,8 +37,8 @@ const lookMs = 100;
 const mostLooks = 100;
 
 /**
- * Watches for a request to rename this member, and carries it out. Resolves with the name under which the member has to
- * be started again, its work being stopped; with undefined at the abort.
+ * Watches for a request to rename this member, and carries it out. Stops the member's work and resolves with the name under
+ * which it must restart. Resolves with undefined when aborted.
  */
 export async function reconcileName(deps: NameDeps, signal: AbortSignal): Promise<string | undefined> {
   const { peers, members: informer, clock } = deps;
@@ -50,7 +50,7 @@ export async function reconcileName(deps: NameDeps, signal: AbortSignal): Promis
   return undefined;
 }
 
-/** Answers the name under which this member has to be started again, or waits until another look is due. */
+/** Returns the name under which this member must restart. Otherwise waits until the next check, and returns undefined. */
 async function look(deps: NameDeps, changes: Changes, signal: AbortSignal): Promise<string | undefined> {
   const { peers, members: informer, self, stopWork } = deps;
   const { name: known, formerName }: Partial<Peer> = peers.findById(self.id) ?? self;
@@ -66,10 +66,12 @@ async function look(deps: NameDeps, changes: Changes, signal: AbortSignal): Prom
   return undefined;
 }
 
-/** What this member remembers may be older than its name: only the cluster can say. */
+/**
+ * Checks the member's name after a read barrier, because the local cache may be stale. Returns the name if it has changed.
+ */
 async function settle(deps: NameDeps, changes: Changes, signal: AbortSignal): Promise<string | undefined> {
   const { store, peers, self, clock, logger, stopWork } = deps;
-  // Without a majority nobody can say, and nothing is decided by names.
+  // Without quorum the name cannot be confirmed, but no decision that depends on names can be made either.
   if (!(await succeedsWithin(clock, barrierLimitMs, (until) => store.readBarrier(until), signal))) {
     await changes.wait(retryMs, signal);
     return undefined;
@@ -79,13 +81,13 @@ async function settle(deps: NameDeps, changes: Changes, signal: AbortSignal): Pr
     await waitForReferences(deps, signal);
     return undefined;
   }
-  // Renamed, and cut short before it wrote the name down.
+  // The member was renamed, but was interrupted before it saved the new name.
   logger.warn({ from: self.name, to: current }, 'the cluster knows this member by another name');
   await stopWork();
   return current;
 }
 
-/** The member that leads gives all objects the new name; one of an earlier release does not know that it should. */
+/** Waits for the leader to update references to the old name. Falls back to doing it here, as an older leader does not. */
 async function waitForReferences(deps: NameDeps, signal: AbortSignal): Promise<void> {
   const { peers, self, clock, logger } = deps;
   const isOver = (): boolean => peers.findById(self.id)?.formerName === undefined;
@@ -101,12 +103,12 @@ async function waitForReferences(deps: NameDeps, signal: AbortSignal): Promise<v
     using deadline = createDeadline(clock, referencesLimitMs, 'updating references to the old name', signal);
     await renameReferences(deps, self.id, deadline.signal);
   } catch (error) {
-    // The next look goes on where this one ended.
+    // The next pass continues with the remaining objects.
     logger.warn({ reason: describeError(error) }, 'some objects still have the old name');
   }
 }
 
-/** Tells who waits for it that this member has started under its new name; answers whether nothing is left to tell. */
+/** Sets the Renamed condition once this member runs under its new name. Returns false if the write must be retried. */
 async function confirm(deps: NameDeps, own: Member | undefined, signal: AbortSignal): Promise<boolean> {
   const renaming = findCondition(own?.status, 'Renamed');
   if (renaming?.status !== 'Unknown') return true;
@@ -117,7 +119,7 @@ async function confirm(deps: NameDeps, own: Member | undefined, signal: AbortSig
   });
 }
 
-/** Before anything is stopped: would this member get the name now? */
+/** Checks with a dry run that the rename would succeed, before any work is stopped. */
 async function canHave(deps: NameDeps, desired: string, signal: AbortSignal): Promise<boolean> {
   try {
     await askForName(deps, desired, signal, { isDryRun: true });
@@ -132,7 +134,7 @@ async function canHave(deps: NameDeps, desired: string, signal: AbortSignal): Pr
   }
 }
 
-/** Answers the name that holds afterwards. */
+/** Renames the member. Returns its name afterwards, which is the old one if the rename failed. */
 async function takeName(deps: NameDeps, desired: string, signal: AbortSignal): Promise<string> {
   const { self, peers, logger } = deps;
   try {
@@ -140,11 +142,11 @@ async function takeName(deps: NameDeps, desired: string, signal: AbortSignal): P
     logger.info({ from: self.name, to: desired }, 'this member was renamed');
     return desired;
   } catch (error) {
-    // An outcome that is not known shows in the directory, here or after the restart.
+    // If the outcome is unknown, the peer directory shows it, now or after the restart.
     const known = peers.findById(self.id)?.name ?? self.name;
     const reason = describeError(error);
     logger.error({ from: self.name, to: desired, known, reason }, 'renaming this member failed, retrying');
-    // It would be refused again, and each try stops what this member does.
+    // Drop a rejected request: it would be rejected again, and each attempt stops this member's work.
     if (known === self.name && isRefusal(error)) await refuse(deps, desired, reason, signal);
     return known;
   }
@@ -161,12 +163,12 @@ async function askForName(
   await clusterApi.mergePatch(members, { name: self.name }, { name }, options, deadline.signal);
 }
 
-/** And not one that passes, such as a store without a majority, or a write that came in between. */
+/** Whether the error is permanent, unlike a loss of quorum or a write conflict. */
 function isRefusal(error: unknown): error is Error {
   return isApiError(error, 'AlreadyExists', 'BadRequest', 'Forbidden', 'InternalError', 'NotFound');
 }
 
-/** Says on the Member why the request cannot be had, and then takes it away, so that it is not tried for ever. */
+/** Reports on the Member why the rename was rejected, then removes the request so that it is not retried forever. */
 async function refuse(deps: NameDeps, desired: string, problem: string, signal: AbortSignal): Promise<void> {
   const { clusterApi, self, logger } = deps;
   logger.warn({ to: desired, problem }, 'this member was not renamed');
@@ -176,7 +178,7 @@ async function refuse(deps: NameDeps, desired: string, problem: string, signal: 
     const metadata = { annotations: { [renameAnnotation]: null } };
     await clusterApi.mergePatch(members, { name: self.name }, { metadata }, { fieldManager }, signal);
   } catch (error) {
-    // The request is still there, and is refused again at the next look.
+    // The request remains, so the next pass rejects it again.
     logger.debug({ reason: describeError(error) }, 'cannot report the refusal yet');
   }
 }

@@ -24,7 +24,7 @@ import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { commit } from '../../runtime/commit.ts';
 
-/** Where objects of a kind name a member: `[]` stands for every entry of a list. */
+/** The fields of each kind that hold a member's name. `[]` stands for every entry of a list. */
 const places: readonly (readonly [Resource<KubernetesObject>, ...string[]])[] = [
   [
     instances,
@@ -73,19 +73,19 @@ interface NewName {
 }
 
 export const fieldManager = 'muster-rename';
-// Enough to keep the store busy, and few enough that others get their turn.
+// Enough to keep the store busy without starving other writers.
 const mostAtOnce = 16;
 
 /**
- * Gives the new name of a member to every object that has its former one, by ordinary updates. Each can be the last:
- * whoever comes next looks for what is left. Then the former name is free. Changes nothing for a member that has one name.
+ * Replaces a member's old name in every object, with ordinary updates, and then releases the old name. It may be
+ * interrupted at any point, because the next call finds what is left. Does nothing if the member has no former name.
  */
 export async function renameReferences(deps: RenamingDeps, id: string, signal: AbortSignal): Promise<void> {
   const { clusterApi, peers } = deps;
   for (;;) {
     const { name: to = '', formerName: from } = peers.findById(id) ?? {};
     if (from === undefined) return;
-    // What is listed may belong to another member of that name, if this one has given it up meanwhile.
+    // Once the old name has been released, a listed object may refer to another member that has taken it.
     const isOver = (): boolean => peers.findById(id)?.formerName !== from;
     let changes = 0;
     for (const [resource] of places) {
@@ -105,14 +105,14 @@ export async function renameReferences(deps: RenamingDeps, id: string, signal: A
   }
 }
 
-/** Answers the same object when no such part of it names the member. */
+/** Renames the member in the fields under `part`. Returns the same object if none of them has the old name. */
 export function renameMemberIn<T extends KubernetesObject>(object: T, name: NewName, part = ''): T {
   const [, ...paths] = places.find(([{ kind }]) => kind === object.kind) ?? [];
   const own = paths.filter((path) => path.startsWith(part));
   return own.reduce((before, path) => replaceAt(before, path.split('.'), name) as T, object);
 }
 
-/** Answers the same value when nothing changes below it. */
+/** Returns the same value if nothing in it changes. */
 function replaceAt(value: unknown, [first, ...rest]: readonly string[], name: NewName): unknown {
   if (first === undefined) return value === name.from ? name.to : value;
   if (Array.isArray(value)) {
@@ -131,7 +131,7 @@ interface Reference {
   readonly name: NewName;
 }
 
-/** The spec first, and then the status, which is another request. Answers whether there may be more to do. */
+/** Updates the spec and then the status, which needs a separate request. Returns whether another pass may be needed. */
 async function renameOne(
   { clusterApi, logger }: RenamingDeps,
   { resource, object, name }: Reference,
@@ -145,7 +145,7 @@ async function renameOne(
     }
     return true;
   } catch (error) {
-    // Somebody else has changed or deleted it: the next look finds out.
+    // The object was changed or deleted concurrently. The next pass lists it again.
     if (isApiError(error, 'Conflict', 'NotFound')) return true;
     if (!isApiError(error, 'BadRequest', 'Forbidden', 'Invalid')) throw error;
     const fields = { kind: resource.kind, object: keyOf(object), reason: error.message };
@@ -154,7 +154,7 @@ async function renameOne(
   }
 }
 
-/** What the member's own manifests have applied is noted under its name. */
+/** Renames the inventories of the member's own manifests, whose names contain the member's name. Returns their number. */
 async function moveInventories(
   { clusterApi }: RenamingDeps,
   { from, to }: NewName,
@@ -168,7 +168,7 @@ async function moveInventories(
     const { labels = {}, annotations = {}, namespace = systemNamespace } = metadata;
     const name = metadata.name.replace(form, `manifests-${to}`);
     const moved = { ...noted, metadata: { name, namespace, labels, annotations } };
-    // A member that is gone may have had the name, and left its own there.
+    // Force the write, because a removed member with the same name may have left its inventory behind.
     await clusterApi.apply(configMaps, moved, { fieldManager: 'muster-manifests', isForced: true }, signal);
     await clusterApi.delete(configMaps, metadata, {}, signal);
   }

@@ -8,18 +8,17 @@ import { renameReferences, type RenamingDeps } from './rename-references.ts';
 
 interface Settling {
   readonly peers: Pick<PeerDirectory, 'subscribe'>;
-  /** Whether everybody who is meant has one name, and the right one. */
+  /** Whether none of the relevant members is being renamed. */
   readonly isSettled: () => boolean;
-  /** Waits for that, or sees to it; called again until it is so. */
+  /** Waits for the rename or completes it. Called repeatedly until `isSettled` is true. */
   readonly settle: (signal: AbortSignal) => Promise<void>;
 }
 
 type Run = (signal: AbortSignal) => Promise<void>;
 
 /**
- * Runs what acts by the names of members, but never while a name is on its way: it would take one member for two, and
- * what belongs to the one for nobody's. Stops it in the moment in which this member hears of a renaming, and starts it
- * again afterwards.
+ * Runs `run`, which depends on member names, except during a rename. It would otherwise treat one member as two, and that
+ * member's objects as orphaned. Aborts it as soon as this member sees a rename, and restarts it afterwards.
  */
 async function runWhileSettled(
   { peers, isSettled, settle }: Settling,
@@ -54,10 +53,10 @@ export interface OwnName {
   readonly clock: Clock;
 }
 
-// A change of the directory ends the wait.
+// A change to the peer directory ends the wait early.
 const lookEveryMs = 60_000;
 
-/** Runs what tends this host: under a former name it would stop this host's instances as somebody else's. */
+/** Runs the host's own work. Under an outdated name, it would stop this host's instances as belonging to another member. */
 export function runUnderOwnName(
   { peers, self, clock }: OwnName,
   run: Run,
@@ -84,8 +83,8 @@ const lookMs = 20;
 const mostLooks = 250;
 
 /**
- * Runs what decides for the whole cluster, on the member that leads. While a renaming is not complete that rests, and the
- * leader completes the renaming itself: the member that was cut short in it may never come back.
+ * Runs the leader's cluster-wide work, and pauses it during a rename. The leader completes the rename itself, because a
+ * member that was interrupted while being renamed may never return.
  */
 export function runBetweenRenamings(deps: AllNames, run: Run, signal: AbortSignal): Promise<void> {
   const { peers, members, clock } = deps;
@@ -94,7 +93,7 @@ export function runBetweenRenamings(deps: AllNames, run: Run, signal: AbortSigna
   const settle = async (until: AbortSignal): Promise<void> => {
     const renamed = listRenamed();
     for (const { id } of renamed) await renameReferences(deps, id, until);
-    // The controllers read from a cache next, and would give instances to the name that is gone.
+    // Wait for the cache to have the new name, or the controllers would assign instances to the old one.
     const isKnown = (): boolean => renamed.every(({ name }) => members.get(name) !== undefined);
     for (let look = 0; look < mostLooks && !isKnown(); look += 1) {
       if (!(await pause(clock, lookMs, until))) return;

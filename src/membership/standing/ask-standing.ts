@@ -6,10 +6,10 @@ import { standingPath, type StandingAnswer, type StandingRequest } from './stand
 
 export type AskDeps = Pick<OwnMember, 'config' | 'identity' | 'logger'>;
 
-// Asked at each start, so a host that is down must not cost much. A living member answers from memory.
+// Short, because every start asks and an offline host must not delay it much. A running member answers from memory.
 const limits = { connectMs: 1_000, replyMs: 2_000 };
 
-/** This member knows the others by their keys: if it was away, it may not know the CA that they have by now. */
+/** Trusts the other members by key, because a member that was offline may not know their current CA. */
 export function credentialsOf(
   { authority, member }: MemberIdentity,
   others: readonly Pick<Peer, 'publicKeySha256'>[],
@@ -18,7 +18,7 @@ export function credentialsOf(
   return { authorities: authority.trusted, knownKeys, certPem: member.certPem, keyPem: member.keyPem };
 }
 
-/** Asks all others whether this member still belongs to them. Who does not run, or knows nothing, is left out. */
+/** Asks the other members whether this one still belongs to the cluster. Leaves out those that are offline or not ready. */
 export async function askStanding(
   { config, identity, logger }: AskDeps,
   others: readonly Peer[],
@@ -30,7 +30,7 @@ export async function askStanding(
       try {
         const request = { address, path: standingPath, content };
         const { code, body } = await postToMember(request, credentialsOf(identity, [peer]), limits);
-        if (code === 200) return [body as unknown as StandingAnswer]; // from a member of the own CA
+        if (code === 200) return [body as unknown as StandingAnswer]; // sent by an authenticated member
         logger.debug({ member: name, code, message: body['message'] }, 'a member does not know yet');
       } catch (error) {
         logger.debug({ member: name, cause: describeError(error) }, 'a member does not answer');

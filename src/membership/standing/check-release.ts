@@ -10,12 +10,15 @@ import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
 
 const key = storageKey(storagePrefix(musterGroup, clusters.plural), { name: clusterName });
 
-/** Says why this release cannot work with the others; the controllers call such a member Blocked. */
+/**
+ * Returns a check that gives the reason if this release is incompatible with the cluster. Such a member is shown as
+ * Blocked.
+ */
 export function createReleaseCheck(
   store: Pick<StoreReader, 'get'>,
   { version, featureLevels }: { readonly version: string; readonly featureLevels: FeatureLevels },
 ): () => string | undefined {
-  // The API server asks with every request.
+  // Memoized, because the API server calls the check on every request.
   const check = memoize(({ value }: StoredEntry) => {
     const level = (decodeStoredJson(value) as Cluster).status?.featureLevel; // validated when written
     const problem = level === undefined ? undefined : findLevelProblem(featureLevels, level);

@@ -7,7 +7,7 @@ export interface StandingView {
   readonly findTombstone: (id: string) => Tombstone | undefined;
 }
 
-/** What this member knows of one that asks. Tombstones never go, so a member that is behind may judge as well. */
+/** Returns the standing of the requesting member. Tombstones are never deleted, so even a member that lags may answer. */
 export function evaluateStanding(
   { id, publicKeySha256 }: Pick<Peer, 'id' | 'publicKeySha256'>,
   { findByPublicKey, findTombstone }: StandingView,
@@ -19,7 +19,7 @@ export function evaluateStanding(
   return tombstone.reason === 'restored' ? 'restored' : 'removed';
 }
 
-/** Whether its host may be made clean: never after a forced removal, which gives up what only that host has. */
+/** Whether the member's host may be wiped. Never true after a forced removal, which abandons data that only that host has. */
 export function isReleased(id: string, { findTombstone }: Pick<StandingView, 'findTombstone'>): boolean {
   return findTombstone(id)?.isReleased === true;
 }
@@ -30,8 +30,8 @@ export type Verdict =
   | { readonly kind: 'stay down'; readonly because: string; readonly isReleased?: true };
 
 /**
- * What a member makes of all answers. Only those of its own cluster and of its own or a later epoch count: what an
- * earlier epoch says of this one is out of date, as is everything in it.
+ * Decides from the other members' answers whether this member may start. Only answers from the newest epoch count, and none
+ * from an epoch before this member's own, because those are out of date.
  */
 export function decideStart(answers: readonly StandingAnswer[], ownEpoch: number): Verdict {
   const newest = Math.max(ownEpoch, ...answers.map(({ epoch }) => epoch));

@@ -1,13 +1,13 @@
 import { OperatorError } from '../../base/operator-error.ts';
 
-/** The cluster goes on without this member: starting it again changes nothing, so it has an exit code of its own. */
+/** This member no longer belongs to the cluster. Restarting it does not help, so the error has its own exit code. */
 export class ExpelledError extends OperatorError {
   static readonly exitCode = 3;
   readonly because: string;
-  /** The cluster has let this member go in order: its host may be made clean without asking anybody. */
+  /** The member was removed cleanly, so its host may be wiped without confirmation. */
   readonly isReleased: boolean;
 
-  /** `advice` says how the host can come back. */
+  /** `advice` explains how the host can rejoin. */
   constructor(because: string, advice: string, isReleased = false) {
     super(`this member can neither vote nor serve: ${because}. ${advice}`);
     this.because = because;

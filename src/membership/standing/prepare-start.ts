@@ -14,8 +14,8 @@ import { askToRejoin } from './rejoin.ts';
 export type PrepareDeps = Omit<OwnMember, 'random'>;
 
 /**
- * Before the database runs: does this member still belong to the cluster, and is its database fit to vote? One that
- * is not is moved aside and filled again by the others, under a new id. Answers the configuration to start with.
+ * Checks, before the database starts, that this member still belongs to the cluster and that its database is intact. A
+ * damaged database is moved aside and replicated again under a new Raft id. Returns the configuration to start with.
  */
 export async function prepareStart(deps: PrepareDeps): Promise<MemberConfig> {
   const { dataDir, config, identity, logger } = deps;
@@ -56,7 +56,7 @@ async function startFresh(
   const { id, epoch, peers } = await askToRejoin(deps, others);
   const { isNewCluster: _founded, ...settled } = config;
   const fresh = { ...settled, id, ...(epoch === 1 ? {} : { epoch }) };
-  // The id comes last: when this is cut short, the next start asks again and gets the same one.
+  // Write the new id last: if this is interrupted, the next start asks again and gets the same id.
   const aside = await setAside(dataDir.database, clock.now());
   await writePeersFile(dataDir.peers, peers);
   await writeConfig(dataDir, fresh);

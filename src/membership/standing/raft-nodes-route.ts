@@ -14,7 +14,7 @@ export interface RaftNodesDeps {
   readonly membership: Pick<Membership, 'listNodes' | 'peers' | 'removeLeftover'>;
 }
 
-/** The Raft configuration as the leader has it; RBAC decides who may see it, and remove a leftover node. */
+/** Serves the leader's Raft configuration, and removes leftover nodes from it. RBAC controls access to both. */
 export function createRaftNodesRoute(deps: RaftNodesDeps): ExtraRoute {
   return { prefix: raftNodesPath, handle: (exchange) => answer(deps, exchange) };
 }
@@ -47,7 +47,7 @@ async function answer(deps: RaftNodesDeps, exchange: Exchange): Promise<Answer> 
   return jsonAnswer(200, { removed: node });
 }
 
-/** An id, the address that Raft uses, or that at which the member is or was. */
+/** Returns the Raft ids that match `wanted`: an id, a Raft address, or the address of a current or removed member. */
 function findIds({ store, membership }: RaftNodesDeps, wanted: string): ReadonlySet<string> {
   const gone = store.range(tombstonesPrefix).entries.map(({ value }) => decodeTombstone(value));
   const known = [...gone, ...membership.peers.list()].filter(({ address }) => address === wanted);

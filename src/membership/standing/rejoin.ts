@@ -8,12 +8,15 @@ import { credentialsOf, type AskDeps } from './ask-standing.ts';
 import { rejoinPath, type RejoinAnswer, type StandingRequest } from './standing-protocol.ts';
 
 const limits = { connectMs: 2_000, replyMs: 30_000 };
-// Long enough for hosts that start together after a power failure; a service manager begins again afterwards.
+// Long enough for hosts that start together after a power failure. After that, the service manager restarts musterd.
 const patienceMs = 600_000;
 const retryMs = 1_000;
 const reportEveryTries = 15;
 
-/** Asks the others until the one that leads gives this member a new id, under which it may begin with nothing. */
+/**
+ * Asks the other members until the leader assigns this member a new Raft id, under which it may start with an empty
+ * database.
+ */
 export async function askToRejoin(
   deps: AskDeps & { readonly clock: Clock },
   others: readonly Peer[],
@@ -24,7 +27,7 @@ export async function askToRejoin(
   for (let tries = 0; !deadline.signal.aborted; tries += 1) {
     const peer = others[tries % others.length];
     const reply = peer === undefined ? undefined : await tryOne(deps, peer.address, others);
-    if (reply?.code === 200) return reply.body as unknown as RejoinAnswer; // from a member of the own CA
+    if (reply?.code === 200) return reply.body as unknown as RejoinAnswer; // sent by an authenticated member
     problem = reply?.message ?? problem;
     if (tries % reportEveryTries === 0) {
       const advice =

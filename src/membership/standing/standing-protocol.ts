@@ -1,8 +1,8 @@
 import type { Peer } from '../../consensus/membership/membership.ts';
 
-/** Where a member asks another whether it still belongs to the cluster. */
+/** The endpoint at which a member asks another whether it still belongs to the cluster. */
 export const standingPath = '/muster/v1/standing';
-/** Where a member whose database is lost asks to begin with an empty one. */
+/** The endpoint at which a member that lost its database asks to start with an empty one. */
 export const rejoinPath = '/muster/v1/rejoin';
 
 /** Sent with the member's certificate, so that the handshake proves its key. */
@@ -14,12 +14,12 @@ export interface StandingRequest {
 
 export type Standing =
   | 'member'
-  /** It belongs to the cluster under another id, with which it has to begin again. */
+  /** The member belongs to the cluster under another id, and must start over with that id. */
   | 'replaced'
   | 'removed'
-  /** The cluster was restored from a backup that was taken when the member was there. */
+  /** The cluster was restored from a backup that included this member. */
   | 'restored'
-  /** Never heard of: by a member that is behind, or of an earlier or later epoch. */
+  /** The responder has no record of the member, because it lags or is in another epoch. */
   | 'unknown';
 
 export interface StandingAnswer {

@@ -31,7 +31,7 @@ export interface StandingRouteDeps {
   readonly logger: Logger;
 }
 
-/** Open to everybody: the key that the handshake proves is the credential. */
+/** The routes are public, because the key that the TLS handshake proves is the credential. */
 export function createStandingRoutes(deps: StandingRouteDeps): readonly ExtraRoute[] {
   return [
     { prefix: standingPath, isPublic: true, handle: (exchange) => answerStanding(deps, exchange) },
@@ -67,7 +67,8 @@ async function answerRejoin(deps: StandingRouteDeps, exchange: Exchange): Promis
   const peer = membership.peers.findByPublicKey(asker.publicKeySha256);
   if (peer === undefined)
     throw apiError('Forbidden', `this host is not a member of the cluster (${standing})`);
-  // Each new id changes Raft's configuration, which the removal waits for: a member could keep itself in by asking.
+  // Each new id changes the Raft configuration, which a removal waits for. A member could block its removal by asking
+  // repeatedly.
   if (viewStore(store).get(members, { name: peer.name })?.metadata.deletionTimestamp !== undefined)
     throw apiError('Forbidden', `member ${peer.name} is being removed from the cluster`);
   logger.info({ member: peer.name, standing }, 'a member requested the database');
@@ -76,7 +77,7 @@ async function answerRejoin(deps: StandingRouteDeps, exchange: Exchange): Promis
   return jsonAnswer(200, answer);
 }
 
-/** A member that asks again under its old id gets the same answer: the first one may have been lost on its way. */
+/** A member that retries under its old id gets the same new id, because the first response may have been lost. */
 async function takeBack(
   { membership }: StandingRouteDeps,
   peer: Peer,

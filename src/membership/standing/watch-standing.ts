@@ -15,14 +15,14 @@ export interface WatchDeps extends OwnMember {
 }
 
 const lookEveryMs = 2_000;
-const ledLookMs = 60_000; // the loss of a leader is told
-const quietLooks = 2; // an election is over by then
-// Any member may judge, and while nobody leads each of them is asked by all others.
+const ledLookMs = 60_000; // losing the leader wakes the loop
+const quietLooks = 2; // long enough for an election
+// A small sample is enough, because any member can answer. Without a leader, all members are asking at the same time.
 const askedALook = 3;
 
 /**
- * Resolves with the reason when this member has to stop: while nobody leads for it, it asks the others whether it
- * still belongs to them. Resolves with undefined at the abort.
+ * While this member has no leader, asks the others whether it still belongs to the cluster. Resolves with the reason if it
+ * must stop, or with undefined when aborted.
  */
 export async function watchStanding(
   deps: WatchDeps,

@@ -49,7 +49,7 @@ export function createAttemptLimit(clock: Pick<Clock, 'monotonicMs'>): AttemptLi
       const isOld = before === undefined || nowMs - before.lastMs > forgetMs;
       byAddress.delete(address);
       byAddress.set(address, { count: isOld ? 1 : before.count + 1, lastMs: nowMs });
-      // The one that has been quiet longest makes room.
+      // Evict the address whose last failure is the oldest.
       const [quietest] = byAddress.keys();
       if (byAddress.size > mostAddresses && quietest !== undefined) byAddress.delete(quietest);
       recent.push(nowMs);

@@ -22,13 +22,13 @@ export interface TrustRouteDeps extends LedDeps {
 
 interface Attempts {
   readonly limit: AttemptLimit;
-  /** Each look at a password costs 16 MiB and a core: one at a time. */
+  /** Only one password is checked at a time, because each check takes 16 MiB and a CPU core. */
   isLooking: boolean;
 }
 
 /**
- * Where a host that knows the trust password gets an ordinary join token. Answered by the member that leads, so that
- * attempts are counted in one place.
+ * Creates the route that exchanges the trust password for a join token. Only the leader answers, so that attempts are
+ * counted in one place.
  */
 export function createTrustRoute(deps: TrustRouteDeps): ExtraRoute {
   const attempts: Attempts = { limit: createAttemptLimit(deps.clock), isLooking: false };
@@ -84,7 +84,7 @@ async function checkPassword(
   }
   limit.failed(address);
   logger.warn({ from: address }, 'a host sent a wrong trust password');
-  // The same words where no password is set: who guesses learns nothing.
+  // The message is the same if no password is set, so that an attacker learns nothing.
   throw apiError('Forbidden', 'the cluster rejected this password');
 }
 
